@@ -1,11 +1,11 @@
-"""Compares the suites main and vcol with InnoDB, in several processes, and reports the differences."""
+"""Compares the suites that were written for other engines with InnoDB, in several processes, and reports the differences."""
 import multiprocessing
 import multiprocessing.util
 import os
 import re
 import tempfile
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
@@ -17,16 +17,24 @@ from .servers import FOLDER, Lost, Servers
 
 OPEN_ANSWERS = ROOT / "tests/mariadb/open-answers.tsv"
 KINDS = ("wrong", "wrong in ALTER", "refused", "harmless", "unfinished")
+SUITES = ("innodb", "innodb_fts", "gcol", "json", "parts", "sql_sequence", "main", "vcol")
 VARIABLES = {"MYSQLTEST_VARDIR": FOLDER, "MYSQL_TEST_DIR": FOLDER, "MYSQL_TMP_DIR": f"{FOLDER}/tmp"}
+
+
+def repeats_innodb_file(script: Script) -> bool:
+    """The suites gcol and parts have each test once for every engine, and the comparison replaces the engine."""
+    twin = script.path.with_stem(re.sub(r"_(myisam|maria|memory|archive|blackhole)$", "_innodb", script.path.stem))
+    return script.suite in ("gcol", "parts") and twin != script.path and twin.exists()
 
 
 def all_scripts() -> list[Script]:
     scripts = []
-    for suite, folder, pattern in (("main", TESTS / "main", "*.test"), ("vcol", TESTS / "suite/vcol", "t/*.test")):
+    for suite in SUITES:
+        folder = TESTS / suite if suite == "main" else TESTS / "suite" / suite
         listed = folder / "disabled.def"
         disabled = re.findall(r"(?m)^([\w-]+)\s*:", listed.read_text()) if listed.exists() else []
-        scripts += [Script(suite, path) for path in sorted(folder.glob(pattern)) if path.stem not in disabled]
-    return [script for script in scripts if not script.needs_special_server()]
+        scripts += [Script(suite, path) for path in sorted(folder.rglob("*.test")) if path.stem not in disabled]
+    return [script for script in scripts if not script.needs_special_server() and not repeats_innodb_file(script)]
 
 
 @cache
@@ -77,7 +85,7 @@ def report(script: Script, differences: list[Difference]) -> None:
 
 def run(scripts: list[Script], jobs: int, nodes: int, seconds: int) -> bool:
     """False: an answer outside ALTER TABLE is wrong."""
-    reasons, totals = open_answers(), Counter[str]()
+    reasons, totals = open_answers(), defaultdict[str, Counter[str]](Counter)
 
     def excused(d: Difference) -> Difference:
         reason = reasons.get(f"{d.statement.place.partition(':')[0]} {d.digest}")
@@ -87,11 +95,12 @@ def run(scripts: list[Script], jobs: int, nodes: int, seconds: int) -> bool:
         for script, compared, found, took in pool.imap_unordered(partial(compare, folder, nodes, seconds), scripts):
             report(script, differences := list(map(excused, found)))
             counts = Counter(difference.kind for difference in differences)
-            totals.update(counts, compared=compared)
+            totals[script.suite].update(counts, compared=compared, files=1)
             kinds = "".join(f", {counts[kind]} {kind}" for kind in KINDS if counts[kind])
             print(f"{script.name}\t{compared} statements{kinds}\t{took:.1f} s", flush=True)
         pool.close()
         pool.join()
-    print(f"{len(scripts)} files, {totals['compared']} statements that both engines carried out: "
-          + ", ".join(f"{totals[kind]} {kind}" for kind in KINDS))
-    return totals["wrong"] == 0
+    for suite, total in totals.items():
+        print(f"{suite}: {total['files']} files, {total['compared']} statements that both engines carried out: "
+              + ", ".join(f"{total[kind]} {kind}" for kind in KINDS))
+    return not any(total["wrong"] for total in totals.values())

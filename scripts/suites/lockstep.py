@@ -8,9 +8,11 @@ import re
 from collections import Counter
 from dataclasses import dataclass
 
+from .descriptions import CATALOG
+from .query import split, unquoted
 from .script import Statement
-from .servers import FOLDER, NOW, Answer, Session
-from .verdicts import ABOUT_SERVER, VOLATILE, why_open, why_stored_open
+from .servers import FOLDER, NOW, SEEDS, Answer, Session
+from .verdicts import why_open, why_stored_open
 
 NAME = r"(?:`[^`]+`|[\w$]+)"
 TABLE = rf"({NAME}(?:\.{NAME})?)"
@@ -51,7 +53,10 @@ def excerpt(answer: Answer, other: Answer) -> str:
     if answer.error:
         return f"error {answer.error}: {answer.message}"
     rows = list((Counter(answer.rows) - Counter(other.rows)).elements()) or answer.rows
-    shown = "; ".join(" ".join("NULL" if value is None else repr(value[:80])[2:-1] for value in row) for row in rows[:12])
+    if answer.names[1:] == ["create table"] and answer.rows and other.rows:
+        lines, others = ((a.rows[0][1] or b"").splitlines() for a in (answer, other))
+        rows = [(line,) for line in lines if line not in others]
+    shown = "; ".join(" ".join("NULL" if value is None else repr(value[:160])[2:-1] for value in row) for row in rows[:12])
     return f"{len(answer.rows)} rows: {shown[:500]}" if answer.names else f"{answer.affected} rows affected"
 
 
@@ -79,6 +84,8 @@ class Lockstep:
         self.last = statement = self.with_prepared_text(original := statement)
         sql = re.sub(r"(?i)\btimestamp\s*=\s*(default|0)\b", NOW, original.sql)
         sql = re.sub(r"(?i)\bsleep\s*\(\s*[\d.]+\s*\)", "sleep(0)", sql)
+        if re.search(r"(?i)\brand\s*\(\s*\)", sql):  # earlier plans may have drawn more numbers on one server
+            self.ask_both(f"SET {SEEDS}")
         ndb = self.ndb.ask(sql)
         if ndb.error in UNSUPPORTED and REFUSAL.search(ndb.message) and DEFINES.match(statement.sql):
             self.differences.append(Difference("refused", ndb.message, statement))
@@ -88,22 +95,30 @@ class Lockstep:
         innodb = self.innodb.ask(sql)
         self.compared += not innodb.error and not ndb.error
         if DEFINES.match(statement.sql):
-            self.tables.update(name for name in NEW_NAME.findall(statement.sql) if not ABOUT_SERVER.search(f" {name}"))
+            self.tables.update(name for name in NEW_NAME.findall(statement.sql) if not CATALOG.search(f" {name}"))
             self.has_links = self.has_links or LINKS.search(statement.sql) is not None
         if WRITES.match(statement.sql):
             self.unchecked.append(statement)
         if innodb != ndb:
-            self.judge(statement, innodb, ndb)
+            self.judge(statement, self.innodb.neutral(innodb), self.ndb.neutral(ndb))
         return innodb
+
+    def ask_both(self, sql: str) -> Answer:
+        """Returns InnoDB's answer. NDB runs the statement too, so that both have the same warnings and FOUND_ROWS()."""
+        self.ndb.ask(sql)
+        return self.innodb.ask(sql)
 
     def with_prepared_text(self, statement: Statement) -> Statement:
         sql = PREAMBLE.sub("", statement.sql)
-        if found := re.match(r"(?is)prepare\s+(\w+)\s+from\s*['\"]?(.*?)['\"]?$", sql):
-            text = found[2].strip()
-            rows = self.innodb.ask(f"SELECT CONVERT({text} USING binary)").rows if re.fullmatch(r"@\w+", text) else []
-            self.prepared[found[1].lower()] = (rows[0][0] or b"").decode("latin1").strip() if rows else text
-        elif found := re.match(r"(?is)execute\s+(?:immediate\s*['\"](.*)['\"]|(\w+))", sql):
+        if found := re.match(r"(?is)prepare\s+(\w+)\s+from\s*(.*)", sql):
+            text = found[2]
+            rows = self.ask_both(f"SELECT CONVERT({text} USING binary)").rows
+            self.prepared[found[1].lower()] = (rows[0][0] or b"").decode("latin1").strip() if rows else "EXECUTE"
+        elif found := re.match(r"(?is)execute\s+(?:immediate\s*['\"](.*)['\"]|(\w+))(?:\s+using\b(.*))?", sql):
             sql = found[1] or self.prepared.get((found[2] or "").lower(), sql)
+            for value in split(found[3] or ""):
+                if (at := unquoted(sql).find("?")) >= 0:
+                    sql = f"{sql[:at]} {value} {sql[at + 1:]}"
         return Statement(statement.place, sql)
 
     def note(self, kind: str, reason: str, statement: Statement, innodb: Answer, ndb: Answer) -> None:
@@ -124,9 +139,9 @@ class Lockstep:
             own_limit = "InnoDB" in innodb.message or innodb.error in LIMITS_OF_INNODB
             kind, reason = ("harmless", "a limit of InnoDB") if own_limit else ("wrong", "only NDB accepts it")
         elif innodb.rows != ndb.rows:
-            excuse = why_open(sql, innodb, ndb, self.innodb.ask)
+            excuse = why_open(sql, innodb, ndb, self.ask_both)
             kind, reason = ("harmless", excuse) if excuse else ("wrong", "other rows")
-        elif CHANGES_ROWS.match(sql) and not ABOUT_SERVER.search(sql) and not VOLATILE.search(sql):
+        elif CHANGES_ROWS.match(sql) and innodb.affected != ndb.affected:
             kind, reason = "wrong", "another count of affected rows"
         else:
             return
@@ -147,14 +162,14 @@ class Lockstep:
         for name in names:
             if equal.get(name) is not None:
                 continue
-            innodb, ndb = (session.ask(f"SELECT * FROM {name} LIMIT 1000000") for session in (self.innodb, self.ndb))
+            innodb, ndb = (s.neutral(s.ask(f"SELECT * FROM {name} LIMIT 1000000")) for s in (self.innodb, self.ndb))
             if innodb.error == ndb.error and Counter(innodb.rows) == Counter(ndb.rows):
                 self.tables -= {name} if innodb.error in (1064, 1103, 1146) else set()
                 continue
             if not explained:
                 write = next((w for w in reversed(writes) if name in w.sql), writes[-1])
                 definition = b"".join(row[1] or b"" for row in self.innodb.ask(f"SHOW CREATE TABLE {name}").rows)
-                excuse = why_stored_open([w.sql for w in writes], definition.decode("latin1"), innodb, ndb)
+                excuse = why_stored_open([w.sql for w in writes if name in w.sql], definition.decode("latin1"), innodb, ndb)
                 self.note("harmless" if excuse else "wrong", excuse or f"other rows in {name}", write, innodb, ndb)
             self.drop([name])
 

@@ -7,6 +7,7 @@ import operator
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from functools import lru_cache
 from pathlib import Path
 
 from .places import TESTS
@@ -44,6 +45,7 @@ def end_of_command(text: str, start: int, delimiter: str) -> int:
     return next((piece.start() for piece in pieces.finditer(text, start) if piece[1]), len(text))
 
 
+@lru_cache(maxsize=64)
 def parse(path: Path) -> list[Command]:
     text = path.read_bytes().decode("latin1") + "\n"
     blocks: list[list[Command]] = [[]]

@@ -8,7 +8,7 @@ import re
 import shutil
 import subprocess
 import time
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 import pymysql  # type: ignore
@@ -19,6 +19,7 @@ from .sandbox import Sandbox
 Row = tuple[bytes | None, ...]
 FOLDER = "@folder@"  # stands for the folder of each server in a statement
 STATEMENT_SECONDS = 60
+SEEDS = "rand_seed1 = 5, rand_seed2 = 7"
 NOW = "timestamp = 1700000000"
 KEPT_DATABASES = {b"information_schema", b"mysql", b"performance_schema", b"sys", b"main", b"ndbinfo"}
 ENGINE = re.compile(r"""(?i)(engine\s*=?\s*)(["'`]?)(?:myisam|aria|maria|innodb|heap|memory)\b\2""")
@@ -29,6 +30,8 @@ character_set_server = latin1
 default_time_zone = +03:00
 log_bin_trust_function_creators
 debug_no_sync
+sysdate_is_now
+innodb_doublewrite = 0
 innodb_log_file_size = 16M
 innodb_flush_log_at_trx_commit = 0
 innodb_file_per_table = 0
@@ -53,6 +56,9 @@ class Lost(Exception):
 class Answer:
     rows: list[Row] = field(default_factory=list)
     names: list[str] = field(default_factory=list, compare=False)
+    tables: list[str] = field(default_factory=list, compare=False)  # of each column
+    types: list[int] = field(default_factory=list, compare=False)
+    sizes: list[int] = field(default_factory=list, compare=False)  # the number of rows in each result
     affected: int = 0
     error: int = 0
     message: str = field(default="", compare=False)
@@ -72,17 +78,27 @@ class Session:
         try:
             cursor.execute(sql.encode("latin1"))
             while more:
-                answer.names += [column[0].lower() for column in cursor.description or ()]
-                answer.rows += cursor.fetchall()
+                for column in cursor._result.fields if cursor.description else ():  # the description lacks the table
+                    answer.names.append(column.name.lower())
+                    answer.tables.append(column.table_name)
+                    answer.types.append(column.type_code)
+                answer.rows += (rows := cursor.fetchall())
+                answer.sizes.append(len(rows))
                 answer.affected = 0 if answer.names else cursor.rowcount
                 more = cursor.nextset()
         except pymysql.Error as error:
             if not self.link.open:
                 raise Lost(self.engine, str(error)) from error
             return Answer(error=error.args[0], message=str(error.args[-1]))
-        if "create table" in answer.names:
-            answer.rows = [tuple(value and value.replace(b"=ndbcluster", b"=InnoDB") for value in row) for row in answer.rows]
         return answer
+
+    def neutral(self, answer: Answer) -> Answer:
+        """With the same names for the engine and the folder on both servers."""
+        def renamed(value: bytes) -> bytes:
+            return value.replace(b"ndbcluster", b"InnoDB").replace(folder, FOLDER.encode())
+
+        folder = bytes(self.folder)
+        return replace(answer, rows=[tuple(value and renamed(value) for value in row) for row in answer.rows])
 
     def close(self) -> None:
         if self.link.open:
@@ -150,6 +166,6 @@ class Servers:
             session.close()
         sessions = self.sessions("suite")
         for session in sessions:
-            session.ask(f"USE test; SET {NOW}, rand_seed1 = 5, rand_seed2 = 7, lock_wait_timeout = 10, "
+            session.ask(f"USE test; SET {NOW}, {SEEDS}, lock_wait_timeout = 10, "
                         f"max_statement_time = {STATEMENT_SECONDS}")
         return sessions
