@@ -12,20 +12,8 @@ constexpr std::size_t kKeysWithLimit = 32;  // at least, unless their rows are l
 
 }  // namespace
 
-// MariaDB's default level has no join buffer for look-ups. This raises it for one SELECT. Other engines take no such
-// buffer while the switch mrr is off, so their tables keep their plans.
-void ha_ndb::offer_join_buffer() {
-  constexpr uint kDefaultLevel = 2, kLevelWithBatches = 6;
-  const SELECT_LEX* select = table->pos_in_table_list == nullptr ? nullptr : table->pos_in_table_list->select_lex;
-  JOIN* join = select == nullptr ? nullptr : select->join;
-  if (join == nullptr || join->optimization_state != JOIN::OPTIMIZATION_IN_PROGRESS ||
-      join->max_allowed_join_cache_level != kDefaultLevel || optimizer_flag(ha_thd(), OPTIMIZER_SWITCH_MRR))
-    return;
-  join->max_allowed_join_cache_level = kLevelWithBatches;
-  join->allowed_join_cache_types &= ~uint{JOIN_CACHE_HASHED_BIT};
-}
-
-// It serves keys that cannot be foreseen, and locks no row on a guess. But it gives up the order of the rows.
+// MariaDB offers one only if the session has raised join_cache_level. It serves keys that cannot be foreseen, and locks
+// no row on a guess. But it gives up the order of the rows.
 bool ha_ndb::wants_join_buffer(uint key) const {
   const JOIN_TAB* tab = table->reginfo.join_tab;
   if (!ahead_ || tab == nullptr || tab->ref.key != static_cast<int>(key)) return false;

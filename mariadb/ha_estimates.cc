@@ -69,7 +69,6 @@ bool ha_ndb::has_large_groups() const {
 void ha_ndb::restrict_plans() {
   // A scan of the table locks many rows at once, and in the same order for all statements.
   if (session_ != nullptr && row_lock() != client::Lock::none) table->covering_keys.clear_all();
-  if (ahead_) offer_join_buffer();
   if (ahead_ && !summary_->sample.empty()) plan_for_limit(ha_thd());
   if (ahead_ && has_large_groups()) stats.block_size = kBlockBytesToSkip;
   // Stored statistics of an empty table can still lead to a loose index scan, which takes the order for granted.

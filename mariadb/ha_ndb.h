@@ -174,7 +174,6 @@ class ha_ndb : public CostedHandler, private Participant {
   bool has_large_groups() const;
   double rows_by_averages(uint key, const key_range* first, const key_range* last) const;
 
-  void offer_join_buffer();
   bool wants_join_buffer(uint key) const;
   Failure fetch_batch(const Cursor::Options& options);
   int next_batched();
