@@ -116,13 +116,6 @@ Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
     if (to->codec.form() == Form::blob || !is_plain_expression(&item, &columns)) return {};
     computed.emplace_back(&item, to->field);
   }
-  const auto is_packable = [&](const Field* f) {
-    return f->table == join.join_tab->table && (f->flags & BLOB_FLAG) == 0;
-  };
-  if (!local_source_ && !columns.empty() && LocalSource::can_read(join) && std::ranges::all_of(columns, is_packable))
-    local_source_.emplace(join, columns);
-  if (local_source_ && local_source_->fetch() != 0)
-    return {Error::os_failed, "a table of another engine cannot be read"};
   const std::string record(view_of(form.record[0], form.s->reclength));
   SCOPE_VALUE(form.auto_increment_field_not_null, form.auto_increment_field_not_null);
   const TrialConversion trial(form.in_use);
@@ -130,8 +123,7 @@ Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
     const auto stores = [](const auto& c) { return c.first->save_in_field(c.second, false) >= 0; };
     return !std::ranges::all_of(computed, stores) || each(std::bind_front(&NextInserts::in_record, this));
   };
-  if (local_source_) local_source_->preview(show);
-  const bool is_restored = local_source_ || preview_records(columns, show);
+  const bool is_restored = preview_records(columns, show);
   std::ranges::copy(record, form.record[0]);
   if (form.in_use->killed != NOT_KILLED) return {Error::cancelled, {}};
   return is_restored ? Failure{} : Failure{Error::os_failed, "an intermediate result cannot be read"};

@@ -4,7 +4,6 @@
 #include "server.h"
 
 #include "handler/conflict_probe.h"
-#include "local_source.h"
 #include "read_ahead.h"
 
 namespace ndb::mariadb {
@@ -26,7 +25,6 @@ class NextInserts {
   std::vector<const Binding::BoundField*> targets_;  // of a row's items; null unless the field is in a key
   std::vector<std::reference_wrapper<List_item>> rows_;
   std::size_t previewed_ = 0, futile_previews_ = 0;
-  std::optional<LocalSource> local_source_;
   bool gives_number_ = false;
   std::vector<std::string> scratch_;  // by column
 };

@@ -11,6 +11,12 @@ std::string position_in(TABLE& table) {
   return std::string(view_of(table.file->ref, table.file->ref_length));
 }
 
+// A table function passes for an internal table, too, but computes its rows as it goes.
+bool stores_intermediate_result(const TABLE& table) {
+  if (table.s->tmp_table != INTERNAL_TMP_TABLE) return false;
+  return table.file->ht == heap_hton || table.file->ht == maria_hton;
+}
+
 // A table in memory cannot note its position, so the scan returns there from the start.
 bool preview_scan(TABLE& table, const std::function<bool()>& each) {
   ::handler& file = *table.file;
@@ -51,7 +57,7 @@ bool preview_records(std::span<Field* const> columns, const std::function<bool()
   const JOIN_TAB* tab = table.reginfo.join_tab;
   READ_RECORD* sorted = sorted_rows(table);
   const bool is_at_hand =
-      table.s->tmp_table == INTERNAL_TMP_TABLE || (sorted != nullptr && sorted->sort_info->using_addon_fields());
+      stores_intermediate_result(table) || (sorted != nullptr && sorted->sort_info->using_addon_fields());
   if (!is_at_hand || table.s->blob_fields != 0 || tab == nullptr || (sorted == nullptr && table.status != 0) ||
       (tab->aggr == nullptr && tab->join->table_count != 1))  // a join buffer may have supplied the record
     return true;
