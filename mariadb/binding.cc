@@ -99,7 +99,9 @@ const Binding::BoundField* Binding::field_of(Item* item) const {
   item = item->real_item();
   if (item->type() != Item::FIELD_ITEM) return nullptr;
   const Field* field = static_cast<Item_field*>(item)->field;
-  return field != nullptr && field->table == &form_ ? bound(*field) : nullptr;
+  if (field == nullptr || field->table != &form_) return nullptr;
+  // MariaDB computes a virtual column anew for each read, and the result can depend on the session's settings.
+  return field->stored_in_db() ? bound(*field) : nullptr;
 }
 
 const Binding::BoundField* Binding::field_at(std::uint16_t column) const {

@@ -32,7 +32,7 @@ class Binding {
   const KnownTable& known() const { return *known_; }
   const client::Table& table() const { return known_->table; }
   const BoundField* bound(const Field& field) const;       // null: it is not stored
-  const BoundField* field_of(Item* item) const;            // the same, or it is no column of this table
+  const BoundField* field_of(Item* item) const;            // null: it is virtual, or no column of this table
   const BoundField* field_at(std::uint16_t column) const;  // null: the hidden key
   store::Value value_in_record(const BoundField& f,
                                std::string* scratch) const;  // null if the cluster has no such value

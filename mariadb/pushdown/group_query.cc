@@ -24,13 +24,22 @@ bool is_plain(const JOIN& join, const Query& query) {
          (query.having == nullptr || !query.having->with_subquery());
 }
 
-// If MariaDB reads the groups in order and then sorts them, its expressions see an average rounded.
-bool may_round_averages(const JOIN& join, const Query& query) {
-  const auto is_average = [](Item& i) {
-    return i.type() == Item::SUM_FUNC_ITEM && static_cast<Item_sum&>(i).sum_func() == Item_sum::AVG_FUNC;
-  };
-  return join.need_tmp && join.simple_group && query.group_by != nullptr &&
-         std::ranges::any_of(items_of(*query.select), is_average);
+bool is_average(Item& item) {
+  return item.type() == Item::SUM_FUNC_ITEM && static_cast<Item_sum&>(item).sum_func() == Item_sum::AVG_FUNC;
+}
+
+// A client and a derived table get a value in its own type. Subqueries, variables and other tables get every digit.
+bool rounds_its_result(const JOIN& join) {
+  return join.unit->derived != nullptr || dynamic_cast<const select_send*>(join.result) != nullptr;
+}
+
+// An average has more digits than its type shows. Whoever reads a pushed one from the result gets it rounded, while the
+// expressions of its own SELECT get all digits. True: MariaDB's own plan could differ from that.
+bool may_round_averages(JOIN& join, const Query& query) {
+  if (std::ranges::none_of(items_of(*query.select), is_average)) return false;
+  const bool stores_finished_groups = join.need_tmp && (join.simple_group || query.group_by == nullptr);
+  if (stores_finished_groups) return true;
+  return !rounds_its_result(join) && std::ranges::any_of(items_of(join.fields_list), is_average);
 }
 
 // The expressions around aggregate functions read their parts from a temporary table, whose columns have no boolean
