@@ -4,6 +4,7 @@
 #include "dictionary.h"
 #include "errors.h"
 #include "os/files.h"
+#include "repetition.h"
 #include "replica_position.h"
 #include "settings.h"
 #include "statement_hooks.h"
@@ -89,6 +90,7 @@ void Session::will_lock() {
 Failure Session::join(handlerton* engine) {
   if (thd_->transaction->xid_state.is_explicit_XA()) return unsupported("XA transactions");
   if (!in_statement_) {
+    save_state_for_repetition(*thd_);
     if (thd_->slave_thread) keep_position_in_cluster(thd_);
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
     if (Failure f = locked_tables_ && thd_->locked_tables_mode != LTM_NONE ? locked_tables_->check() : Failure{})
@@ -303,7 +305,7 @@ bool Session::restore(const Failure& failure) {
     if (first_failure_ == 0) first_failure_ = now;
     if (now - first_failure_ >= settings::lock_wait_timeout(thd_) || x_.interrupted()) break;
     x_.give_up();  // others may wait for its locks
-    cluster_->sleep(static_cast<Time>(my_rnd(&thd_->rand) * kRepeatPause));
+    cluster_->sleep(static_cast<Time>(os::random_seed() % kRepeatPause));
     counters.repeated_statements++;
     f = replay();
     if (!f) return true;

@@ -3,6 +3,7 @@
 #include <sql_parse.h>
 #include <sql_prepare.h>
 
+#include "os/files.h"
 #include "settings.h"
 #include "statistics.h"
 
@@ -11,6 +12,45 @@ namespace {
 
 constexpr ulong kPauseMicroseconds =
     20'000;  // at most; two statements that have blocked each other draw different ones
+
+// What a statement inherits from earlier ones, and uses up or overwrites even if it fails.
+class InheritedState {
+ public:
+  void save(const THD& thd) {
+    if (std::exchange(query_, thd.query_id) == thd.query_id) return;
+    row_count_ = thd.get_row_count_func();
+    found_rows_ = thd.limit_found_rows;
+    random_ = thd.rand;
+    isolation_ = thd.tx_isolation;
+    read_only_ = thd.tx_read_only;
+    null_is_insert_id_ = thd.substitute_null_with_insert_id;
+    const Discrete_interval* forced = thd.auto_inc_intervals_forced.get_current();
+    insert_id_.reset();
+    if (forced != nullptr) insert_id_ = forced->minimum();
+  }
+
+  void restore(THD* thd) const {
+    thd->set_row_count_func(row_count_);
+    thd->limit_found_rows = found_rows_;
+    thd->rand = random_;
+    thd->tx_isolation = isolation_;
+    thd->tx_read_only = read_only_;
+    thd->substitute_null_with_insert_id = null_is_insert_id_;
+    if (insert_id_) thd->force_one_auto_inc_interval(*insert_id_);
+  }
+
+ private:
+  query_id_t query_ = 0;
+  longlong row_count_ = 0;
+  ulonglong found_rows_ = 0;
+  my_rnd_struct random_{};
+  enum_tx_isolation isolation_ = ISO_REPEATABLE_READ;  // SET TRANSACTION chooses these two for one transaction
+  bool read_only_ = false;
+  bool null_is_insert_id_ = false;  // for sql_auto_is_null
+  std::optional<ulonglong> insert_id_;
+};
+
+thread_local InheritedState inherited_state;
 
 // Such as GET_LOCK(). It may say yes in vain.
 bool calls_with_effects(LEX& lex) {
@@ -31,6 +71,7 @@ bool only_uses_rows(LEX& lex) {
       !lex.set_var_list.is_empty() || !lex.old_var_list.is_empty())  // INTO, @v := and SET STATEMENT
     return false;
   for (const TABLE_LIST* t = lex.query_tables; t != nullptr; t = t->next_global) {
+    if (t->sequence && t->lock_type < TL_FIRST_WRITE) return false;  // LASTVAL() would show a value of the first run
     if (t->table == nullptr || t->derived != nullptr || t->lock_type < TL_FIRST_WRITE) continue;
     if (!is_ours(t->table->s->db_type()) || t->table->s->tmp_table != NO_TMP_TABLE || t->table->triggers != nullptr)
       return false;
@@ -81,7 +122,8 @@ class Repeater final : public Item_null {
                            !thd_->is_fatal_error && thd_->killed == NOT_KILLED && take_back_result(thd_);
       if (repeats) {
         counters.repeated_statements++;
-        my_sleep(static_cast<ulong>(my_rnd(&thd_->rand) * kPauseMicroseconds));
+        my_sleep(os::random_seed() % kPauseMicroseconds);
+        inherited_state.restore(thd_);
       }
       if (repeats && observer_ == nullptr) parse_again();
       if (!repeats && observer_ != nullptr) observer_->reset_reprepare_observer();
@@ -113,11 +155,14 @@ class Repeater final : public Item_null {
 
 }  // namespace
 
+void save_state_for_repetition(const THD& thd) { inherited_state.save(thd); }
+
 void repeat_statement_if_safe(THD* thd) {
   const bool prepared = !thd->stmt_arena->is_conventional();
   // While the statement's own arena is active, new items outlast the execution.
   if (prepared && (thd->m_reprepare_observer == nullptr || thd->mem_root == thd->stmt_arena->mem_root)) return;
   if (!is_safe_to_repeat(thd)) return;
+  inherited_state.save(*thd);                       // it may have failed while it opened its tables
   thd->first_successful_insert_id_in_cur_stmt = 0;  // LAST_INSERT_ID() stays as it was
   Repeater::request(thd, prepared ? thd->m_reprepare_observer : nullptr);
   if (!prepared) return;

@@ -8,6 +8,8 @@
 
 namespace ndb::mariadb {
 
+void save_state_for_repetition(const THD& thd);  // before the statement evaluates anything
+
 // The statement is about to fail with error 1213. It runs again if it is autocommitted, has sent nothing to its client,
 // and has no effect that outlasts its rollback.
 void repeat_statement_if_safe(THD* thd);
