@@ -81,8 +81,7 @@ void ha_ndb::start_own_bulk() {
 }
 
 void ha_ndb::end_own_bulk() {
-  const int status = std::exchange(in_own_bulk_, false) ? end_bulk_insert() : 0;
-  if (status != 0 && !ha_thd()->is_error()) print_error(status, 0);
+  if (std::exchange(in_own_bulk_, false)) report_late(end_bulk_insert());
 }
 
 // LOAD DATA with IGNORE, LOCAL or REPLACE. Only its answer tells of the rows in the way, so they can be found late.

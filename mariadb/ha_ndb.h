@@ -185,6 +185,7 @@ class ha_ndb : public CostedHandler, private Participant {
   bool may_collect_cascades(Step::Kind kind);
   bool report_refusal(const Step& step, int status, const Failure& failure);
   int end_changes();
+  void report_late(int status);
   int status_of(const Step& step, const Failure& failure);
   Result<uint> key_in_the_way(const Step& step, client::Lock lock);
   bool may_collect_insert() const;

@@ -168,8 +168,15 @@ int ha_ndb::end_changes() {
   Failure failure = session_->awaits_verdict(*this) && !ha_thd()->is_error() ? session_->flush() : Failure{};
   if (Failure raised = raise_counter(); !failure) failure = std::move(raised);
   const int status = failure ? fail(failure) : 0;
-  if (status != 0 && !ha_thd()->is_error()) print_error(status, 0);  // MariaDB ignores the result
+  report_late(status);
   return status;
+}
+
+// For a call whose result MariaDB ignores.
+void ha_ndb::report_late(int status) {
+  if (status == 0) return;
+  if (!ha_thd()->is_error()) print_error(status, 0);
+  session_->keep_late_error();
 }
 
 // The only row of an autocommitted INSERT travels with the commit, unless somebody learns its fate earlier.

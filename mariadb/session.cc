@@ -363,6 +363,7 @@ void Session::end_transaction() {
 }
 
 int Session::prepare() {
+  NDB_CHECK(!late_error_.is_pending());
   Failure failure = x_.failed() ? Failure{Error::txn_aborted, {}} : flush();
   if (!failure) failure = explain(x_.flush_deferred());
   return failure ? fail(failure) : 0;
@@ -384,6 +385,7 @@ Failure Session::commit_statement() {
 }
 
 int Session::commit(bool all) {
+  NDB_CHECK(!late_error_.is_pending());
   const bool ends = all || !in_transaction();
   const Failure failure = ends ? commit_transaction() : commit_statement();
   if (failure) {
@@ -403,6 +405,7 @@ int Session::commit(bool all) {
 }
 
 int Session::roll_back(bool all) {
+  late_error_.restore(thd_);
   if (thd_->is_error()) thd_->set_row_count_func(-1);  // MariaDB may have counted rows that were refused late
   if (all || !in_transaction()) {
     end_transaction();

@@ -18,6 +18,7 @@
 #include "handler/table.h"
 #include "handler/write_effects.h"
 #include "held_answer.h"
+#include "late_error.h"
 
 namespace ndb::mariadb {
 
@@ -89,6 +90,7 @@ class Session {
   Failure settle(const Failure& failure);  // after any other call that may have sent collected writes
   Failure commit_part();                   // of a load that exceeds what one transaction may write
   int fail(const Failure& failure);        // reports it, and tells the server if the transaction is lost
+  void keep_late_error() { late_error_.keep(thd_); }
 
   // The calls of a handlerton; `all`: for the transaction, else for the statement.
   int prepare();
@@ -115,6 +117,7 @@ class Session {
 
   THD* thd_;
   std::optional<HeldAnswer> held_answer_;
+  LateError late_error_;
   std::shared_ptr<client::Cluster> cluster_;
   std::uint64_t pool_generation_ = 0;
   Version known_version_ = 0;
