@@ -48,7 +48,7 @@ void set_transaction_calls(handlerton* engine) {
 
 void set_calls(handlerton* engine) {
   engine->create = [](handlerton* h, TABLE_SHARE* share, MEM_ROOT* root) -> ::handler* {
-    if (is_temporary_table(share)) return new_temporary_handler(h, share, root);
+    if (is_temporary_table(share) && !check_temporary_table(*share)) return new_temporary_handler(share, root);
     if (share != nullptr && share->sequence != nullptr) return new_sequence_handler(h, share, root);
     return new (root) GuardedHandler(h, share);
   };

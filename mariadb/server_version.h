@@ -74,18 +74,6 @@ class CostedHandler : public ::handler, protected Costs {
   }
 };
 
-// The base of a handler that passes its calls on to another.
-class WrappingHandler : public ::handler {
- public:
-  using ::handler::handler;
-  void column_bitmaps_signal() final { wrapped().column_bitmaps_signal(); }
-  double scan_time() final { return wrapped().scan_time(); }
-  double read_time(uint key, uint ranges, ha_rows rows) final { return wrapped().read_time(key, ranges, rows); }
-
- private:
-  virtual ::handler& wrapped() = 0;
-};
-
 #else
 
 using DatabaseToList = const LEX_CSTRING;
@@ -170,16 +158,6 @@ class CostedHandler : public ::handler, protected Costs {
     return {0, pages * kPageMilliseconds};
   }
   bool weighs_ranges_ = false;
-};
-
-// The server derives its costs from the statistics of the wrapped handler.
-class WrappingHandler : public ::handler {
- public:
-  using ::handler::handler;
-  void column_bitmaps_signal(bool for_update) final { wrapped().column_bitmaps_signal(for_update); }
-
- private:
-  virtual ::handler& wrapped() = 0;
 };
 
 #endif

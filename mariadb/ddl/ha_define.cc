@@ -17,6 +17,7 @@
 #include "server_image.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
+#include "temporary_table.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -27,6 +28,7 @@ bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & 
 
 int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   THD* thd = ha_thd();
+  if (is_temporary_table(form->s)) return report(thd, check_temporary_table(*form->s));  // others have a local handler
   const TABLE_LIST* source = thd->lex->query_tables;
   const bool alters = thd->lex->sql_command != SQLCOM_CREATE_TABLE && thd->lex->sql_command != SQLCOM_CREATE_SEQUENCE &&
                       source != nullptr && source->table != nullptr;
