@@ -14,6 +14,7 @@
 #include "os/files.h"
 #include "renames.h"
 #include "replica_position.h"
+#include "schema/server_image.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -103,19 +104,25 @@ my_bool collect_share(void* element, void* shares) {
   return failed ? TRUE : FALSE;
 }
 
-}  // namespace
-
-void forget_share(THD* thd, const TableName& open) {
+// Loads the definition into MariaDB's cache, unless it is there or has an error.
+template <class Use>
+void use_share(THD* thd, const TableName& open, const Use& use) {
   const LEX_CSTRING database = lex_string(open.database), name = lex_string(open.table);
   TABLE_LIST list;
   list.init_one_table(&database, &name, nullptr, TL_READ);
   Dummy_error_handler quiet;
   thd->push_internal_handler(&quiet);
   if (TABLE_SHARE* share = tdc_acquire_share(thd, &list, GTS_TABLE | GTS_VIEW)) {
-    share->tdc->flush_unused(true);
+    use(*share);
     tdc_release_share(share);
   }
   thd->pop_internal_handler();
+}
+
+}  // namespace
+
+void forget_share(THD* thd, const TableName& open) {
+  use_share(thd, open, [](TABLE_SHARE& share) { share.tdc->flush_unused(true); });
 }
 
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
@@ -146,6 +153,9 @@ int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, 
   for (const meta::Table* t : tables_in(**catalog, place.cluster_database())) {
     const TableName name = TableName::of(*t);
     if (is_copy(*t) || is_object_table(name) || (for_position && is_position_of_another_server(name.table))) continue;
+    // SHOW FULL TABLES recognises a sequence only by a cached definition.
+    if (thd->lex->sql_command == SQLCOM_SHOW_TABLES && schema::is_sequence(*t))
+      use_share(thd, name, [](TABLE_SHARE&) {});
     if (name.database == place.database && result->add_table(name.table.c_str(), name.table.size())) return 1;
   }
   return 0;
@@ -165,9 +175,9 @@ void remove_own_frm(const char* path) {
   if (!os::exists(file)) return;
   char name[NAME_CHAR_LEN + 1];
   LEX_CSTRING engine{name, 0};
-  if (type_in_frm(current_thd, const_cast<char*>(file.c_str()), &engine) == TABLE_TYPE_NORMAL &&
-      (same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb")))
-    (void)os::remove_file(file);
+  const Table_type type = type_in_frm(current_thd, const_cast<char*>(file.c_str()), &engine);
+  if (type != TABLE_TYPE_NORMAL && type != TABLE_TYPE_SEQUENCE) return;
+  if (same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb")) (void)os::remove_file(file);
 }
 
 void remove_frm_afterwards(THD* thd, const char* path) {
@@ -189,6 +199,18 @@ bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
                           : share.write_frm_image(reinterpret_cast<const uchar*>(known.frm.data()), known.frm.size());
   free_table_share(&share);
   return !failed;
+}
+
+Failure LockedTableFile::lock(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
+  if (open.tmp_table != NO_TMP_TABLE) return {};
+  if (thd->lex->sql_command != SQLCOM_LOCK_TABLES && thd->locked_tables_mode != LTM_LOCK_TABLES) return {};
+  exists_ = write_own_frm(thd, open, known);
+  if (!exists_) return {Error::os_failed, "the server cannot write the table's definition"};
+  return {};
+}
+
+void LockedTableFile::unlock(const TABLE_SHARE& open) {
+  if (std::exchange(exists_, false)) remove_own_frm(open.normalized_path.str);
 }
 
 LocalAlteration::LocalAlteration(const TABLE_SHARE& share) : path_(view_of(share.normalized_path)) {

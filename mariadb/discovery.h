@@ -13,11 +13,21 @@ int discover_table_existence(handlerton* engine, const char* database, const cha
 // MariaDB writes an .frm file in ALTER TABLE, which would hide later changes by other servers.
 void remove_own_frm(const char* path);
 void remove_frm_afterwards(THD* thd, const char* path);  // when the statement ends, unless the table is locked then
-// A table has such a file while LOCK TABLES holds it. Without one, MariaDB's DROP TABLE would wait for its own session.
 bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known);
 void forget_share(THD* thd, const TableName& open);  // of a table or a view; the next statement opens it anew
 // Makes MariaDB forget the definitions that have changed in the cluster.
 void forget_old_definitions(THD* thd);
+
+// The .frm file of a table or sequence under LOCK TABLES. Without one, MariaDB's DROP would wait for its own session.
+class LockedTableFile {
+ public:
+  Failure lock(THD* thd, const TABLE_SHARE& open, const KnownTable& known);  // MariaDB locks it for writing
+  void unlock(const TABLE_SHARE& open);
+  bool exists() const { return exists_; }
+
+ private:
+  bool exists_ = false;
+};
 
 // An ALTER TABLE of this server, while it runs. To discover a table again, MariaDB waits for an exclusive lock on its
 // name. A transaction that did so now would deadlock with the ALTER TABLE, which might lose after its job was done.

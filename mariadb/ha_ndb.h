@@ -4,6 +4,7 @@
 
 #include "cursor.h"
 #include "direct_update.h"
+#include "discovery.h"
 #include "foreign_keys.h"
 #include "handler/conflict_probe.h"
 #include "load_parts.h"
@@ -224,8 +225,8 @@ class ha_ndb : public CostedHandler, private Participant {
 
   bool stands_in_ = false;  // for the second table of an ALTER TABLE that has needed none
   bool is_copy_ = false;    // that ALTER TABLE fills (table_copy.h)
-  bool has_frm_ = false;    // for LOCK TABLES (discovery.h)
   bool outdated_ = false;   // and cannot be discovered again now (discovery.h)
+  LockedTableFile locked_file_;
   partition_info* hidden_partitions_ = nullptr;
   std::function<void()> undo_disguise_;
   std::unique_ptr<Binding> binding_;

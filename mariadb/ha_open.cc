@@ -127,17 +127,15 @@ THR_LOCK_DATA** ha_ndb::store_lock(THD*, THR_LOCK_DATA** to, thr_lock_type type)
 int ha_ndb::external_lock(THD* thd, int type) {
   if (type == F_UNLCK) {
     cursor_.reset();
-    if (std::exchange(has_frm_, false)) remove_own_frm(table_share->normalized_path.str);
+    locked_file_.unlock(*table_share);
     if (Session* session = Session::existing(thd)) session->unlock_tables_if_done();
     return 0;
   }
   if (const int error = start_stmt(thd, lock_type_)) return error;
   if (const Failure failure = Session::of(thd).lock_tables_if_asked()) return report_change(thd, failure);
-  if (type != F_WRLCK || table_share->tmp_table != NO_TMP_TABLE ||
-      (thd->lex->sql_command != SQLCOM_LOCK_TABLES && thd->locked_tables_mode != LTM_LOCK_TABLES))
-    return 0;
-  has_frm_ = write_own_frm(thd, *table_share, binding_->known());
-  return has_frm_ ? 0 : report(thd, {Error::os_failed, "the server cannot write the table's definition"});
+  if (type != F_WRLCK) return 0;
+  const Failure failure = locked_file_.lock(thd, *table_share, binding_->known());
+  return failure ? report(thd, failure) : 0;
 }
 
 int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {

@@ -139,6 +139,7 @@ class SequenceHandler final : public ha_ndb {
       const auto known = dictionary().find(TableName::of_path(path));
       if (!known) return known.failure();
       if ((*known)->table.definition().columns.size() != SequenceState::kNumbers + 1) return {Error::no_such_table, {}};
+      known_ = *known;
       row_.emplace((*known)->table);
       ref_length = 1;
       return {};
@@ -148,7 +149,14 @@ class SequenceHandler final : public ha_ndb {
   int extra(ha_extra_function) override { return 0; }
   int info(uint) override { return stats.records = 1, 0; }
   int external_lock(THD* thd, int type) override {
-    return run([&] { return type == F_WRLCK ? begin_statement(*thd) : end_statement(); });
+    return run([&] {
+      if (type != F_WRLCK) {
+        file_.unlock(*table_share);
+        return end_statement();
+      }
+      if (Failure failure = file_.lock(thd, *table_share, *known_)) return failure;
+      return begin_statement(*thd);
+    });
   }
 
   int rnd_init(bool) override { return is_read_ = false, 0; }
@@ -248,6 +256,8 @@ class SequenceHandler final : public ha_ndb {
     return written.numbers().front() != sequence.reserved_until;
   }
 
+  std::shared_ptr<const KnownTable> known_;
+  LockedTableFile file_;
   std::optional<SequenceRow> row_;
   bool is_read_ = false, may_draw_ = false;
 };

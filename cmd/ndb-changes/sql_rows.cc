@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kStatementBytes = 256 << 10, kLongPieceBytes = 256 << 10, kUuidBytes = 16;
 
-bool is_sequence(const meta::Table& t) { return schema::server_knowledge(t) == schema::kSequenceKnowledge; }
+using schema::is_sequence;
 
 std::vector<std::uint16_t> shown_columns(const meta::Table& t) {
   std::vector<std::uint16_t> shown;

@@ -158,7 +158,7 @@ Failure ha_ndb::begin_to_leave() {
   if (!keep_writers_out(*table)) return {Error::cancelled, {}};
   if (Failure f = TableCopy::begin(*table, definition()).failure()) return f;
   if (Failure f = note_departure(thd, *table_share, definition().id)) return f;
-  has_frm_ = false;
+  locked_file_ = {};
   remove_frm_afterwards(thd, table_share->normalized_path.str);
   return write_own_frm(thd, *table_share, binding_->known())
              ? Failure{}

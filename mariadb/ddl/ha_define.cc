@@ -12,9 +12,11 @@
 #include "local_tables.h"
 #include "meta/names.h"
 #include "renames.h"
+#include "schema/server_image.h"
 #include "schema_client.h"
 #include "sequence.h"
 #include "server_image.h"
+#include "spared_triggers.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
 #include "temporary_table.h"
@@ -23,6 +25,13 @@ namespace ndb::mariadb {
 namespace {
 
 bool checks_foreign_keys(const THD* thd) { return (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0; }
+
+// MariaDB tells a sequence from a table by its .frm file, and leaves the decision to the engine if there is none.
+int refuse_as_no_sequence(THD* thd, const TableName& name) {
+  if (thd->lex->if_exists()) return ENOENT;
+  my_error(ER_NOT_SEQUENCE2, MYF(0), fmt::format("{}.{}", name.database, name.table).c_str());
+  return kReported;
+}
 
 }  // namespace
 
@@ -72,6 +81,10 @@ int drop_table(handlerton* engine, const char* path) {
   const auto catalog = dictionary().catalog();
   if (!known || !catalog || (*known)->engine != engine) return ENOENT;
   const meta::Table& t = (*known)->table.definition();
+  if (thd->lex->sql_command == SQLCOM_DROP_SEQUENCE && !schema::is_sequence(t)) {
+    spare_triggers(thd, TableName::of(t));
+    return refuse_as_no_sequence(thd, TableName::of(t));
+  }
   const auto goes_too = [&](const std::string& name) {
     const meta::Table* child = (*catalog)->table(name);
     return child == nullptr || child->database == t.database;
@@ -80,6 +93,7 @@ int drop_table(handlerton* engine, const char* path) {
   const Failure failure =
       SchemaClient(thd).drop(t, !t.children.empty() && (with_database || !checks_foreign_keys(thd)));
   if (failure.error == Error::no_such_table) return ENOENT;
+  if (failure) spare_triggers(thd, TableName::of(t));
   if (failure.error == Error::row_referenced) return HA_ERR_ROW_IS_REFERENCED;
   return failure ? report_change(thd, failure) : 0;
 }

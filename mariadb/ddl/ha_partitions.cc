@@ -120,7 +120,7 @@ void ha_ndb::end_disguise() {
 bool ha_ndb::rebuild_partitions(const Alter_info& statement) {
   THD* thd = ha_thd();
   if (!named_partitions(statement, *table) || optimize(thd, nullptr) != HA_ADMIN_OK) return false;
-  if (has_frm_) after_statement(thd, [this, thd] { write_own_frm(thd, *table_share, binding_->known()); });
+  if (locked_file_.exists()) after_statement(thd, [this, thd] { write_own_frm(thd, *table_share, binding_->known()); });
   return true;
 }
 

@@ -23,18 +23,6 @@ bool is_system_database(std::string_view name) {
   return std::ranges::any_of(kNames, [&](std::string_view system) { return same_name(name, system); });
 }
 
-bool is_local_table(const TableName& name) {
-  constexpr std::size_t kEngineByte = 3;
-  char path[FN_REFLEN + 1], head[kEngineByte + 1] = {};
-  build_table_filename(path, sizeof path - 1, name.database.c_str(), name.table.c_str(), reg_ext, 0);
-  if (!std::ifstream(path).read(head, sizeof head) || !is_binary_frm_header(reinterpret_cast<uchar*>(head)))
-    return false;
-  const auto is_of = [&](const handlerton* engine) {
-    return engine != nullptr && head[kEngineByte] == engine->db_type;
-  };
-  return !is_of(ndbcluster_hton) && !is_of(ndb_hton);
-}
-
 bool names_an_engine(const LEX& lex) {
   return lex.sql_command == SQLCOM_CREATE_TABLE || lex.sql_command == SQLCOM_CREATE_SEQUENCE ||
          (lex.sql_command == SQLCOM_ALTER_TABLE && (lex.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0);
@@ -70,6 +58,18 @@ bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {
   return !is_system_database(name) && (name == meta::kDefaultDatabase || find_database(catalog, name) != nullptr);
 }
 
+bool is_local_table(const TableName& name) {
+  constexpr std::size_t kEngineByte = 3;
+  char path[FN_REFLEN + 1], head[kEngineByte + 1] = {};
+  build_table_filename(path, sizeof path - 1, name.database.c_str(), name.table.c_str(), reg_ext, 0);
+  if (!std::ifstream(path).read(head, sizeof head) || !is_binary_frm_header(reinterpret_cast<uchar*>(head)))
+    return false;
+  const auto is_of = [&](const handlerton* engine) {
+    return engine != nullptr && head[kEngineByte] == engine->db_type;
+  };
+  return !is_of(ndbcluster_hton) && !is_of(ndb_hton);
+}
+
 void substitute_engine(THD* thd, const char* database) {
   if (thd == nullptr || !names_an_engine(*thd->lex) || settings::local_tables(thd) != settings::LocalTables::ndb)
     return;
@@ -78,8 +78,9 @@ void substitute_engine(THD* thd, const char* database) {
   if (is_engine_substituted(thd) || database == nullptr || thd->lex->tmp_table() || is_system_database(database) ||
       !is_substituted(requested_engine(thd)))
     return;
-  substituting_query = thd->query_id;
   system_variables& session = thd->variables;
+  if (session.enforced_table_plugin != nullptr && !is_ours(plugin_hton(session.enforced_table_plugin))) return;
+  substituting_query = thd->query_id;
   after_statement(thd, [&session, mode = session.sql_mode, enforced = session.enforced_table_plugin] {
     session.sql_mode |= mode & MODE_NO_ENGINE_SUBSTITUTION;
     session.enforced_table_plugin = enforced;

@@ -2,14 +2,15 @@
 #pragma once
 #include "server.h"
 
-#include "meta/catalog.h"
+#include "dictionary.h"
 
 namespace ndb::mariadb {
 
 bool is_shared_database(const meta::Catalog& catalog, std::string_view name);  // and no system database
+bool is_local_table(const TableName& name);                                    // this server has it in another engine
 
-// Makes the present CREATE or ALTER TABLE use NDB instead of InnoDB, MyISAM or Aria, if the session wants that.
-// It works at any call of the engine before MariaDB checks the table's engine.
+// Makes the present CREATE or ALTER TABLE use NDB instead of InnoDB, MyISAM or Aria, if the session wants that and
+// enforce_storage_engine allows it. It works at any call of the engine before MariaDB checks the table's engine.
 // `database`: of the new table. CREATE .. SELECT takes that table off the statement's list.
 void substitute_engine(THD* thd, const char* database = nullptr);
 bool is_engine_substituted(const THD* thd);

@@ -1,8 +1,10 @@
 #include "triggers.h"
 
 #include "connections.h"
+#include "local_tables.h"
 #include "meta/features.h"
 #include "meta/names.h"
+#include "spared_triggers.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -16,6 +18,11 @@ std::string state_of_trigger(const TriggerParts& parts) {
   Writer w;
   put_row(parts, w);
   return std::string(w.view());
+}
+
+// ALTER TABLE has moved it to another engine of this server, where its triggers go on as local ones.
+bool has_left_cluster(const TableName& table, const meta::Catalog& catalog) {
+  return find_table(catalog, table) == nullptr && is_local_table(table);
 }
 
 // Empty: there are no more, or this server may not read them.
@@ -53,6 +60,7 @@ void Triggers::note_subject(const ObjectName& trigger, Bytes state, const meta::
 
 // One whose table has gone or has another name still counts, until it has followed.
 Result<Objects> Triggers::read(const meta::Catalog& catalog) {
+  const auto complete = await_spared_triggers();
   Objects all;
   for (const std::string& database : shared_databases(catalog)) {
     for (const std::string& table : names_in(database, TRG_EXT)) {
@@ -83,6 +91,7 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catal
     if (Failure f = keep_definition_still(thd_, table.first, table.second)) return f;
   }
   for (const auto& [table, own] : by_table) {
+    if (has_left_cluster({table.first, table.second}, catalog)) continue;
     const auto before = read_triggers(thd_, {table.first, table.second});
     if (!before) return before.failure();
     TableTriggers now = *before;
