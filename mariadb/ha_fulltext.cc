@@ -2,7 +2,7 @@
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
-#include "handler/text_search.h"
+#include "handler/text_hits.h"
 #include "shortcuts.h"
 
 namespace ndb::mariadb {
@@ -12,10 +12,7 @@ using ndb::handler::TextSearch;
 // The rows that one MATCH has found. MariaDB owns it, and may close it after the table.
 class ha_ndb::TextMatches final : public FT_INFO {
  public:
-  TextMatches(ha_ndb& owner, std::size_t index, ndb::handler::CommittedRows searched, std::vector<TextSearch::Hit> hits)
-      : FT_INFO{&calls_}, owner_(owner), index_(index), searched_(std::move(searched)), hits_(std::move(hits)) {
-    for (const TextSearch::Hit& hit : hits_) ranks_.emplace(hit.key, hit.rank);
-  }
+  TextMatches(ha_ndb& owner, ndb::handler::TextHits hits) : FT_INFO{&calls_}, owner_(owner), hits_(std::move(hits)) {}
 
   void rewind() {
     next_ = 0;
@@ -25,7 +22,7 @@ class ha_ndb::TextMatches final : public FT_INFO {
   int read(uchar* record) {
     while (next_ < hits_.size()) {
       const Result<std::string> image = take_next();
-      const Result<bool> counts = image ? has_searched_text(*image) : image.failure();
+      const Result<bool> counts = image ? has_searched_text(next_ - 1, *image) : image.failure();
       if (!counts) return owner_.fail(counts.failure());
       if (*counts) return owner_.take(*image, record);
     }
@@ -52,7 +49,7 @@ class ha_ndb::TextMatches final : public FT_INFO {
       const std::size_t end = std::min(hits_.size(), next_ + std::clamp(next_, kFirstFetched, kMostFetched));
       std::vector<std::string> keys;
       for (std::size_t i = next_; i < end; i++) keys.push_back(hits_[i].key);
-      auto images = searched_.read_keys(owner_.cluster_table(), keys);
+      auto images = hits_.searched().read_keys(owner_.cluster_table(), keys);
       if (!images) return images.failure();
       fetched_.assign(std::move_iterator(images->begin()), std::move_iterator(images->end()));
     }
@@ -62,26 +59,18 @@ class ha_ndb::TextMatches final : public FT_INFO {
     return image;
   }
 
-  // A locked or own row may have changed since the search. As in InnoDB, its new text counts only for later ones.
-  Result<bool> has_searched_text(Bytes image) const {
-    if (image.empty() || !reads_other_rows()) return !image.empty();
-    const client::Table& t = owner_.cluster_table();
-    store::KeyBuffer buffer;
-    std::string before;
-    if (Result<bool> found = searched_.read(t, t.shape().key_of(image, buffer), &before); !found || !*found)
-      return found;
-    return std::ranges::all_of(t.definition().fulltext[index_].columns, [&](std::uint16_t column) {
-      return t.shape().get(before, column).bytes == t.shape().get(image, column).bytes;
-    });
+  Result<bool> has_searched_text(std::size_t place, Bytes image) const {
+    if (image.empty()) return false;
+    return reads_other_rows() ? hits_.has_searched_text(place, image) : true;
   }
 
   float rank_of_current_row() const {
     if (owner_.current_.empty()) return 0;
-    store::KeyBuffer buffer;
-    const auto found = ranks_.find(owner_.cluster_table().shape().key_of(owner_.current_, buffer));
-    const Result<bool> counts = found != ranks_.end() ? has_searched_text(owner_.current_) : false;
+    const std::optional<std::size_t> place = hits_.place_of(owner_.current_);
+    if (!place) return 0;
+    const Result<bool> counts = has_searched_text(*place, owner_.current_);
     if (!counts) owner_.fail(counts.failure());
-    return counts && *counts ? found->second : 0;
+    return counts && *counts ? hits_[*place].rank : 0;
   }
 
   static float rank(FT_INFO* self) {
@@ -91,10 +80,7 @@ class ha_ndb::TextMatches final : public FT_INFO {
   static inline _ft_vft calls_{nullptr, [](FT_INFO* self, uchar*, uint) { return rank(self); }, destroy, rank, nullptr};
 
   ha_ndb& owner_;
-  const std::size_t index_;
-  const ndb::handler::CommittedRows searched_;
-  const std::vector<TextSearch::Hit> hits_;
-  std::unordered_map<Bytes, float> ranks_;
+  const ndb::handler::TextHits hits_;
   std::size_t next_ = 0;
   std::deque<std::string> fetched_;  // the rows of the next hits
 };
@@ -135,7 +121,12 @@ FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
   auto hits = search.run(text, mode, table_rows);
   if (hits.error() == Error::bad_definition) my_message(ER_PARSE_ERROR, hits.failure().text.c_str(), MYF(0));
   if (!hits) return fail(hits.failure()), nullptr;
-  return new TextMatches(*this, index, rows, std::move(*hits));
+  ndb::handler::TextHits present(x, cluster_table(), index, rows);
+  if (const Failure failure = present.assign(std::move(*hits))) {
+    fail(failure);
+    return nullptr;
+  }
+  return new TextMatches(*this, std::move(present));
 }
 
 int ha_ndb::ft_init() {
