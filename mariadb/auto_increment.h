@@ -9,12 +9,6 @@
 
 namespace ndb::mariadb {
 
-// What a new row needs to know if it is sent with others, and refused after MariaDB has gone on.
-struct RowNumber {
-  bool generated = false;
-  std::uint64_t insert_id = 0, least = 0;  // LAST_INSERT_ID() of the statement, and least(), before this row
-};
-
 // The connection through which a session reaches a table's numbers.
 class NumberSource {
  public:

@@ -141,8 +141,7 @@ Failure Cursor::go_on(const store::SortOrder* order, Bytes from_image, bool back
 // The scan has lost the rows that it was about to lock, so it cannot be restored from the middle.
 Failure Cursor::next() {
   if (at_end()) return {};
-  const Failure failure = rows_.next();
-  return arrive(rows_.locks() ? session_.settle(failure) : failure);
+  return arrive(rows_.next());
 }
 
 Failure Cursor::complete_row() {

@@ -28,8 +28,8 @@ void plan_for_limit(THD* thd) {
   LEX& statement = *thd->lex;
   ulonglong& gain = thd->variables.optimizer_join_limit_pref_ratio;
   if (gain != 0 || statement.sql_command != SQLCOM_SELECT || statement.query_tables == nullptr ||
-      statement.query_tables->next_global == nullptr || !has_limit(statement) || statement.uses_stored_routines() ||
-      !statement.stmt_var_list.is_empty())
+      statement.query_tables->next_global == nullptr || !has_limit(statement) ||
+      StatementTraits::of(thd).calls_routines || !statement.stmt_var_list.is_empty())
     return;
   for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
     if (t->derived == nullptr && (t->table == nullptr || !is_ours(t->table->file->ht))) return;
@@ -38,47 +38,79 @@ void plan_for_limit(THD* thd) {
   gain = kGainForLimit;
 }
 
-}  // namespace
-
 // Whether the columns of GROUP BY or DISTINCT begin an index, and have few values.
-bool ha_ndb::has_large_groups() const {
-  const SELECT_LEX* select = table->pos_in_table_list == nullptr ? nullptr : table->pos_in_table_list->select_lex;
-  if (select == nullptr || select->join == nullptr || summary_->rows < kLargeGroupRows) return false;
+bool has_large_groups(const Binding& binding, const Estimates& summary) {
+  const TABLE& form = binding.form();
+  const SELECT_LEX* select = form.pos_in_table_list == nullptr ? nullptr : form.pos_in_table_list->select_lex;
+  if (select == nullptr || select->join == nullptr || summary.rows < kLargeGroupRows) return false;
   std::set<const Binding::BoundField*> fields;
   for (const ORDER* term = select->join->group_list; term != nullptr; term = term->next)
-    fields.insert(binding_->field_of(*term->item));
+    fields.insert(binding.field_of(*term->item));
   if (fields.empty() && (select->join->select_distinct || select->with_sum_func)) {
     for (Item& item : items_of(select->item_list)) {
       auto* sum = item.type() == Item::SUM_FUNC_ITEM ? static_cast<Item_sum*>(&item) : nullptr;
       const bool is_of_distinct = sum != nullptr && sum->has_with_distinct() && sum->argument_count() == 1;
-      fields.insert(binding_->field_of(is_of_distinct ? sum->get_arg(0) : &item));
+      fields.insert(binding.field_of(is_of_distinct ? sum->get_arg(0) : &item));
     }
   }
   const auto parts = static_cast<uint>(fields.size());
-  const auto is_grouped = [&](const KEY_PART_INFO& part) { return fields.contains(binding_->bound(*part.field)); };
-  for (uint k = 0; k < table->s->keys && parts != 0; k++) {
-    const KEY& key = table->key_info[k];
-    if (binding_->key(k).order != nullptr && parts <= key.user_defined_key_parts &&
+  const auto is_grouped = [&](const KEY_PART_INFO& part) { return fields.contains(binding.bound(*part.field)); };
+  for (uint k = 0; k < form.s->keys && parts != 0; k++) {
+    const KEY& key = form.key_info[k];
+    if (binding.key(k).order != nullptr && parts <= key.user_defined_key_parts &&
         std::all_of(key.key_part, key.key_part + parts, is_grouped))
-      return rows_per_value(*summary_, key, binding_->key(k), parts) >= kLargeGroupRows;
+      return rows_per_value(summary, key, binding.key(k), parts) >= kLargeGroupRows;
   }
   return false;
 }
 
 // MariaDB asks for the statistics before it plans a statement.
-void ha_ndb::restrict_plans() {
+void restrict_plans(const Binding& binding, const Estimates& summary, const TableReader* reader) {
+  TABLE& form = binding.form();
   // A scan of the table locks many rows at once, and in the same order for all statements.
-  if (session_ != nullptr && row_lock() != client::Lock::none) table->covering_keys.clear_all();
-  if (ahead_ && !summary_->sample.empty()) plan_for_limit(ha_thd());
-  if (ahead_ && has_large_groups()) stats.block_size = kBlockBytesToSkip;
+  if (reader != nullptr && reader->row_lock() != client::Lock::none) form.covering_keys.clear_all();
+  const bool reads_ahead = reader != nullptr && reader->read_ahead() != nullptr;
+  if (reads_ahead && !summary.sample.empty()) plan_for_limit(form.in_use);
+  if (reads_ahead && has_large_groups(binding, summary)) form.file->stats.block_size = kBlockBytesToSkip;
   // Stored statistics of an empty table can still lead to a loose index scan, which takes the order for granted.
-  for (uint k = 0; k < table->s->keys; k++) {
-    if ((index_flags(k, MAX_REF_PARTS, true) & HA_READ_ORDER) == 0) table->keys_in_use_for_group_by.clear_bit(k);
+  for (uint k = 0; k < form.s->keys; k++) {
+    if ((form.file->index_flags(k, MAX_REF_PARTS, true) & HA_READ_ORDER) == 0)
+      form.keys_in_use_for_group_by.clear_bit(k);
   }
 }
 
+// The parts that both bounds share select their average of rows. Of those, a range of integers takes as many values as
+// it spans, and another range a fixed share.
+double rows_by_averages(const Binding& binding, const Estimates& summary, uint key, const key_range* first,
+                        const key_range* last) {
+  const KEY& info = binding.form().key_info[key];
+  uint equal = 0, at = 0;
+  const auto has = [&](const key_range* bound) { return bound != nullptr && bound->length > at; };
+  for (; has(first) && has(last); at += info.key_part[equal++].store_length) {
+    if (std::memcmp(first->key + at, last->key + at, info.key_part[equal].store_length) != 0) break;
+  }
+  double rows = rows_per_value(summary, info, binding.key(key), equal);
+  if (has(first) || has(last)) {
+    const KEY_PART_INFO& part = info.key_part[equal];
+    const FieldCodec& codec = binding.bound(*part.field)->codec;
+    const uint skip = part.null_bit != 0 ? 1 : 0;
+    const bool closed = has(first) && has(last) && (skip == 0 || (first->key[at] == 0 && last->key[at] == 0));
+    store::Value low, high;
+    if (closed && codec.form() == Form::integer && codec.read(first->key + at + skip, &low, nullptr) &&
+        codec.read(last->key + at + skip, &high, nullptr)) {
+      const double span = static_cast<double>(std::min(high.u - low.u, low.u - high.u)) + 1;
+      rows = std::min(rows / 2, span * rows_per_value(summary, info, binding.key(key), equal + 1));
+    } else {
+      rows /= closed ? 10 : 3;
+    }
+  }
+  return rows;
+}
+
+}  // namespace
+
 int ha_ndb::info(uint flags) {
-  if ((flags & HA_STATUS_ERRKEY) != 0) errkey = duplicate_key_;
+  if ((flags & HA_STATUS_ERRKEY) != 0) errkey = writer_ ? writer_->last_refusal().duplicate_key() : MAX_KEY;
   if ((flags & (HA_STATUS_VARIABLE | HA_STATUS_CONST)) != 0) {
     const bool for_people = (flags & HA_STATUS_TIME) != 0;
     auto summary = binding_->known().statistics->get(cluster_table(), for_people);
@@ -94,7 +126,7 @@ int ha_ndb::info(uint flags) {
         key.rec_per_key[p] = static_cast<ulong>(std::max(1.0, rows_per_value(*summary, key, binding_->key(k), p + 1)));
     }
     summary_ = std::move(summary);
-    if (!for_people) restrict_plans();
+    if (!for_people) restrict_plans(*binding_, *summary_, reader_ ? &*reader_ : nullptr);
   }
   if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr) {
     const auto next = NumberSource(ha_thd(), nullptr, cluster_table()).peek();
@@ -103,35 +135,8 @@ int ha_ndb::info(uint flags) {
   return 0;
 }
 
-// The parts that both bounds share select their average of rows. Of those, a range of integers takes as many values as
-// it spans, and another range a fixed share.
-double ha_ndb::rows_by_averages(uint key, const key_range* first, const key_range* last) const {
-  const KEY& info = table->key_info[key];
-  uint equal = 0, at = 0;
-  const auto has = [&](const key_range* bound) { return bound != nullptr && bound->length > at; };
-  for (; has(first) && has(last); at += info.key_part[equal++].store_length) {
-    if (std::memcmp(first->key + at, last->key + at, info.key_part[equal].store_length) != 0) break;
-  }
-  double rows = rows_per_value(*summary_, info, binding_->key(key), equal);
-  if (has(first) || has(last)) {
-    const KEY_PART_INFO& part = info.key_part[equal];
-    const FieldCodec& codec = binding_->bound(*part.field)->codec;
-    const uint skip = part.null_bit != 0 ? 1 : 0;
-    const bool closed = has(first) && has(last) && (skip == 0 || (first->key[at] == 0 && last->key[at] == 0));
-    store::Value low, high;
-    if (closed && codec.form() == Form::integer && codec.read(first->key + at + skip, &low, nullptr) &&
-        codec.read(last->key + at + skip, &high, nullptr)) {
-      const double span = static_cast<double>(std::min(high.u - low.u, low.u - high.u)) + 1;
-      rows = std::min(rows / 2, span * rows_per_value(*summary_, info, binding_->key(key), equal + 1));
-    } else {
-      rows /= closed ? 10 : 3;
-    }
-  }
-  return rows;
-}
-
 ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_range* last, page_range*) {
-  double rows = rows_by_averages(key, first, last);
+  double rows = rows_by_averages(*binding_, *summary_, key, first, last);
   const auto bound = [](const key_range* end) { return end == nullptr ? KeyBound{} : KeyBound::of(*end); };
   if (client::RangeOptions places; !summary_->sample.empty() && binding_->key(key).order != nullptr &&
                                    set_places(*binding_, key, {bound(first), bound(last)}, &places))
@@ -143,7 +148,7 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
 double ha_ndb::scan_cost() { return 4 * kRoundTripCost + static_cast<double>(stats.records) * kRowCost; }
 
 double ha_ndb::read_cost(uint key, uint ranges, ha_rows rows) {
-  const double trips = ahead_ && binding_->key(key).primary && ranges >= rows ? 1 : ranges;
+  const double trips = read_ahead() != nullptr && binding_->key(key).primary && ranges >= rows ? 1 : ranges;
   return trips * kRoundTripCost + static_cast<double>(rows) * kRowCost;
 }
 

@@ -9,10 +9,13 @@ namespace ndb::mariadb {
 
 using ndb::handler::TextSearch;
 
+namespace {
+
 // The rows that one MATCH has found. MariaDB owns it, and may close it after the table.
-class ha_ndb::TextMatches final : public FT_INFO {
+class TextMatches final : public FT_INFO {
  public:
-  TextMatches(ha_ndb& owner, ndb::handler::TextHits hits) : FT_INFO{&calls_}, owner_(owner), hits_(std::move(hits)) {}
+  TextMatches(TableReader& reader, Binding& binding, Session& session, ndb::handler::TextHits hits)
+      : FT_INFO{&calls_}, reader_(reader), binding_(binding), session_(session), hits_(std::move(hits)) {}
 
   void rewind() {
     next_ = 0;
@@ -23,8 +26,8 @@ class ha_ndb::TextMatches final : public FT_INFO {
     while (next_ < hits_.size()) {
       const Result<std::string> image = take_next();
       const Result<bool> counts = image ? has_searched_text(next_ - 1, *image) : image.failure();
-      if (!counts) return owner_.fail(counts.failure());
-      if (*counts) return owner_.take(*image, record);
+      if (!counts) return session_.fail(counts.failure());
+      if (*counts) return reader_.take(*image, record);
     }
     return HA_ERR_END_OF_FILE;
   }
@@ -33,23 +36,23 @@ class ha_ndb::TextMatches final : public FT_INFO {
   static constexpr std::size_t kFirstFetched = 16, kMostFetched = 64;
 
   bool reads_other_rows() const {
-    return owner_.lock_ != client::Lock::none ||
-           owner_.session_->transaction().changed(owner_.cluster_table().id()) != nullptr;
+    return reader_.row_lock() != client::Lock::none || session_.transaction().changed(binding_.table().id()) != nullptr;
   }
 
   // Empty: the row is gone.
   Result<std::string> take_next() {
-    if (reads_other_rows() || !allows(owner_.ha_thd(), Shortcut::batched_read)) {
+    if (reads_other_rows() || reader_.read_ahead() == nullptr) {
       fetched_.clear();
-      Cursor row(*owner_.binding_, *owner_.session_);
-      if (Failure f = row.by_primary_key(hits_[next_++].key, owner_.cursor_options(Extent::whole))) return f;
+      Cursor row(binding_, session_);
+      if (Failure f = row.by_primary_key(hits_[next_++].key, reader_.cursor_options(TableReader::Extent::whole)))
+        return f;
       return std::string(row.at_end() ? Bytes() : row.image());
     }
     if (fetched_.empty()) {
       const std::size_t end = std::min(hits_.size(), next_ + std::clamp(next_, kFirstFetched, kMostFetched));
       std::vector<std::string> keys;
       for (std::size_t i = next_; i < end; i++) keys.push_back(hits_[i].key);
-      auto images = hits_.searched().read_keys(owner_.cluster_table(), keys);
+      auto images = hits_.searched().read_keys(binding_.table(), keys);
       if (!images) return images.failure();
       fetched_.assign(std::move_iterator(images->begin()), std::move_iterator(images->end()));
     }
@@ -65,11 +68,11 @@ class ha_ndb::TextMatches final : public FT_INFO {
   }
 
   float rank_of_current_row() const {
-    if (owner_.current_.empty()) return 0;
-    const std::optional<std::size_t> place = hits_.place_of(owner_.current_);
+    if (reader_.current().empty()) return 0;
+    const std::optional<std::size_t> place = hits_.place_of(reader_.current());
     if (!place) return 0;
-    const Result<bool> counts = has_searched_text(*place, owner_.current_);
-    if (!counts) owner_.fail(counts.failure());
+    const Result<bool> counts = has_searched_text(*place, reader_.current());
+    if (!counts) session_.fail(counts.failure());
     return counts && *counts ? hits_[*place].rank : 0;
   }
 
@@ -79,24 +82,28 @@ class ha_ndb::TextMatches final : public FT_INFO {
   static void destroy(FT_INFO* self) { delete static_cast<TextMatches*>(self); }
   static inline _ft_vft calls_{nullptr, [](FT_INFO* self, uchar*, uint) { return rank(self); }, destroy, rank, nullptr};
 
-  ha_ndb& owner_;
+  TableReader& reader_;
+  Binding& binding_;
+  Session& session_;
   const ndb::handler::TextHits hits_;
   std::size_t next_ = 0;
   std::deque<std::string> fetched_;  // the rows of the next hits
 };
 
-static std::string in_lower_case(Bytes word) {
+std::string in_lower_case(Bytes word) {
   std::string lower(2 * word.size(), '\0');
   lower.resize(my_charset_utf8mb4_bin.casedn(word.data(), word.size(), lower.data(), lower.size()));
   return lower;
 }
 
+}  // namespace
+
 FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
   constexpr double kCountedRowsMax = 10'000;  // for the ranks; of more rows, an estimate does as well
   if (key == NO_SUCH_KEY) return my_error(ER_TABLE_HAS_NO_FT, MYF(0)), nullptr;
-  if (session_ == nullptr) session_ = &Session::of(ha_thd());
-  ndb::handler::Transaction& x = session_->transaction();
-  const bool needs_newest = lock_ != client::Lock::none && x.reads_moments();
+  Session& session = Session::of(ha_thd());
+  ndb::handler::Transaction& x = session.transaction();
+  const bool needs_newest = lock_.mode != client::Lock::none && x.reads_moments();
   const ndb::handler::CommittedRows rows =
       needs_newest ? ndb::handler::CommittedRows(x.cluster(),
                                                  std::make_shared<client::Snapshot>(x.cluster().snapshot_on_demand()))
@@ -126,7 +133,7 @@ FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
     fail(failure);
     return nullptr;
   }
-  return new TextMatches(*this, std::move(present));
+  return new TextMatches(reader(), *binding_, session, std::move(present));
 }
 
 int ha_ndb::ft_init() {

@@ -1,19 +1,15 @@
-// MariaDB's handler: one open table of one session. Its functions are in files by subject.
+// MariaDB's handler: one open table of one session. It has MariaDB's entry points, in files by subject, and the
+// binding to the cluster's table. What lasts for one statement is in a TableReader and a TableWriter.
 #pragma once
 #include "server.h"
 
-#include "cursor.h"
-#include "direct_update.h"
 #include "discovery.h"
-#include "foreign_keys.h"
-#include "handler/conflict_probe.h"
-#include "load_parts.h"
-#include "next_inserts.h"
-#include "read_ahead.h"
+#include "table_reader.h"
+#include "table_writer.h"
 
 namespace ndb::mariadb {
 
-class ha_ndb : public CostedHandler, private Participant {
+class ha_ndb : public CostedHandler {
  public:
   ha_ndb(handlerton* engine, TABLE_SHARE* share) : CostedHandler(engine, share) {}
 
@@ -52,17 +48,21 @@ class ha_ndb : public CostedHandler, private Participant {
                          ha_rkey_function how) override;
   int index_read_last_map(uchar* record, const uchar* key, key_part_map parts) override;
   int index_first(uchar* record) override;
-  int index_last(uchar* record) override { return read_range(record, {}, {}, true); }
+  int index_last(uchar* record) override;
   int index_next(uchar* record) override;
-  int index_prev(uchar* record) override { return step(record, true); }
+  int index_prev(uchar* record) override;
   int index_next_same(uchar* record, const uchar* key, uint length) override;
   int read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) override;
   int read_range_next() override;
   ha_rows records() override;
   int check(THD* thd, HA_CHECK_OPT*) override;
   const COND* cond_push(const COND* condition) override;
-  void cond_pop() override { filter_.clear(); }
-  ReadAhead* read_ahead() const { return ahead_.get(); }  // null: the statement reads row by row
+  void cond_pop() override {
+    if (reader_) reader_->set_filter({});
+  }
+  ReadAhead* read_ahead() const {
+    return reader_ ? reader_->read_ahead() : nullptr;
+  }  // null: the statement reads row by row
 
   // ---- ha_batch.cc: the rows of many keys in one round trip
   bool takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) override;
@@ -78,19 +78,16 @@ class ha_ndb : public CostedHandler, private Participant {
   int ft_read(uchar* record) override;
 
   // ---- ha_write.cc
+  TableWriter& writer();  // of the statement
   int write_row(const uchar* record) override;
   int update_row(const uchar* before, const uchar* after) override;
   int delete_row(const uchar* record) override;
   int direct_update_rows_init(List<Item>* fields) override;
   int direct_update_rows(ha_rows* changed, ha_rows* found) override;
-
-  // ---- ha_numbers.cc
   void get_auto_increment(ulonglong offset, ulonglong increment, ulonglong wanted, ulonglong* first,
                           ulonglong* reserved) override;
   void restore_auto_increment(ulonglong previous) override;
   void release_auto_increment() override;
-
-  // ---- ha_load.cc
   void start_bulk_insert(ha_rows rows, uint flags) override;
   int end_bulk_insert() override;
 
@@ -131,11 +128,12 @@ class ha_ndb : public CostedHandler, private Participant {
   int get_parent_foreign_key_list(THD* thd, List<FOREIGN_KEY_INFO>* list) override;
   bool referenced_by_foreign_key() const noexcept override;
 
- private:
-  const client::Table& cluster_table() const override { return binding_->table(); }
-  ndb::handler::Table& writes() override;
-  bool blame(const Step& step, const Failure& failure) override;
   const meta::Table& definition() const { return binding_->table().definition(); }
+  bool is_copy() const { return is_copy_; }
+
+ private:
+  const client::Table& cluster_table() const { return binding_->table(); }
+  TableReader& reader();
 
   Failure create_second_table(const char* path, TABLE& altered, const HA_CREATE_INFO& options);
   bool leaves_cluster() const;
@@ -151,77 +149,7 @@ class ha_ndb : public CostedHandler, private Participant {
   bool show_partitions();  // false: they were not hidden
   Failure bind();
   void leave_statement();
-  void forget_reads();
   int fail(const Failure& failure);
-
-  enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
-  Failure choose_lock(THD* thd);
-  client::Lock row_lock() const;
-  Cursor::Options cursor_options(Extent extent) const;
-  Cursor& cursor();
-  // Every row has to reach MariaDB through one of its wrappers ha_index_* and ha_rnd_*, which compute virtual columns,
-  // set the table's status and count. Ranges and batches therefore call a wrapper, and it calls back.
-  enum class Caller : std::uint8_t { server, range, batch, constant };
-  int begin_range(uchar* record, KeyBound first);
-  int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
-  int step(uchar* record, bool backwards);
-  int resume(uchar* record, const store::SortOrder* order, bool backwards);
-  int deliver(Failure failure, uchar* record);
-  int take(Bytes image, uchar* record);
-
-  class TextMatches;
-
-  void restrict_plans();
-  bool has_large_groups() const;
-  double rows_by_averages(uint key, const key_range* first, const key_range* last) const;
-
-  bool wants_join_buffer(uint key) const;
-  Failure fetch_batch(const Cursor::Options& options);
-  int next_batched();
-
-  int write(Step step, bool collects);
-  bool refers_to_itself() const;
-  bool may_report_later() const;
-  bool may_collect_refusable() const;
-  bool may_collect_cascades(Step::Kind kind);
-  bool report_refusal(const Step& step, int status, const Failure& failure);
-  int end_changes();
-  void report_late(int status);
-  int status_of(const Step& step, const Failure& failure);
-  Result<uint> key_in_the_way(const Step& step, client::Lock lock);
-  bool may_collect_insert() const;
-  bool refills_own_gap(Bytes image) const;
-  int encode_new_row(const uchar* record);
-
-  // ha_upsert.cc
-  enum class Fate : std::uint8_t { unknown, duplicate, accepted };  // of a new row, by its keys
-  ndb::handler::ConflictProbe* conflict_probe();                    // null: no fate can be foreseen
-  Result<Fate> foresee_fate(Bytes image, const RowNumber& number);
-  Fate known_fate(const ndb::handler::ConflictProbe::ValueOf& row);
-
-  NumberSource number_source() const;
-  int write_numbered_row(const uchar* record);
-  bool is_taken(const RowNumber& number, int status) const;
-  bool may_learn_fate_later(Bytes image, const RowNumber& number) const;
-  Failure take_back_numbers(const Step& step, int status);
-  std::uint64_t number_in(Bytes image) const;
-  void note_given(Bytes image);
-  RowNumber present_numbers() const;
-  int note_update(bool is_collected);
-  Failure raise_counter();
-
-  void start_own_bulk();
-  void end_own_bulk();
-  bool meets_conflicts_later(Bytes image) const;
-  int insert_step(Step step);
-  int insert_row(Bytes image, const RowNumber& number);
-  int send_part();
-
-  // ha_load_conflicts.cc
-  int load_row(Step step);
-  int load_later(Step step);
-  int write_waiting_rows();
-  int replace_rows_by(const Step& step);
 
   bool stands_in_ = false;  // for the second table of an ALTER TABLE that has needed none
   bool is_copy_ = false;    // that ALTER TABLE fills (table_copy.h)
@@ -232,37 +160,13 @@ class ha_ndb : public CostedHandler, private Participant {
   std::unique_ptr<Binding> binding_;
   std::uint64_t generation_ = 0;  // of the dictionary, when the binding was last checked
   std::shared_ptr<const Estimates> summary_;
+  AutoIncrement counter_;
+  ReadLock lock_;
+  std::string current_;  // the image of the row that was read last
 
   // Of the statement
-  Session* session_ = nullptr;
-  thr_lock_type lock_type_ = TL_READ;
-  std::unique_ptr<ReadAhead> ahead_;
-  std::optional<Cursor> cursor_;
-  std::unique_ptr<ndb::handler::ConflictProbe> probe_;
-  std::unique_ptr<NextInserts> next_inserts_;
-  std::map<Step::Kind, bool> collects_cascades_;
-  std::optional<ndb::handler::Table> writes_;
-  std::string current_;  // the image of the row that was read last
-  std::string filter_;
-  Caller caller_ = Caller::server;
-  client::Lock lock_ = client::Lock::none;  // of the rows that the statement reads
-  bool scan_begins_ = false, handles_duplicates_ = false, in_bulk_ = false, in_batches_ = false, keys_left_ = false;
-  bool in_own_bulk_ = false;
-  std::size_t keys_listed_ = 0;
-  range_id_t batch_range_ = nullptr;                    // of the row that was taken last
-  bool in_open_range_ = false;                          // the cursor is reading that range
-  std::size_t loaded_rows_ = 0, loaded_bytes_ = 0;      // of a load, since its last commit
-  std::uint64_t skipped_rows_ = 0, replaced_rows_ = 0;  // ... that MariaDB does not know of
-  std::deque<Step> waiting_;                            // ... whose keys are not locked yet
-  std::size_t waiting_bytes_ = 0;
-  bool expects_conflicts_ = true;
-  std::optional<LoadParts> parts_;
-  AutoIncrement numbers_;
-  Result<DirectUpdate::Counts> direct_ = DirectUpdate::Counts{};
-  Writer image_;
-  uint duplicate_key_ = MAX_KEY;
-  TablesAndKeys child_keys_;  // where a cascade may have made the duplicate
-  std::string error_text_;
+  std::optional<TableReader> reader_;
+  std::optional<TableWriter> writer_;
 };
 
 int drop_table(handlerton* engine, const char* path);

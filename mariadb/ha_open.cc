@@ -120,18 +120,18 @@ Failure ha_ndb::await_other_servers(std::optional<thr_lock_type> type) const {
 // ---- statements
 
 THR_LOCK_DATA** ha_ndb::store_lock(THD*, THR_LOCK_DATA** to, thr_lock_type type) {
-  if (type != TL_IGNORE && type != TL_UNLOCK) lock_type_ = type;
+  if (type != TL_IGNORE && type != TL_UNLOCK) lock_.type = type;
   return to;
 }
 
 int ha_ndb::external_lock(THD* thd, int type) {
   if (type == F_UNLCK) {
-    cursor_.reset();
+    if (reader_) reader_->close_cursor();
     locked_file_.unlock(*table_share);
     if (Session* session = Session::existing(thd)) session->unlock_tables_if_done();
     return 0;
   }
-  if (const int error = start_stmt(thd, lock_type_)) return error;
+  if (const int error = start_stmt(thd, lock_.type)) return error;
   if (const Failure failure = Session::of(thd).lock_tables_if_asked()) return report_change(thd, failure);
   if (type != F_WRLCK) return 0;
   const Failure failure = locked_file_.lock(thd, *table_share, binding_->known());
@@ -139,7 +139,7 @@ int ha_ndb::external_lock(THD* thd, int type) {
 }
 
 int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
-  lock_type_ = type;
+  lock_.type = type;
   // Under LOCK TABLES, MariaDB does not open the table again.
   if (thd->locked_tables_mode == LTM_LOCK_TABLES && discover_check_version() != 0)
     return report(thd, {Error::illegal_change, "another server has changed the locked table; run UNLOCK TABLES"});
@@ -148,52 +148,35 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   if (table->pos_in_table_list != nullptr && table->pos_in_table_list->partition_names != nullptr)
     return report(thd, unsupported("the selection of partitions"));
   Session& session = Session::of(thd);
-  if (session_ != &session) leave_statement();
-  session_ = &session;
   if (const Failure failure = session.join(ht)) return report(thd, failure);
-  if (const Failure failure = choose_lock(thd)) return report(thd, failure);
-  forget_reads();
-  if (allows(thd, Shortcut::batched_read)) ahead_ = std::make_unique<ReadAhead>(*binding_, session, cursor_);
-  if (lock_ != client::Lock::none) session.will_lock();
-  if (lock_ != client::Lock::none) session.note_use(definition().id);
+  if (const Failure failure = lock_.choose(thd, cluster_table())) return report(thd, failure);
+  reader_.reset();
+  TableReader& rows = reader();
+  if (allows(thd, Shortcut::batched_read)) rows.enable_read_ahead();
+  if (lock_.mode != client::Lock::none) {
+    session.will_lock();
+    session.note_use(definition().id);
+  }
   const Failure failure = leaves_cluster() ? begin_to_leave() : Failure{};
   return failure ? report_change(thd, failure) : 0;
 }
 
-void ha_ndb::forget_reads() {
-  cursor_.reset();
-  ahead_.reset();
-  probe_.reset();
-  next_inserts_.reset();
-  collects_cascades_.clear();
-  in_batches_ = false;
-}
-
 void ha_ndb::leave_statement() {
-  parts_.reset();
-  waiting_.clear();
-  numbers_.set_least(0);
-  forget_reads();
-  if (session_ != nullptr && session_ == Session::existing(current_thd)) session_->leave(*this);
-  writes_.reset();
+  reader_.reset();
+  SCOPE_EXIT([&] { writer_.reset(); });
+  if (writer_) writer_->close();
 }
 
 int ha_ndb::reset() {
   show_partitions();
   end_disguise();
   leave_statement();
-  if (get_lock_type() == F_UNLCK) session_ = nullptr;
-  filter_.clear();
-  handles_duplicates_ = in_bulk_ = in_own_bulk_ = false;
   return 0;
 }
 
 int ha_ndb::extra(ha_extra_function operation) {
-  if (operation == HA_EXTRA_IGNORE_DUP_KEY) handles_duplicates_ = true;
-  if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY) {
-    end_own_bulk();
-    handles_duplicates_ = false;
-  }
+  if (operation == HA_EXTRA_IGNORE_DUP_KEY && !stands_in_) writer().handle_duplicates(true);
+  if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY && writer_) writer_->handle_duplicates(false);
   if (operation == HA_EXTRA_ADD_CHILDREN_LIST && ha_thd()->lex->sql_command == SQLCOM_ALTER_TABLE) {
     substitute_engine(ha_thd());
     hide_partitions_from_foreign_keys();
@@ -219,7 +202,7 @@ bool ha_ndb::is_fatal_error(int error, uint flags) {
 }
 
 bool ha_ndb::get_error_message(int, String* text) {
-  text->append(error_text_.data(), error_text_.size());
+  if (writer_) text->append(lex_string(writer_->last_refusal().constraint()));
   return false;
 }
 

@@ -8,39 +8,13 @@
 #include "replica_position.h"
 #include "settings.h"
 #include "statement_hooks.h"
-#include "store/long_value.h"
 #include "table_copy.h"
+#include "table_writer.h"
 
 namespace ndb::mariadb {
-namespace {
 
-constexpr std::size_t kStepsRepeatedMax = 4096;
-constexpr Time kRepeatPause =
-    20 * kMillisecond;  // at most; two sessions that have blocked each other draw different ones
-
-bool is_fault_of_a_row(Error e) {
-  return e == Error::row_exists || e == Error::unique_violation || e == Error::no_parent_row ||
-         e == Error::row_referenced || e == Error::check_violation;
-}
-
-bool blame_in_its_row(THD* thd, const Step& step, const Failure& failure) {
-  Diagnostics_area& conditions = *thd->get_stmt_da();
-  const long present = conditions.set_current_row_for_warning(static_cast<long>(step.row));
-  const bool goes_on = step.table->blame(step, failure);
-  if (goes_on) conditions.set_current_row_for_warning(present);  // else the statement has ended at that row
-  return goes_on;
-}
-
-}  // namespace
-
-Session::Session(THD* thd) : thd_(thd) {
+Session::Session(THD* thd) : thd_(thd), buffer_(x_, [thd] { return settings::lock_wait_timeout(thd); }) {
   x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
-  x_.before_locks = [this] { return replays_ ? x_.flush() : settle(x_.flush()); };
-  x_.on_lock = [this](handler::Transaction::TakenLock lock) {
-    if (replays_) return;
-    repeatable_ = repeatable_ && locks_.size() < kStepsRepeatedMax;
-    if (repeatable_) locks_.push_back(std::move(lock));
-  };
 }
 
 Session::~Session() = default;
@@ -97,21 +71,13 @@ Failure Session::join(handlerton* engine) {
       return f;
     choose_isolation();
     had_moment_ = x_.has_moment();
-    repeatable_ = !x_.active() && !x_.has_snapshot();
+    buffer_.begin_statement(!in_transaction());
     in_statement_ = true;
+    has_failed_statement_ = false;
   }
   trans_register_ha(thd_, false, engine, 0);
   if (in_transaction()) trans_register_ha(thd_, true, engine, 0);
   return {};
-}
-
-void Session::leave(Participant& table) {
-  const auto uses = [&](const Step& step) { return step.table == &table; };
-  if (std::ranges::none_of(steps_, uses)) return;
-  if (const Failure f = flush()) fail(f);
-  repeatable_ = false;
-  steps_.clear();
-  sent_ = 0;
 }
 
 // Every engine gets this call, so a failure must wait for a statement that uses a table of this one.
@@ -170,155 +136,25 @@ std::uint64_t Session::table_lock() const {
   return copy_ != nullptr ? copy_->lock().id() : locked_tables_ != nullptr ? locked_tables_->id() : 0;
 }
 
-// ---- writes
+// ---- errors
 
-void Session::mark_statement() {
-  if (statement_ == 0 && in_transaction()) statement_ = x_.mark();
-}
-
-Failure Session::apply(const Step& step, bool collects) {
-  x_.begin();
-  x_.client().check_foreign_keys((thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0);
-  mark_statement();
-  if (collects && batch_ == 0) batch_ = x_.mark();
-  const handler::WriteOptions options{
-      .collects = collects, .patch = step.patch, .cascades_later = collects && step.cascades_later};
-  handler::Table& table = step.table->writes();
-  if (step.kind == Step::Kind::remove) return table.remove(step.key, options);
-  return (step.kind == Step::Kind::insert ? table.insert(step.image, options)
-                                          : table.update(step.key, step.image, options))
-      .failure();
-}
-
-Failure Session::write(Step step, bool collects, Bytes before) {
-  const bool changes_table = !steps_.empty() && steps_.back().table != step.table;
-  const handler::BatchOrder::Write ordered{&step.table->cluster_table(), before, step.image, step.refusable,
-                                           step.cascades_later};
-  const bool joins_batch =
-      collects && order_.admits(ordered) && !(changes_table && (step.refusable || refusable_ != nullptr));
-  if (Failure f = joins_batch ? Failure{} : flush()) return f;
-  if (step.table->cluster_table().definition().has_long_values() &&
-      step.image.find(store::kReferenceMark) != std::string::npos)
-    repeatable_ = false;  // a transaction that fails gives up its long values
-  step.row = thd_->get_stmt_da()->current_row_for_warning();
-  Failure failure = apply(step, collects);
-  while (failure && restore(failure)) failure = apply(step, collects);
-  if (failure && !collects) return settle(failure);
-  if (collects && step.refusable) refusable_ = step.table;
-  if (collects) order_.add(ordered);
-  steps_.push_back(std::move(step));
-  return settle(failure);
-}
-
-void Session::forget_claims() {
-  refusable_ = nullptr;
-  order_.clear();
-}
-
-Failure Session::flush() {
-  if (batch_ == 0) return {};
-  Failure failure = x_.flush();
-  while (failure && restore(failure)) failure = x_.flush();
-  return settle(failure);
-}
-
-Failure Session::flush_skippable() {
-  return !steps_.empty() && steps_.back().may_be_skipped && !steps_.back().refusable ? flush() : Failure{};
-}
-
-Failure Session::settle(const Failure& failure) {
-  if (failure) return explain(failure);
-  if (x_.has_collected()) return {};
-  forget_claims();
-  if (batch_ != 0) x_.release(std::exchange(batch_, 0));
-  repeatable_ = repeatable_ && steps_.size() < kStepsRepeatedMax;
-  if (!repeatable_) steps_.clear();
-  sent_ = steps_.size();
-  return {};
-}
-
-// A deferred write can meet a rule that is newer than its statement. That is not the fault of the present one.
-Failure Session::explain(const Failure& failure) {
-  if (failure.error == Error::txn_too_large && refusable_ != nullptr && x_.open())
-    return find_culprit(failure);  // by its cascades
-  if (!is_fault_of_a_row(failure.error)) return failure;
-  if (x_.failed() && x_.has_deferred()) return {Error::stale_view, failure.sentence()};
-  return batch_ != 0 ? find_culprit(failure) : failure;
-}
-
-Failure Session::find_culprit(const Failure& failure) {
-  std::vector<Step> batch(steps_.begin() + static_cast<std::ptrdiff_t>(sent_), steps_.end());
-  forget_claims();
-  repeatable_ = false;
-  steps_.clear();
-  sent_ = 0;
-  const handler::Transaction::Mark mark = std::exchange(batch_, 0);
-  if (x_.open()) x_.roll_back(mark);
-  for (const Step& step : batch) {
-    Failure own = x_.open() ? apply(step, false) : batch.size() == 1 ? failure : Failure{};
-    if (!own) continue;
-    if (!is_fault_of_a_row(own.error) || !blame_in_its_row(thd_, step, own)) return own;
+// A buffered write may be refused during any later call, even one about another table.
+void Session::blame_culprit() {
+  const handler::Verdict& culprit = buffer_.culprit();
+  if (!culprit || thd_->is_error()) return;
+  for (TableWriter* writer : writers_) {
+    if (writer->has_made(culprit->write)) return writer->blame(*culprit);
   }
-  return x_.open() && !batch.empty() ? Failure{} : failure;
 }
 
-Failure Session::commit_part() {
-  if (Failure f = flush()) return f;
-  if (Failure f = commit_transaction()) return f;
-  parts_++;
-  x_.end();
-  steps_.clear();
-  locks_.clear();
-  sent_ = statement_ = batch_ = 0;
-  repeatable_ = true;
-  return {};
-}
-
-// ---- temporary errors
-
-Failure Session::attempt(const std::function<Failure()>& read) {
-  Failure failure = read();
-  while (failure && restore(failure)) failure = read();
-  return settle(failure);
-}
-
-Failure Session::replay() {
-  SCOPE_VALUE(replays_, true);
-  x_.end();
-  statement_ = batch_ = 0;
-  sent_ = 0;
-  for (const handler::Transaction::TakenLock& lock : locks_) {
-    if (Failure f = x_.lock_again(lock)) return f;
-  }
-  for (const Step& step : steps_) {
-    if (Failure f = apply(step, false)) return f;
-  }
-  sent_ = steps_.size();
-  return {};
-}
-
-// True: the transaction is as it was before the call that has failed.
-bool Session::restore(const Failure& failure) {
-  for (Failure f = failure;
-       repeatable_ && is_temporary(f.error) && f.error != Error::unreachable && !ends_snapshot(f.error);) {
-    const Time now = os::monotonic_now();
-    if (first_failure_ == 0) first_failure_ = now;
-    if (now - first_failure_ >= settings::lock_wait_timeout(thd_) || x_.interrupted()) break;
-    x_.give_up();  // others may wait for its locks
-    cluster_->sleep(static_cast<Time>(os::random_seed() % kRepeatPause));
-    counters.repeated_statements++;
-    f = replay();
-    if (!f) return true;
-    if (!is_temporary(f.error)) x_.give_up();
-  }
-  return false;
-}
-
-int Session::fail(const Failure& failure) {
+int Session::fail(const Failure& cause) {
+  has_failed_statement_ = true;
+  blame_culprit();
+  const Failure failure = buffer_.explain(cause);
   const bool lost = x_.failed();
   if (lost) thd_->mark_transaction_to_rollback(true);
   const bool timed_out = failure.error == Error::lock_wait_timeout;
-  const bool waited = first_failure_ != 0 && failure.error == Error::lock_timeout;
+  const bool waited = buffer_.is_out_of_patience() && failure.error == Error::lock_timeout;
   const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index ||
                          (failure.error == Error::snapshot_table_changed && !had_moment_ && !x_.has_snapshot());
   const bool as_in_ndb = x_.has_snapshot() && ends_snapshot(failure.error);  // it ends the transaction
@@ -326,35 +162,22 @@ int Session::fail(const Failure& failure) {
   if (redefined ||
       (is_temporary(failure.error) && failure.error != Error::lock_timeout && failure.error != Error::deadlock))
     dictionary().refresh_if_in_contact(os::monotonic_now());
-  const int status =
-      report(thd_, x_.interrupted() && (timed_out || is_temporary(failure.error)) ? Failure{Error::cancelled, {}}
-                   : waited    ? Failure{Error::row_locked, failure.sentence()}
-                   : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
-                   : as_in_ndb ? Failure{Error::stale_view, failure.sentence()}
-                               : failure);
-  if (parts_ != 0 && thd_->lex->sql_command != SQLCOM_ALTER_TABLE && copy_ == nullptr) {
-    push_warning(thd_, Sql_condition::WARN_LEVEL_WARN, ER_WARNING_NOT_COMPLETE_ROLLBACK,
-                 "NDB commits a large load in parts: the rows of the earlier parts stay");
-  }
-  return status;
+  return report(thd_, x_.interrupted() && (timed_out || is_temporary(failure.error)) ? Failure{Error::cancelled, {}}
+                      : waited    ? Failure{Error::row_locked, failure.sentence()}
+                      : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
+                      : as_in_ndb ? Failure{Error::stale_view, failure.sentence()}
+                                  : failure);
 }
 
 // ---- ends
 
 void Session::end_statement() {
-  if (statement_ != 0 && x_.open()) x_.release(statement_);
-  statement_ = batch_ = 0;
-  forget_claims();
-  x_.end_statement();
-  steps_.clear();
-  locks_.clear();
-  sent_ = parts_ = 0;
-  first_failure_ = 0;
-  in_statement_ = repeatable_ = false;
+  if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
+  in_statement_ = false;
 }
 
 void Session::end_transaction() {
-  x_.end();
+  buffer_.end_transaction();
   x_.end_snapshot();
   snapshot_failure_ = {};
   has_level_ = false;
@@ -364,37 +187,18 @@ void Session::end_transaction() {
 
 int Session::prepare() {
   NDB_CHECK(!late_error_.is_pending());
-  Failure failure = x_.failed() ? Failure{Error::txn_aborted, {}} : flush();
-  if (!failure) failure = explain(x_.flush_deferred());
+  const Failure failure = buffer_.prepare();
   return failure ? fail(failure) : 0;
-}
-
-Failure Session::commit_transaction() {
-  // A commit that fails cannot say which of several inserts was at fault.
-  const auto batch = std::span(steps_).subspan(sent_);
-  const bool inserts = std::ranges::any_of(batch, [](const Step& s) { return s.kind == Step::Kind::insert; });
-  if (Failure f = inserts && batch.size() > 1 ? flush() : Failure{}) return f;
-  Failure failure = x_.commit(settings::durable(thd_));
-  while (failure && restore(failure)) failure = x_.commit(settings::durable(thd_));
-  return explain(failure);
-}
-
-Failure Session::commit_statement() {
-  const bool waits = batch_ != 0 && std::ranges::all_of(std::span(steps_).subspan(sent_), &Step::sure);
-  return waits && x_.defer(statement_) ? Failure{} : flush();
 }
 
 int Session::commit(bool all) {
   NDB_CHECK(!late_error_.is_pending());
   const bool ends = all || !in_transaction();
-  const Failure failure = ends ? commit_transaction() : commit_statement();
-  if (failure) {
+  if (const Failure failure = ends ? buffer_.commit(settings::durable(thd_)) : buffer_.end_statement()) {
+    const bool is_refused_row = !all && buffer_.culprit() && StatementTraits::of(thd_).commits_one_row;
     fail(failure);
     roll_back(all);
-    // The row of an INSERT has travelled with the commit. MariaDB would add a second error to that of the row.
-    const bool is_reported = !all && is_fault_of_a_row(failure.error) && thd_->lex->sql_command == SQLCOM_INSERT &&
-                             thd_->is_error() && !mysql_bin_log.is_open();
-    return is_reported ? 0 : HA_ERR_GENERIC;
+    return is_refused_row && thd_->is_error() ? 0 : HA_ERR_GENERIC;  // MariaDB would add a second error to the row's
   }
   if (ends) {
     end_transaction();
@@ -411,7 +215,7 @@ int Session::roll_back(bool all) {
     end_transaction();
     return 0;
   }
-  if (statement_ != 0 && x_.open()) x_.roll_back(statement_);
+  buffer_.roll_back_statement();
   if (x_.failed()) thd_->mark_transaction_to_rollback(true);
   end_statement();
   return 0;
@@ -421,18 +225,15 @@ int Session::set_savepoint(handler::Transaction::Mark* mark) {
   *mark = 0;
   if (cluster_ == nullptr || x_.has_snapshot()) return 0;
   choose_isolation();
-  if (const Failure f = flush()) return fail(f);
-  if (in_statement_) mark_statement();  // a trigger or a function sets it
-  repeatable_ = false;
-  *mark = x_.mark();
+  const Result<handler::WriteBuffer::Savepoint> savepoint = buffer_.set_savepoint();
+  if (!savepoint) return fail(savepoint.failure());
+  *mark = *savepoint;
   return 0;
 }
 
 int Session::roll_back_to(handler::Transaction::Mark mark) {
   if (mark == 0) return 0;
-  x_.roll_back(mark);
-  steps_.clear();
-  sent_ = batch_ = 0;
+  buffer_.roll_back_to(mark);
   return x_.failed() ? fail({Error::txn_aborted, {}}) : 0;
 }
 

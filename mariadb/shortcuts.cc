@@ -48,10 +48,37 @@ bool is_scalar_subquery(JOIN& join) {
   return typeid(*join.result) == typeid(select_singlerow_subselect) && join.fields_list.head()->name.str != nullptr;
 }
 
-}  // namespace
+// These three keep other items where RETURNING has its own.
+bool returns_rows(LEX& statement) {
+  const enum_sql_command command = statement.sql_command;
+  if (command == SQLCOM_UPDATE || command == SQLCOM_UPDATE_MULTI || command == SQLCOM_DELETE_MULTI) return false;
+  return statement.has_returning();
+}
 
-bool allows(THD* thd, Shortcut shortcut) {
-  if (!settings::takes_shortcuts(thd)) return false;
+bool loads_rows(enum_sql_command command) {
+  constexpr enum_sql_command kLoads[] = {SQLCOM_LOAD, SQLCOM_CREATE_TABLE, SQLCOM_ALTER_TABLE, SQLCOM_CREATE_INDEX,
+                                         SQLCOM_DROP_INDEX};
+  return std::ranges::count(kLoads, command) != 0;
+}
+
+bool has_many_new_rows(const LEX& statement) {
+  const enum_sql_command command = statement.sql_command;
+  if (command == SQLCOM_INSERT || command == SQLCOM_REPLACE) return statement.many_values.elements > 1;
+  return command == SQLCOM_INSERT_SELECT || command == SQLCOM_REPLACE_SELECT || command == SQLCOM_LOAD;
+}
+
+// Its own commit follows, and nothing else has to succeed before that.
+bool commits_at_once(THD& thd, const StatementTraits& traits) {
+  if (traits.is_logged || traits.calls_routines) return false;
+  return !thd.in_multi_stmt_transaction_mode() && thd.in_sub_stmt == 0;
+}
+
+bool is_plain_insert(const THD& thd) {
+  if (thd.lex->sql_command != SQLCOM_INSERT || thd.spcont != nullptr) return false;
+  return thd.lex->query_tables != nullptr && thd.lex->query_tables->next_global == nullptr;
+}
+
+bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
   LEX& statement = *thd->lex;
   const enum_sql_command command = statement.sql_command;
   const bool reads = is_query(*thd) || changes_rows(command);
@@ -60,7 +87,7 @@ bool allows(THD* thd, Shortcut shortcut) {
       return reads && settings::pushes_conditions(thd) && statement.limit_rows_examined == nullptr;
     case Shortcut::pushed_aggregate:
       return (is_query(*thd) || command == SQLCOM_INSERT_SELECT) && settings::pushes_aggregates(thd) &&
-             !observes_its_reads(statement) && !statement.uses_stored_routines();
+             !observes_its_reads(statement) && !traits.calls_routines;
     case Shortcut::pushed_count:
       return reads && !observes_its_reads(statement) && !skips_rows(statement);
     case Shortcut::projection:
@@ -73,11 +100,48 @@ bool allows(THD* thd, Shortcut shortcut) {
       return ((changes_rows(command) && command != SQLCOM_CREATE_TABLE) || command == SQLCOM_LOAD) &&
              !applies_binary_log(*thd);
     case Shortcut::top_rows:
-      return allows(thd, Shortcut::pushed_condition) && !observes_its_reads(statement);
+      return permits(thd, traits, Shortcut::pushed_condition) && !observes_its_reads(statement);
     case Shortcut::direct_update:
-      return command == SQLCOM_UPDATE;
+      return command == SQLCOM_UPDATE && commits_at_once(*thd, traits) && !thd->is_bulk_op();
   }
   return false;
+}
+
+}  // namespace
+
+StatementTraits StatementTraits::compute(THD* thd) {
+  LEX& statement = *thd->lex;
+  StatementTraits traits;
+  traits.calls_routines = statement.uses_stored_routines();
+  traits.is_logged = mysql_bin_log.is_open();
+  traits.is_load = loads_rows(statement.sql_command);
+  if (!settings::takes_shortcuts(thd)) return traits;
+  for (unsigned shortcut = 0; shortcut <= static_cast<unsigned>(Shortcut::direct_update); shortcut++) {
+    if (permits(thd, traits, static_cast<Shortcut>(shortcut))) traits.shortcuts_ |= 1U << shortcut;
+  }
+
+  if (!traits.allows(Shortcut::batched_write) || thd->in_sub_stmt != 0) return traits;
+  if (statement.sql_command == SQLCOM_END || returns_rows(statement)) return traits;
+  traits.late_inserts = true;
+  traits.commits_one_row = is_plain_insert(*thd) && commits_at_once(*thd, traits);
+
+  if (!traits.allows(Shortcut::late_verdict) || traits.calls_routines) return traits;
+  traits.late_changes = !statement.ignore && !thd->is_bulk_op();
+  traits.inserts_many = has_many_new_rows(statement);
+  // A subquery could read what REPLACE cascades to.
+  traits.late_conflicts = statement.sql_command == SQLCOM_LOAD && !traits.is_logged && statement.is_single_level_stmt();
+  return traits;
+}
+
+StatementTraits StatementTraits::of(THD* thd) {
+  struct Known {
+    std::tuple<query_id_t, const LEX*, enum_sql_command> statement;
+    StatementTraits traits;
+  };
+  thread_local Known known;
+  const decltype(known.statement) running{thd->query_id, thd->lex, thd->lex->sql_command};
+  if (known.statement != running) known = {running, compute(thd)};
+  return known.traits;
 }
 
 bool takes_pushed_groups(JOIN& join) {

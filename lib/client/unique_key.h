@@ -8,6 +8,10 @@
 
 namespace ndb::client {
 
+// How often a write is tried whose conflicting row is gone each time that the client looks for it.
+inline constexpr int kConflictRetriesMax = 16;
+inline bool is_duplicate(Error error) { return error == Error::row_exists || error == Error::unique_violation; }
+
 // The key in the hidden table for values of the index's columns, which need not be cut to their prefixes.
 Error encode_unique_key(const Table& t, std::size_t index, Values values, Writer& key);
 // The values of the index's columns, cut to their prefixes; views of the image. Nothing: one is null, so the index

@@ -8,11 +8,7 @@ namespace ndb::client {
 
 namespace {
 
-constexpr int kUpsertRacesMax = 8;
-
 bool undoes_inserts(const Cluster& cluster) { return cluster.catalog()->feature_level >= meta::kLevelWithMarks; }
-
-bool meets_a_row(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
 
 // The column in which a new row gets a number. It may be a hidden key, which the row leaves out.
 std::optional<std::uint16_t> generated_column(const Table& t, Values row) {
@@ -54,7 +50,7 @@ Result<bool> Transaction::try_insert(const Table& t, Bytes image) {
   if (!f) f = execute();
   if (before) (void)release(*before);
   if (!f) return true;
-  if (!meets_a_row(f.error)) return refuse(std::move(f));
+  if (!is_duplicate(f.error)) return refuse(std::move(f));
   if (open()) return false;
   return failure_ = {Error::row_changed, {}};  // without marks, the whole transaction has to be repeated
 }
@@ -64,7 +60,7 @@ Result<bool> Transaction::insert_or_ignore(const Table& t, Values row) {
   payload_.clear();
   if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
   const bool tries_first = undoes_inserts(Cluster(core_));
-  for (int races = 0; races < kUpsertRacesMax; races++) {
+  for (int races = 0; races < kConflictRetriesMax; races++) {
     if (tries_first) {
       Result<bool> inserted = try_insert(t, payload_.view());
       if (!inserted || *inserted || !generated_column(t, row)) return inserted;
@@ -87,7 +83,7 @@ Result<bool> Transaction::insert_or_update(const Table& t, Values row, const Cha
   if (Failure f = execute()) return f;
   payload_.clear();
   if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
-  for (int races = 0; races < kUpsertRacesMax; races++) {
+  for (int races = 0; races < kConflictRetriesMax; races++) {
     std::string rival;
     Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::exclusive, &rival);
     if (!found) return found;

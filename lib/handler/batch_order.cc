@@ -46,30 +46,38 @@ bool BatchOrder::can_follow(const meta::Table& table) {
   });
 }
 
-bool BatchOrder::admits(const Write& write) const {
-  if (!write.refusable && !write.before.empty() && !write.after.empty()) return true;  // it changes no key
+bool BatchOrder::admits(const Write& write, Bytes before) const {
+  const bool changes_table = last_table_ != nullptr && last_table_ != write.table;
+  if (changes_table && (has_ordered_ || write.is_ordered())) return false;
+  if (!write.is_ordered() && write.operation == Write::Operation::update) return true;  // it changes no key
   const auto has = [&](const KeyNumbers& set, auto keys_of, Bytes image) {
-    return set.size() != 0 && !image.empty() && std::ranges::any_of(keys_of(*write.table, image), [&](Bytes key) {
-             return set.find(key) != KeyNumbers::kNone;
-           });
+    return set.size() != 0 && !image.empty() &&
+           std::ranges::any_of(keys_of(write.table->rows(), image),
+                               [&](Bytes key) { return set.find(key) != KeyNumbers::kNone; });
   };
-  if (has(claimed_, all_keys_of, write.before) || has(vacated_, all_keys_of, write.after)) return false;
-  if (write.after.empty())
-    return !has(named_, primary_key_of, write.before) && !has(removed_, parents_of, write.before);
-  return !write.before.empty() || !has(named_, primary_key_of, write.after);
+  if (has(claimed_, all_keys_of, before) || has(vacated_, all_keys_of, write.image)) return false;
+  if (write.image.empty()) return !has(named_, primary_key_of, before) && !has(removed_, parents_of, before);
+  return !before.empty() || !has(named_, primary_key_of, write.image);
 }
 
-void BatchOrder::add(const Write& write) {
+void BatchOrder::add(const Write& write, Bytes before) {
   const auto add_to = [&](KeyNumbers& set, auto keys_of, Bytes image) {
-    for (const std::string& key : keys_of(*write.table, image)) set.add(key);
+    for (const std::string& key : keys_of(write.table->rows(), image)) set.add(key);
   };
-  if (write.after.empty()) return write.refusable ? add_to(removed_, primary_key_of, write.before) : void();
-  add_to(named_, parents_of, write.after);
-  if (write.refusable) add_to(claimed_, all_keys_of, write.after);
-  if (write.changes_children) add_to(vacated_, all_keys_of, write.before);
+  last_table_ = write.table;
+  has_ordered_ = has_ordered_ || write.is_ordered();
+  if (write.operation == Write::Operation::remove) {
+    if (write.is_ordered()) add_to(removed_, primary_key_of, before);
+    return;
+  }
+  add_to(named_, parents_of, write.image);
+  if (write.is_ordered()) add_to(claimed_, all_keys_of, write.image);
+  if (write.kind == WriteKind::cascading) add_to(vacated_, all_keys_of, before);
 }
 
 void BatchOrder::clear() {
+  last_table_ = nullptr;
+  has_ordered_ = false;
   for (KeyNumbers* set : {&claimed_, &vacated_, &named_, &removed_}) {
     if (set->size() != 0) *set = {};
   }

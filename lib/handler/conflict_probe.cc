@@ -1,33 +1,47 @@
 #include "handler/conflict_probe.h"
 
-#include "client/unique_key.h"
+#include <numeric>
+
+#include "handler/row_source.h"
 
 namespace ndb::handler {
 
 using client::Lock;
 
-ConflictProbe::ConflictProbe(Transaction& x, const client::Table& table, bool ignores)
-    : x_(x), table_(table), ignores_(ignores) {
-  if (!ignores) return;
-  for (const meta::ForeignKey& key : table.definition().foreign) {
-    Result<client::Table> parent = key.unchecked ? Error::no_such_table : x.cluster().known_table(key.parent);
+const std::vector<std::uint16_t>& columns_of_key(const meta::Table& table, KeyId key) {
+  NDB_CHECK(key <= table.unique.size());
+  return key == kPrimaryKeyId ? table.primary_key : table.unique[key - 1].columns;
+}
+
+ConflictProbe::ConflictProbe(Transaction& x, const client::Table& table) : x_(x), table_(table), keys_(own_keys()) {
+  std::iota(keys_.begin(), keys_.end(), kPrimaryKeyId);
+}
+
+void ConflictProbe::set_keys(std::vector<KeyId> keys) {
+  for (const KeyId key : keys) NDB_CHECK(key < own_keys());
+  keys_ = std::move(keys);
+}
+
+void ConflictProbe::expect_ignore() {
+  if (std::exchange(ignores_, true)) return;
+  for (const meta::ForeignKey& key : table_.definition().foreign) {
+    Result<client::Table> parent = key.unchecked ? Error::no_such_table : x_.cluster().known_table(key.parent);
     const bool is_keyed = parent && parent->definition().names(parent->definition().primary_key) == key.parent_columns;
     if (is_keyed) parents_.push_back({std::move(*parent), key.columns});
     knows_all_parents_ = knows_all_parents_ && is_keyed;
   }
 }
 
-const client::Table& ConflictProbe::table_of(std::size_t key) const {
-  return key == 0 ? table_ : key < own_keys() ? table_.unique()[key - 1] : parents_[key - own_keys()].table;
+const client::Table& ConflictProbe::table_of(KeyId key) const {
+  if (key == kPrimaryKeyId) return table_;
+  return key < own_keys() ? table_.unique()[key - 1] : parents_[key - own_keys()].table;
 }
 
-std::optional<std::string> ConflictProbe::encode(std::size_t key, const ValueOf& row) const {
+std::optional<std::string> ConflictProbe::encode(KeyId key, const ValueOf& row) const {
   const meta::Table& t = table_.definition();
   const bool is_unique = key != 0 && key < own_keys();
   std::vector<store::Value> values;
-  for (const std::uint16_t c : key == 0    ? t.primary_key
-                               : is_unique ? t.unique[key - 1].columns
-                                           : parents_[key - own_keys()].columns) {
+  for (const std::uint16_t c : key < own_keys() ? columns_of_key(t, key) : parents_[key - own_keys()].columns) {
     if (values.emplace_back(row(c)).is_null()) return "";
     if (values.back().reference) return std::nullopt;
   }
@@ -38,16 +52,84 @@ std::optional<std::string> ConflictProbe::encode(std::size_t key, const ValueOf&
   return std::string(encoded.view());
 }
 
+ConflictProbe::Holders ConflictProbe::own_holders(KeyId key, Bytes encoded) const {
+  OwnRows* own = x_.changed(table_.id());
+  if (own == nullptr) return {};
+  if (key != kPrimaryKeyId) return own->with(table_, key - 1, encoded);
+  const OwnRows::Row* row = own->find(encoded);
+  if (row == nullptr || !*row) return {};
+  return {std::string(encoded)};
+}
+
+// ---- one row
+
+Result<ConflictProbe::Holders> ConflictProbe::read_holders(KeyId key, const Search& search) const {
+  const store::RowShape& shape = table_.shape();
+  RowSource row(x_, table_, {.lock = search.lock, .newest = true, .recalls = !rows_.empty()});
+  store::KeyBuffer buffer;
+  Holders holders;
+  if (key == kPrimaryKeyId) {
+    if (Failure failure = row.by_key(shape.key_of(search.image, buffer))) return failure;
+  } else if (const auto values = unique_values(table_, key - 1, search.image)) {
+    if (Failure failure = row.by_unique_unchanged(key - 1, *values)) return failure;
+    if (const auto encoded = unique_key(table_, key - 1, search.image)) holders = own_holders(key, *encoded);
+  }
+  if (!row.at_end()) holders.emplace(shape.key_of(row.image(), buffer));
+  return holders;
+}
+
+Result<std::optional<Conflict>> ConflictProbe::find(const Search& search) {
+  NDB_CHECK(!search.image.empty());
+  const store::RowShape& shape = table_.shape();
+  store::KeyBuffer buffer;
+  const Bytes new_key = shape.key_of(search.image, buffer);
+  const auto is_replaced = [&](Bytes key) { return !search.old_key.empty() && shape.same_key(search.old_key, key); };
+  for (const KeyId key : keys_) {
+    if (key == kPrimaryKeyId && (search.unique_only || is_replaced(new_key))) continue;
+    if (std::ranges::count(columns_of_key(table_.definition(), key), search.fresh_column) != 0) continue;
+    const Result<Holders> holders = read_holders(key, search);
+    if (!holders) return holders.failure();
+    for (const std::string& holder : *holders) {
+      if (is_replaced(holder)) continue;
+      if (key != kPrimaryKeyId && shape.same_key(holder, new_key)) continue;
+      return std::optional(Conflict{key, holder});
+    }
+  }
+  return std::optional<Conflict>();
+}
+
+Failure ConflictProbe::name_index(Failure failure, Bytes image) {
+  constexpr std::size_t kRowsTried = 100;
+  if (failure.error != Error::unique_violation) return failure;
+  std::vector<Bytes> suspects;
+  if (!image.empty()) suspects.push_back(image);
+  if (const OwnRows* own = x_.changed(table_.id())) {
+    for (std::size_t i = 0; i < std::min(own->all().size(), kRowsTried); i++) {
+      if (const OwnRows::Row& row = own->all()[i]) suspects.emplace_back(*row);
+    }
+  }
+  for (const Bytes suspect : suspects) {
+    const std::optional<Conflict> conflict = *find({.image = suspect, .unique_only = true});
+    if (!conflict) continue;
+    const std::string& index = table_.definition().unique[conflict->key - 1].name;
+    failure.text = failure.sentence() + ": '" + index + "' of table '" + table_.name() + "'";
+    break;
+  }
+  return failure;
+}
+
+// ---- many rows
+
 void ConflictProbe::add(const ValueOf& row) {
   std::vector<std::string>& keys = rows_.emplace_back();
-  for (std::size_t key = 0; key < own_keys() + parents_.size(); key++) keys.push_back(encode(key, row).value_or(""));
+  for (KeyId key = 0; key < own_keys() + parents_.size(); key++) keys.push_back(encode(key, row).value_or(""));
 }
 
 // Two statements that leave out the same row must not wait for each other, so it looks before it locks.
 Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
-  std::vector<bool> is_duplicate(rows_.size());
+  std::vector<bool> has_duplicate(rows_.size());
   seen_free_.clear();
-  for (std::size_t key = 0; key < own_keys(); key++) {
+  for (KeyId key = 0; key < own_keys(); key++) {
     std::vector<std::string> asked;
     std::vector<std::size_t> rows;
     for (std::size_t row = 0; row < rows_.size(); row++) {
@@ -57,13 +139,13 @@ Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
     if (!found) return found.failure();
     for (std::size_t i = 0; i < rows.size(); i++) {
       const bool is_absent = (*found)[i] == "" || x_.own(table_of(key).id(), asked[i]) != nullptr;
-      is_duplicate[rows[i]] = is_duplicate[rows[i]] || !is_absent;
+      has_duplicate[rows[i]] = has_duplicate[rows[i]] || !is_absent;
       is_absent ? void(seen_free_.emplace(key, std::move(asked[i])))
                 : locks->push_back({&table_of(key), rows_[rows[i]][key], Lock::shared});
     }
   }
   for (std::size_t row = 0; row < rows_.size(); row++) {
-    for (std::size_t key = 0; key < rows_[row].size() && !is_duplicate[row]; key++)
+    for (KeyId key = 0; key < rows_[row].size() && !has_duplicate[row]; key++)
       locks->push_back({&table_of(key), rows_[row][key], key < own_keys() ? Lock::exclusive : Lock::shared});
   }
   return {};
@@ -73,7 +155,7 @@ Failure ConflictProbe::lock_added() {
   std::vector<Transaction::Key> locks;
   if (Failure f = ignores_ ? plan_for_ignore(&locks) : Failure{}) return f;
   for (const std::vector<std::string>& keys : rows_) {
-    for (std::size_t key = 0; key < keys.size() && !ignores_; key++)
+    for (KeyId key = 0; key < keys.size() && !ignores_; key++)
       locks.push_back({&table_of(key), keys[key], Lock::exclusive});
   }
   const auto is_needless = [&](const Transaction::Key& k) {
@@ -95,25 +177,38 @@ Failure ConflictProbe::lock_added() {
   return f ? f : x_.lock(locks, locking, [](std::size_t, Bytes) {});
 }
 
-ConflictProbe::State ConflictProbe::state_of(int unique_index, const ValueOf& row) {
-  const std::size_t key = unique_index == kPrimary ? 0 : static_cast<std::size_t>(unique_index) + 1;
-  const std::optional<std::string> bytes = encode(key, row);
-  if (!bytes || bytes->empty()) return bytes ? State::free : State::unknown;
-  if (OwnRows* own = x_.changed(table_.id())) {
-    if (const OwnRows::Row* mine = key == 0 ? own->find(*bytes) : nullptr) return *mine ? State::taken : State::free;
-    if (key != 0 && !own->with(table_, key - 1, *bytes).empty()) return State::taken;
-  }
-  const std::string* held = x_.held(table_of(key), *bytes, ignores_ ? Lock::shared : Lock::exclusive);
-  if (held == nullptr) return seen_free_.contains({key, *bytes}) ? State::seen_free : State::unknown;
-  if (held->empty() || key == 0) return held->empty() ? State::free : State::taken;
+// Nothing: the transaction has neither written nor locked the key.
+std::optional<ConflictProbe::Holders> ConflictProbe::known_holders(KeyId key, Bytes encoded) const {
+  if (Holders own = own_holders(key, encoded); !own.empty()) return own;
+  if (key == kPrimaryKeyId && x_.own(table_.id(), encoded) != nullptr) return Holders();
+  const std::string* held = x_.held(table_of(key), encoded, ignores_ ? Lock::shared : Lock::exclusive);
+  if (held == nullptr) return std::nullopt;
+  if (held->empty()) return Holders();
+  if (key == kPrimaryKeyId) return Holders{std::string(encoded)};
   Writer holder;
-  if (key_in(table_, key - 1, *held, &holder) != Error::ok) return State::unknown;
-  return x_.own(table_.id(), holder.view()) != nullptr ? State::free : State::taken;
+  if (key_in(table_, key - 1, *held, &holder) != Error::ok) return std::nullopt;
+  if (x_.own(table_.id(), holder.view()) != nullptr) return Holders();  // it has given the value up since
+  return Holders{std::string(holder.view())};
+}
+
+ConflictProbe::Forecast ConflictProbe::forecast(const ValueOf& row) {
+  bool all_are_locked = true;
+  for (const KeyId key : keys_) {
+    const std::optional<std::string> encoded = encode(key, row);
+    if (!encoded) return {};
+    if (encoded->empty()) continue;
+    const std::optional<Holders> holders = known_holders(key, *encoded);
+    if (holders && !holders->empty()) return {true, key};
+    if (holders) continue;
+    if (!seen_free_.contains({key, *encoded})) return {};
+    all_are_locked = false;
+  }
+  return {all_are_locked};
 }
 
 bool ConflictProbe::has_parents(const ValueOf& row) const {
   NDB_CHECK(ignores_);
-  for (std::size_t key = own_keys(); key < own_keys() + parents_.size(); key++) {
+  for (KeyId key = own_keys(); key < own_keys() + parents_.size(); key++) {
     const std::optional<std::string> bytes = encode(key, row);
     if (!bytes) return false;
     if (bytes->empty()) continue;

@@ -1,54 +1,91 @@
-// Locks the primary and unique keys of rows that are about to be inserted, many rows at once. An engine then knows
-// without a round trip whether each row is a duplicate, as IGNORE, REPLACE and upserts have to.
+// Finds the row that conflicts with a new image: the one that has its primary key or one of its unique values.
 //
-// It REQUIRES feature level 10, because it locks absent keys at every isolation level.
+// The probe answers from the transaction's own writes and from the keys that it has locked, and asks the cluster about
+// the rest. IGNORE, REPLACE and upserts therefore lock the keys of many rows in one round trip first:
+//
+//   add(row) .. add(row)  ──▶  lock_added()  ──▶  forecast(row) or find(row) for each, without a round trip
 #pragma once
+#include "client/unique_key.h"
 #include "handler/transaction.h"
 
 namespace ndb::handler {
 
+using client::is_duplicate;
+
+using KeyId = std::size_t;  // the primary key, and then the table's unique indexes
+inline constexpr KeyId kPrimaryKeyId = 0;
+inline KeyId unique_key_id(std::size_t index) { return index + 1; }
+const std::vector<std::uint16_t>& columns_of_key(const meta::Table& table, KeyId key);
+
+struct Conflict {
+  KeyId key;
+  std::string primary_key;  // of the row that has it
+};
+
 class ConflictProbe {
  public:
-  using ValueOf = std::function<store::Value(std::uint16_t column)>;  // null if it is not known yet
+  using ValueOf = std::function<store::Value(std::uint16_t column)>;  // null if the value is not known yet
 
-  // `ignores`: a duplicate or an orphan is left out. The rows in its way then get only shared locks, and so do parents.
-  // Both have to outlive it.
-  ConflictProbe(Transaction& x, const client::Table& table, bool ignores);
+  ConflictProbe(Transaction& x, const client::Table& table);  // both must outlive it
 
+  // The keys that it tests, in the order in which the front end blames them. By default, these are all keys.
+  void set_keys(std::vector<KeyId> keys);
+  const std::vector<KeyId>& keys() const { return keys_; }
+
+  // ---- one row
+  struct Search {
+    Bytes image;
+    Bytes old_key{};                         // of the row that the image replaces, which is no conflict
+    client::Lock lock = client::Lock::none;  // for the conflicting row; an absent one may still appear afterwards
+    bool unique_only = false;
+    int fresh_column = -1;  // has a newly generated value, so its keys are not tested
+  };
+  Result<std::optional<Conflict>> find(const Search& search);  // the first one
+  // Adds the index's name to a unique_violation, if this image or one of the transaction's first rows still shows it.
+  Failure name_index(Failure failure, Bytes image = {});
+
+  // ---- many rows. REQUIRES: feature level 10, which can lock absent keys at every isolation level
+  // The statement leaves duplicates and orphans out. Conflicting rows then get only shared locks, and so do parents.
+  void expect_ignore();
   void add(const ValueOf& row);
   std::size_t added() const { return rows_.size(); }
   void drop_added() { rows_.clear(); }
   Failure lock_added();
 
-  enum class State : std::uint8_t {
-    free,
-    seen_free,  // without a lock, because its row had another duplicate
-    taken,
-    unknown,
+  struct Forecast {
+    bool is_known = false;
+    std::optional<KeyId> duplicate_key{};
   };
-  static constexpr int kPrimary = -1;
-  State state_of(int unique_index, const ValueOf& row);
+  Forecast forecast(const ValueOf& row);
+  // REQUIRES for both: expect_ignore().
   bool knows_all_parents() const { return knows_all_parents_; }
-  bool has_parents(const ValueOf& row) const;  // false: one is missing, or not known. REQUIRES: it ignores
+  bool has_parents(const ValueOf& row) const;  // false: one is missing, or not known
 
  private:
   struct Parent {
     client::Table table;
     std::vector<std::uint16_t> columns;  // of the child
   };
-  // Keys are numbered: the primary one, the unique ones, and then those of the parents.
+  // The primary keys of the rows that have a key. There are several only while a violation is undetected.
+  using Holders = std::set<std::string>;
+
+  // The parents' keys are numbered behind the table's own.
   std::size_t own_keys() const { return 1 + table_.unique().size(); }
-  const client::Table& table_of(std::size_t key) const;
-  std::optional<std::string> encode(std::size_t key, const ValueOf& row) const;  // empty: it has a null
+  const client::Table& table_of(KeyId key) const;
+  std::optional<std::string> encode(KeyId key, const ValueOf& row) const;  // empty: it has a null
+  Holders own_holders(KeyId key, Bytes encoded) const;
+  std::optional<Holders> known_holders(KeyId key, Bytes encoded) const;
+  Result<Holders> read_holders(KeyId key, const Search& search) const;
   Failure plan_for_ignore(std::vector<Transaction::Key>* locks);
 
   Transaction& x_;
   const client::Table& table_;
-  const bool ignores_;
+  std::vector<KeyId> keys_;
+  bool ignores_ = false;
   std::vector<Parent> parents_;
   bool knows_all_parents_ = true;
-  std::vector<std::vector<std::string>> rows_;  // the keys of each
-  std::set<std::pair<std::size_t, std::string>> seen_free_;
+  std::vector<std::vector<std::string>> rows_;         // the keys of each added row
+  std::set<std::pair<KeyId, std::string>> seen_free_;  // not locked, because their rows had another duplicate
 };
 
 }  // namespace ndb::handler

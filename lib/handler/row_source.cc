@@ -102,7 +102,7 @@ Failure RowSource::read_value(const store::Value& value, const std::function<voi
 
 Failure RowSource::by_unique(std::size_t index, client::Values values, Fetched fetched) {
   nothing();
-  if (Failure f = locks() && !locking_.recalls ? x_.before_locks() : Failure{})
+  if (Failure f = locks() && !locking_.recalls ? x_.flush_for_locks() : Failure{})
     return f;  // its cascades may change the row
   if (OwnRows* own = x_.changed(table_.id())) {
     Writer key;
@@ -122,7 +122,7 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
     return x_.own(table_.id(), key.view()) != nullptr ? Result<bool>(false) : lock_one(key.view());
   }
   x_.begin();
-  if (Failure f = x_.before_locks()) return f;
+  if (Failure f = x_.flush_for_locks()) return f;
   Result<bool> exists = x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait);
   store::KeyBuffer buffer;
   if (exists && *exists) x_.note_lock(table_, table_.shape().key_of(one_, buffer), one_, locking_);
@@ -286,7 +286,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   if (Failure f = set_options(std::move(options), sorted)) return f;
   if (locks()) {
     x_.begin();
-    if (Failure f = x_.before_locks()) return f;
+    if (Failure f = x_.flush_for_locks()) return f;
   }
   locked_first_.clear();
   const bool has_level = x_.reads_moments() || x_.options().lock_wait;
@@ -463,7 +463,7 @@ Failure RowSource::lock_some() {
   store::KeyBuffer buffer;
   for (std::size_t i = 0; locked.left() > 0; i++) {
     const Bytes image = locked.bytes32();
-    if (x_.on_lock) x_.note_lock(table_, table_.shape().key_of(seen[i], buffer), image, locking_);
+    if (x_.has_buffer()) x_.note_lock(table_, table_.shape().key_of(seen[i], buffer), image, locking_);
     take(i, image);
   }
   const bool is_locked = !*held && has_locked(keys);

@@ -4,14 +4,11 @@
 
 #include "base/text.h"
 #include "client/plan_flags.h"
-#include "handler/rivals.h"
 #include "handler/row_source.h"
 
 namespace ndb::handler {
 
 namespace {
-
-constexpr int kRacesMax = 4;  // for one row, lost to other transactions
 
 // Whether an update of one row changes others of the same table.
 bool follows_itself(const meta::Table& t) {
@@ -23,8 +20,6 @@ bool follows_itself(const meta::Table& t) {
 bool has_new_number(const meta::Table& t, const WriteOptions& options) {
   return std::ranges::count(t.primary_key, options.numbered) != 0;
 }
-
-bool is_conflict(Error e) { return e == Error::row_exists || e == Error::unique_violation; }
 
 }  // namespace
 
@@ -76,13 +71,14 @@ Result<bool> Table::write(std::optional<Bytes> old_key, Bytes image, const Write
   for (int races = 1;; races++) {
     const Transaction::Mark mark = options.collects ? 0 : x_.mark();
     Result<bool> done = put(old_key, image, options);
-    // Another transaction has written a rival since this one looked, or has chosen the same number.
-    const bool raced = options.conflict != OnConflict::fail && is_conflict(done.error());
-    if (!done) done = raced ? Failure{Error::row_changed, {}} : with_index(x_, table_, done.failure(), image);
+    // Another transaction has written a conflicting row since this one looked, or has chosen the same number.
+    const bool raced = options.conflict != OnConflict::fail && is_duplicate(done.error());
+    if (raced) done = Error::row_changed;
+    if (!done && !options.buffered) done = conflicts_.name_index(done.failure(), image);
     if (mark == 0) return done;
     if (!done) x_.roll_back(mark);
     x_.release(mark);
-    if (!raced || !x_.open() || races == kRacesMax) return done;
+    if (!raced || !x_.open() || races == client::kConflictRetriesMax) return done;
   }
 }
 
@@ -92,7 +88,7 @@ Result<bool> Table::put(std::optional<Bytes> old_key, Bytes image, const WriteOp
   const Bytes key = table_.shape().key_of(image, buffer);
   if (options.conflict != OnConflict::fail) {
     if (old_key && removed(*old_key)) return true;  // for another row of the same statement
-    if (Result<bool> goes_on = resolve(old_key, key, image, options); !goes_on || !*goes_on) return goes_on;
+    if (Result<bool> goes_on = resolve(old_key, image, options); !goes_on || !*goes_on) return goes_on;
   }
   Failure f;
   if (old_key && table_.shape().same_key(*old_key, key)) {
@@ -107,22 +103,17 @@ Result<bool> Table::put(std::optional<Bytes> old_key, Bytes image, const WriteOp
   return f ? Result<bool>(f) : true;
 }
 
-// False: IGNORE leaves the row out. REPLACE removes its rivals.
-Result<bool> Table::resolve(std::optional<Bytes> old_key, Bytes key, Bytes image, const WriteOptions& options) {
-  std::set<std::string> rivals;
-  for (std::size_t i = 0; i < table_.unique().size(); i++) {
-    if (std::ranges::count(table_.definition().unique[i].columns, options.numbered) != 0) continue;
-    if (Failure f = find_rivals(x_, table_, i, image, client::Lock::exclusive, &rivals)) return f;
-  }
-  const auto is_old = [&](Bytes other) { return old_key && table_.shape().same_key(*old_key, other); };
-  std::erase_if(rivals, is_old);
-  if (options.conflict == OnConflict::ignore) {
-    if (!rivals.empty() || is_old(key) || has_new_number(table_.definition(), options)) return rivals.empty();
-    const Result<std::string> there = row_with_key(key);
-    return there ? Result<bool>(there->empty()) : there.failure();
-  }
-  for (const std::string& other : rivals) {
-    if (Failure f = change(wire::Op::remove, other, {}, options)) return f;
+// False: IGNORE leaves the row out. REPLACE removes the rows with its unique values; it overwrites the one with its key.
+Result<bool> Table::resolve(std::optional<Bytes> old_key, Bytes image, const WriteOptions& options) {
+  const bool replaces = options.conflict == OnConflict::replace;
+  const ConflictProbe::Search search{image, old_key.value_or(""), client::Lock::exclusive, replaces, options.numbered};
+  for (std::size_t removals = 0; !replaces || removals < table_.unique().size(); removals++) {
+    const Result<std::optional<Conflict>> found = conflicts_.find(search);
+    if (!found) return found.failure();
+    const std::optional<Conflict>& conflict = *found;
+    if (!conflict) break;
+    if (!replaces) return false;
+    if (Failure f = change(wire::Op::remove, conflict->primary_key, {}, options)) return f;
   }
   return true;
 }
@@ -154,8 +145,10 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
               : op == wire::Op::replace && outgrown_ ? update_known(key, image)
                                                      : x_.add(op, table_, key, image, flags);
   if (f) return f;
-  if (moves || (options.collects && !x_.should_flush())) return {};
-  return options.collects && options.overlaps ? x_.flush_ahead() : x_.flush();
+  if (moves) return {};
+  if (!options.collects) return x_.flush();
+  if (options.buffered || !x_.should_flush()) return {};
+  return options.overlaps ? x_.flush_ahead() : x_.flush();
 }
 
 // Changes the columns that are known here, and leaves the newer ones as they are.
@@ -208,7 +201,7 @@ Result<std::string> Table::keep_cascades(Bytes key, Bytes image) {
   if (as_read_.empty()) return std::string();
   const auto read = as_read_.extract(shape.identity(key));
   if (!read) return std::string();
-  if (Failure f = x_.flush()) return with_index(x_, table_, f);
+  if (Failure f = x_.flush()) return conflicts_.name_index(f);
   const OwnRows::Row* now = x_.own(table_.id(), key);
   if (now == nullptr) return std::string();
   if (!*now)

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "handler/transaction.h"
+#include "handler/conflict_probe.h"
 
 namespace ndb::handler {
 
@@ -25,6 +25,7 @@ struct WriteOptions {
   bool overlaps = false;        // the nodes may work on a full batch while the next one is collected
   Bytes patch{};                // of an update that keeps its key: it is sent instead of the image
   bool cascades_later = false;  // with those of its batch, which the engine tests with write_effects.h
+  bool buffered = false;        // a WriteBuffer sends the full batches and explains the failures
 };
 
 // Its defaults and its children are those of this definition, even if the engine knows an older one.
@@ -34,7 +35,12 @@ bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t co
 
 class Table {
  public:
-  Table(Transaction& x, client::Table table) : x_(x), table_(std::move(table)) {}
+  Table(Transaction& x, client::Table table) : x_(x), table_(std::move(table)), conflicts_(x, table_) {}
+  Table(const Table&) = delete;
+  Table& operator=(const Table&) = delete;
+
+  const client::Table& rows() const { return table_; }
+  ConflictProbe& conflicts() { return conflicts_; }
 
   // False: it was left out, as OnConflict::ignore asks.
   Result<bool> insert(Bytes image, const WriteOptions& options) { return write({}, image, options); }
@@ -52,7 +58,7 @@ class Table {
  private:
   Result<bool> write(std::optional<Bytes> old_key, Bytes image, const WriteOptions& options);
   Result<bool> put(std::optional<Bytes> old_key, Bytes image, const WriteOptions& options);
-  Result<bool> resolve(std::optional<Bytes> old_key, Bytes key, Bytes image, const WriteOptions& options);
+  Result<bool> resolve(std::optional<Bytes> old_key, Bytes image, const WriteOptions& options);
   Failure put_at_new_key(std::optional<Bytes> old_key, Bytes key, Bytes image, const WriteOptions& options);
   Failure change(wire::Op op, Bytes key, Bytes image, const WriteOptions& options);
   Failure update_known(Bytes key, Bytes image);
@@ -63,6 +69,7 @@ class Table {
 
   Transaction& x_;
   const client::Table table_;
+  ConflictProbe conflicts_;
   bool outgrown_ = false;                       // rows have columns that were added since table_ was looked up
   std::map<std::string, std::string> as_read_;  // by identity, if the table's updates cascade to itself
   std::set<std::string> replaced_;              // identities

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/side_table.h"
+#include "handler/write_buffer.h"
 #include "meta/features.h"
 
 namespace ndb::handler {
@@ -179,11 +180,18 @@ Failure Transaction::flush() {
 
 Failure Transaction::flush_ahead() {
   if (with_rules_ || keys_given_ || !numbered_.empty() || collected_ == 0 || has_snapshot()) return flush();
+  return send_ahead();
+}
+
+Failure Transaction::send_ahead() {
+  NDB_CHECK(collected_ > 0);
   flushed_ += collected_;
   collected_ = 1;  // its answer waits for flush()
   collected_bytes_ = 0;
   return client_->send_ahead();
 }
+
+Failure Transaction::flush_for_locks() { return buffer_ != nullptr ? buffer_->flush_for_locks() : flush(); }
 
 bool Transaction::defer(Mark first) {
   if (marks_.empty() || marks_.front().mark != first || !has_marks() || client_->collected() > kOperationsDeferred)

@@ -26,6 +26,8 @@
 
 namespace ndb::handler {
 
+class WriteBuffer;
+
 class Transaction {
  public:
   Transaction() = default;
@@ -88,14 +90,15 @@ class Transaction {
   Failure flush();
   // The same without waiting, if no rule of a table can refuse the writes. The next flush() returns their failure.
   Failure flush_ahead();
+  Failure send_ahead();  // the same for any writes. REQUIRES: no read or write precedes that flush()
   // Instead of flush(), for writes that no row can refuse and that cascade nothing: they travel with the next request,
   // and take no round trip. If they fail all the same, for lack of memory, the whole transaction fails. `first`: the
   // mark of their statement. False: they cannot wait, because there are earlier marks, or too many of them.
   bool defer(Mark first);
   bool has_deferred() const { return has_deferred_; }  // at any time of this transaction
   Failure flush_deferred();
-  // What a locking read calls first. An owner that recovers from refused writes puts its own function here.
-  std::function<Failure()> before_locks = [this] { return flush(); };
+  Failure flush_for_locks();  // through the WriteBuffer, if the transaction has one
+  void set_buffer(WriteBuffer* buffer) { buffer_ = buffer; }
 
   // ---- snapshots
   // Until end_snapshot(), reads see one moment of the cluster, and writes and locks fail with read_only_snapshot. It is
@@ -148,7 +151,7 @@ class Transaction {
   // In one round trip, without waiting. False: that one is not locked, or only in part.
   Result<std::vector<bool>> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
                                             client::Lock lock);
-  // An owner that wants to take the same locks again after a failure hears of each.
+  // The WriteBuffer logs these, in order to take them again after a failure.
   struct TakenLock {
     std::shared_ptr<const client::Table> table;
     client::Lock lock;
@@ -156,7 +159,7 @@ class Transaction {
     std::optional<client::RangeOptions> range{};
     std::uint64_t checksum = 0;  // of its rows
   };
-  std::function<void(TakenLock)> on_lock;
+  bool has_buffer() const { return buffer_ != nullptr; }
   void note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking);  // no image: it has no row
   Failure lock_again(const TakenLock& taken);  // verify_failed: its rows have changed
   // Unless it locks_ranges(), the transaction can only rely on the absence of a row, and must not overwrite it.
@@ -180,6 +183,7 @@ class Transaction {
   void undo_to(std::size_t changes);
 
   client::Cluster* cluster_ = nullptr;
+  WriteBuffer* buffer_ = nullptr;
   std::unique_ptr<client::Transaction> owned_;
   client::Transaction* client_ = nullptr;
   std::map<TableId, OwnRows> changed_;

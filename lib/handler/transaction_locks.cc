@@ -1,6 +1,7 @@
 // The locks of a Transaction.
 #include "client/any_key.h"
 #include "handler/transaction.h"
+#include "handler/write_buffer.h"
 
 namespace ndb::handler {
 
@@ -20,7 +21,7 @@ Result<bool> Transaction::may_lock(const client::Table& table) {
 
 Failure Transaction::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {
   begin();
-  if (Failure f = before_locks()) return f;
+  if (Failure f = flush_for_locks()) return f;
   if (Failure f = client_->execute()) return f;  // what the owner of a followed transaction has collected
   const wire::Op op = locking.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
   const std::uint8_t flags = client_->flags_of_lock(locking.wait);
@@ -66,7 +67,7 @@ Failure Transaction::name_anchor(const Key& first) {
 Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
                                    const std::function<void(std::size_t, Bytes)>& each) {
   begin();
-  if (Failure f = before_locks()) return f;
+  if (Failure f = flush_for_locks()) return f;
   if (Failure f = has_deferred_ ? client_->await() : client_->execute()) return f;
   if (Failure f = name_anchor(keys.front())) return f;
   const std::size_t earlier = client_->collected();
@@ -112,9 +113,9 @@ Result<bool> Transaction::await_locks(const LockedRows& rows) {
 Failure Transaction::lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range,
                                 Locking locking) {
   begin();
-  if (Failure f = before_locks()) return f;
+  if (Failure f = flush_for_locks()) return f;
   const Result<std::uint64_t> checksum = client_->lock_range(table, range, locking.lock, locking.wait);
-  if (checksum && on_lock) report(table, {{}, locking.lock, {}, range, *checksum});
+  if (checksum && has_buffer()) report(table, {{}, locking.lock, {}, range, *checksum});
   return checksum.failure();
 }
 
@@ -122,12 +123,12 @@ Result<std::vector<bool>> Transaction::try_lock_ranges(const client::Table& tabl
                                                        std::span<const client::RangeOptions> ranges,
                                                        client::Lock lock) {
   begin();
-  if (Failure f = before_locks()) return f;
+  if (Failure f = flush_for_locks()) return f;
   const auto checksums = client_->try_lock_ranges(table, ranges, lock);
   if (!checksums) return checksums.failure();
   std::vector<bool> locked;
   for (const std::optional<std::uint64_t>& checksum : *checksums) {
-    if (checksum && on_lock) report(table, {{}, lock, {}, ranges[locked.size()], *checksum});
+    if (checksum && has_buffer()) report(table, {{}, lock, {}, ranges[locked.size()], *checksum});
     locked.push_back(checksum.has_value());
   }
   return locked;
@@ -142,7 +143,7 @@ void Transaction::hold(const client::Table& table, Bytes key, client::Lock lock,
 void Transaction::note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking) {
   if (image.empty() && !locking.absent_keys && (!locks_ranges() || locking.wait == client::Wait::skip)) return;
   if (locking.recalls) hold(table, key, locking.lock, image);
-  if (on_lock && own(table.id(), key) == nullptr)
+  if (has_buffer() && own(table.id(), key) == nullptr)
     report(table, {{}, locking.lock, std::string(key), {}, block_hash(image)});
 }
 
@@ -150,7 +151,7 @@ void Transaction::report(const client::Table& table, TakenLock taken) {
   if (reported_table_ == nullptr || &reported_table_->definition() != &table.definition())
     reported_table_ = std::make_shared<client::Table>(table);
   taken.table = reported_table_;
-  on_lock(std::move(taken));
+  buffer_->log_lock(std::move(taken));
 }
 
 Failure Transaction::lock_again(const TakenLock& taken) {

@@ -5,7 +5,6 @@
 #include <cstring>
 #include <new>
 
-#include "handler/rivals.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
 #include "sql/ddl/definition.h"
@@ -419,7 +418,7 @@ int sync(sqlite3_vtab* v) {
   Session::State& s = *t.state;
   if (!s.transaction.active()) return SQLITE_OK;
   Failure f = s.check_process();
-  if (!f) f = handler::with_index(s.transaction, t.table, s.transaction.commit(s.durable));
+  if (!f) f = handler::ConflictProbe(s.transaction, t.table).name_index(s.transaction.commit(s.durable));
   if (!f && !s.durable && s.transaction.has_changes())
     s.undoable[client::last_restart(*s.cluster->catalog())] = s.cluster->now();
   s.end();

@@ -148,9 +148,10 @@ TablesAndKeys keys_under_cascades(const meta::Table& t, bool primary) {
 
 // The data nodes do not say which key has refused a row, so it is known only if no other can have.
 bool ha_ndb::get_foreign_dup_key(char* table_name, uint table_bytes, char* key_name, uint key_bytes) {
-  if (child_keys_.size() != 1) return false;
-  strmake(table_name, child_keys_.begin()->first.c_str(), table_bytes - 1);
-  strmake(key_name, child_keys_.begin()->second.c_str(), key_bytes - 1);
+  const TablesAndKeys& keys = writer().last_refusal().child_keys();
+  if (keys.size() != 1) return false;
+  strmake(table_name, keys.begin()->first.c_str(), table_bytes - 1);
+  strmake(key_name, keys.begin()->second.c_str(), key_bytes - 1);
   return true;
 }
 

@@ -21,10 +21,9 @@ bool DirectUpdate::suits_statement() const {
   const TABLE_SHARE& share = *form_.s;
   const meta::Table& t = binding_.table().definition();
   const bool alone =
-      allows(thd, Shortcut::direct_update) && !thd->in_multi_stmt_transaction_mode() && thd->in_sub_stmt == 0 &&
-      !thd->is_bulk_op() && !mysql_bin_log.is_open() &&
+      allows(thd, Shortcut::direct_update) &&
       (list->next_global == nullptr || list->next_global->prelocking_placeholder == TABLE_LIST::PRELOCK_FK) &&
-      list->view == nullptr && !thd->lex->uses_stored_routines();
+      list->view == nullptr;
   return alone && share.primary_key != MAX_KEY && binding_.key(share.primary_key).primary && t.server_rule.empty() &&
          form_.check_constraints == nullptr && form_.vfield == nullptr && form_.part_info == nullptr &&
          !share.has_update_default_function && !list->has_period();

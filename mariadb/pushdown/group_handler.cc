@@ -162,7 +162,7 @@ class GroupHandler final : public group_by_handler {
 }  // namespace
 
 const Binding* ha_ndb::binding_without_locks() const {
-  return session_ != nullptr && row_lock() == client::Lock::none ? binding_.get() : nullptr;
+  return reader_ && reader_->row_lock() == client::Lock::none ? binding_.get() : nullptr;
 }
 
 group_by_handler* create_group_handler(THD* thd, Query* query) {

@@ -80,7 +80,7 @@ sweep_all() {
   # These only compute from what they are given, or free memory.
   harmless='table_flags|index_flags|index_type|store_lock|is_fatal_error|get_error_message|[a-z_]*_cost'
   harmless+='|restore_auto_increment|takes_batches'
-  harmless+='|referenced_by_foreign_key|cluster_table|writes|blame' # noexcept, or calls within the engine
+  harmless+='|referenced_by_foreign_key' # noexcept
   calls() { tr '\n' ' ' <"$BATS_TEST_DIRNAME/../../mariadb/$1" | grep -oP "\\w+(?=\\([^;{}]*\\)[a-z ]* override$2)" | sort; }
   [ "$(calls ha_ndb.h ';' | wc -l)" -gt 40 ]
   [ "$(comm -23 <(calls ha_ndb.h ';') <(calls guarded_handler.h ' ') | grep -vxE "$harmless")" = "" ]

@@ -1,0 +1,182 @@
+#include "handler/row_writer.h"
+
+#include "base/text.h"
+#include "handler/write_effects.h"
+
+namespace ndb::handler {
+
+RowWriter::RowWriter(WriteBuffer& buffer, client::Table table, std::vector<TableId> read_tables)
+    : buffer_(buffer),
+      x_(buffer.transaction()),
+      table_(x_, std::move(table)),
+      read_tables_(std::move(read_tables)),
+      refers_to_itself_(std::ranges::any_of(definition().foreign, [&](const meta::ForeignKey& key) {
+        return same_name(key.parent, definition().name);
+      })) {}
+
+void RowWriter::set_policy(const WritePolicy& policy) {
+  NDB_CHECK(policy.batches || !policy.late_inserts);
+  NDB_CHECK(policy.batches || !policy.late_changes);
+  NDB_CHECK(!policy.late_changes || !policy.skips_orphans);
+  policy_ = policy;
+  if (refers_to_itself_ && !BatchOrder::can_follow(definition())) policy_.late_inserts = policy_.late_changes = false;
+}
+
+Write RowWriter::make(Write::Operation operation, Bytes before, const RowOrigin& origin) {
+  Write write{.operation = operation, .table = &table_, .origin = origin};
+  store::KeyBuffer buffer;
+  if (!before.empty()) write.old_key = table_.rows().shape().key_of(before, buffer);
+  if (policy_.on_conflict == OnConflict::replace) write.conflict_lock = client::Lock::exclusive;
+  return write;
+}
+
+Result<Verdict> RowWriter::submit(Write write, Bytes before) {
+  Result<Verdict> verdict = buffer_.write(std::move(write), before);
+  if (!verdict || !x_.should_flush()) return verdict;
+  if (Failure failure = buffer_.flush()) return failure;
+  return verdict;
+}
+
+// ---- inserts
+
+// The transaction has deleted the row with this key, and still has its lock.
+bool RowWriter::refills_own_gap(Bytes image) const {
+  if (!policy_.batches || definition().has_rules()) return false;
+  store::KeyBuffer buffer;
+  const OwnRows::Row* own = x_.own(definition().id, table_.rows().shape().key_of(image, buffer));
+  return own != nullptr && !own->has_value();
+}
+
+// Keys do not tell whether a CHECK or a running alteration refuses a row.
+bool RowWriter::can_probe() const {
+  if (!policy_.probes || policy_.on_conflict == OnConflict::fail) return false;
+  if (!x_.options().lock_wait) return false;  // it cannot lock absent keys
+  if (definition().alteration.target || !definition().checks.empty()) return false;
+  return policy_.on_conflict == OnConflict::replace || policy_.inserts_many;
+}
+
+// Only a race or an old block of numbers can give a generated one to another row. The first probe tests the block.
+ConflictProbe::ValueOf RowWriter::keys_of(const NewRow& row) const {
+  const bool number_is_free = row.origin.generated && has_probed_;
+  return [this, &row, number_is_free](std::uint16_t place) {
+    const meta::Column& column = definition().columns[place];
+    if (column.hidden) return store::Value();
+    if (column.auto_increment && number_is_free) return store::Value();
+    return table_.rows().shape().get(row.image, place);
+  };
+}
+
+Result<ConflictProbe::Forecast> RowWriter::forecast(const NewRow& row, const NextRows& next) {
+  constexpr std::size_t kRowsProbedTogether = 1024;
+  if (!can_probe()) return ConflictProbe::Forecast();
+  const bool ignores = policy_.on_conflict == OnConflict::ignore;
+  ConflictProbe& probe = table_.conflicts();
+  if (ignores) probe.expect_ignore();
+  const ConflictProbe::ValueOf keys = keys_of(row);
+  const bool is_first = !std::exchange(has_probed_, true);
+  if (const ConflictProbe::Forecast known = probe.forecast(keys); known.is_known) return known;
+
+  probe.drop_added();
+  probe.add(keys);
+  // The first row goes alone, so two statements with the same rows take turns instead of meeting in a deadlock.
+  if (next && policy_.late_inserts && !is_first) {
+    const Failure failure = next([&](const ConflictProbe::ValueOf& later) {
+      probe.add(later);
+      return probe.added() < kRowsProbedTogether;
+    });
+    if (failure) return failure;
+  }
+  if (ignores && probe.added() == 1) return ConflictProbe::Forecast();  // an insert finds out as quickly
+  if (Failure failure = buffer_.attempt([&] { return probe.lock_added(); })) return failure;
+  return probe.forecast(keys);
+}
+
+bool RowWriter::may_be_skipped_as_orphan(Bytes image) {
+  if (!policy_.skips_orphans || definition().foreign.empty() || !x_.checks_foreign_keys()) return false;
+  if (policy_.on_conflict != OnConflict::ignore) return true;  // the probe has not looked for parents
+  return !table_.conflicts().has_parents(
+      [&](std::uint16_t column) { return table_.rows().shape().get(image, column); });
+}
+
+WriteKind RowWriter::kind_of_insert(const NewRow& row, bool has_free_keys) {
+  if (!policy_.late_inserts) return WriteKind::immediate;
+  if (policy_.on_conflict == OnConflict::fail) return row.needs_verdict ? WriteKind::immediate : WriteKind::independent;
+  if (!has_free_keys || may_be_skipped_as_orphan(row.image)) return WriteKind::immediate;
+  if (!policy_.inserts_many && !definition().foreign.empty()) return WriteKind::immediate;
+  return WriteKind::ordered;  // a later row may update or replace this one
+}
+
+Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
+  NDB_CHECK(!row.image.empty());
+  Write write = make(Write::Operation::insert, {}, row.origin);
+  if (refills_own_gap(row.image)) {
+    write.kind = WriteKind::unconditional;
+    write.image = std::move(row.image);
+    return submit(std::move(write), {});
+  }
+  const Result<ConflictProbe::Forecast> fate = forecast(row, next);
+  if (!fate) return fate.failure();
+  if (const std::optional<KeyId> key = fate->duplicate_key) {
+    write.image = std::move(row.image);
+    const Error error = *key == kPrimaryKeyId ? Error::row_exists : Error::unique_violation;
+    return Verdict(Refusal{std::move(write), {error, {}}, key});
+  }
+  write.kind = kind_of_insert(row, fate->is_known);
+  write.image = std::move(row.image);
+  return submit(std::move(write), {});
+}
+
+// ---- updates and deletes
+
+// The statement must not read what the cascades have yet to change.
+WriteKind RowWriter::kind_with_cascades(Write::Operation operation) {
+  if (!policy_.late_changes) return WriteKind::immediate;
+  const auto [known, is_new] = kinds_with_cascades_.try_emplace(operation, WriteKind::immediate);
+  if (!is_new) return known->second;
+  const auto catalog = x_.cluster().catalog();
+  const auto reach_of = operation == Write::Operation::remove ? reach_of_deletes : reach_of_updates;
+  const Reach reach = reach_of(*catalog, newest(table_.rows(), *catalog));
+  if (reach && std::ranges::find_first_of(read_tables_, *reach) == read_tables_.end())
+    known->second = WriteKind::cascading;
+  return known->second;
+}
+
+Result<Verdict> RowWriter::update(Bytes before, Bytes after, const RowOrigin& origin) {
+  NDB_CHECK(!before.empty());
+  NDB_CHECK(!after.empty());
+  Write write = make(Write::Operation::update, before, origin);
+  write.image = after;
+  if (!policy_.batches) return submit(std::move(write), before);
+  UpdateEffect update = effect_of_update(x_, table_.rows(), before, after);
+  write.patch = std::move(update.patch);
+  switch (update.effect) {
+    case Effect::none:
+      write.kind = WriteKind::unconditional;
+      break;
+    case Effect::hidden:
+      write.kind = WriteKind::independent;
+      break;
+    case Effect::refusable:
+      write.kind = policy_.late_changes ? WriteKind::ordered : WriteKind::immediate;
+      break;
+    case Effect::cascading:
+      write.kind = kind_with_cascades(write.operation);
+      break;
+    case Effect::unknown:
+      break;
+  }
+  return submit(std::move(write), before);
+}
+
+Result<Verdict> RowWriter::remove(Bytes before, const RowOrigin& origin) {
+  NDB_CHECK(!before.empty());
+  Write write = make(Write::Operation::remove, before, origin);
+  if (!definition().children.empty()) {
+    write.kind = kind_with_cascades(write.operation);
+  } else if (policy_.batches) {
+    write.kind = definition().has_rules() ? WriteKind::independent : WriteKind::unconditional;
+  }
+  return submit(std::move(write), before);
+}
+
+}  // namespace ndb::handler

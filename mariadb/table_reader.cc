@@ -1,0 +1,329 @@
+#include "table_reader.h"
+
+#include "errors.h"
+#include "ha_ndb.h"
+#include "os/files.h"
+#include "plan.h"
+#include "table_copy.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr std::uint32_t kFirstRowsOfAll = 4096;  // of a range that the statement will probably read to its end
+
+// InnoDB locks the rows from which a statement computes what it writes. CREATE .. SELECT commits in parts, which would
+// lose these locks, so it reads a snapshot.
+bool locks_its_sources(const THD& thd) {
+  switch (thd.lex->sql_command) {
+    case SQLCOM_INSERT_SELECT:
+    case SQLCOM_REPLACE_SELECT:
+    case SQLCOM_UPDATE:
+      return thd.tx_isolation >= ISO_REPEATABLE_READ;
+    case SQLCOM_INSERT:
+    case SQLCOM_REPLACE:
+    case SQLCOM_UPDATE_MULTI:
+    case SQLCOM_DELETE:
+    case SQLCOM_DELETE_MULTI:
+    case SQLCOM_SET_OPTION:
+    case SQLCOM_DO:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// The statement is a SELECT that names one table once, perhaps through views that MariaDB has merged into it.
+bool has_one_source(THD& thd) {
+  const LEX& lex = *thd.lex;
+  TABLE_LIST* source = lex.query_tables;
+  while (source != nullptr && source->view != nullptr && source->is_merged_derived()) source = source->next_global;
+  return lex.sql_command == SQLCOM_SELECT && source != nullptr && source->next_global == nullptr &&
+         !StatementTraits::of(&thd).calls_routines && thd.in_sub_stmt == 0;
+}
+
+}  // namespace
+
+// A server whose certificate may not lock the table reads a snapshot instead of locking its sources.
+Failure ReadLock::choose(THD* thd, const client::Table& table) {
+  handler::Transaction& x = Session::of(thd).transaction();
+  const bool is_asked = type == TL_READ_WITH_SHARED_LOCKS || type == TL_READ_SKIP_LOCKED;
+  const bool is_serializable = thd->tx_isolation == ISO_SERIALIZABLE && thd->in_multi_stmt_transaction_mode();
+  mode = client::Lock::none;
+  if (is_for_writes()) {
+    mode = client::Lock::exclusive;
+  } else if (is_asked || (is_serializable && !x.has_snapshot())) {
+    mode = client::Lock::shared;
+  } else if (x.reads_moments() && locks_its_sources(*thd)) {
+    const Result<bool> may = x.may_lock(table);
+    if (!may) return may.failure();
+    if (*may) mode = client::Lock::shared;
+  }
+  return {};
+}
+
+TableReader::TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, std::string& current)
+    : owner_(owner),
+      binding_(binding),
+      form_(binding.form()),
+      session_(Session::of(form_.in_use)),
+      lock_(lock),
+      current_(current) {}
+
+// Nobody writes to it then.
+bool TableReader::is_source_of_copy() const { return session_.copy() != nullptr && !owner_.is_copy(); }
+
+client::Lock TableReader::row_lock() const {
+  if (is_source_of_copy()) return client::Lock::none;
+  return lock_.is_for_writes() ? client::Lock::exclusive : lock_.mode;
+}
+
+client::Wait TableReader::lock_wait() const {
+  if (lock_.type == TL_READ_SKIP_LOCKED || lock_.type == TL_WRITE_SKIP_LOCKED) return client::Wait::skip;
+  // MariaDB says NOWAIT by setting this variable for the statement.
+  return form_.in_use->variables.lock_wait_timeout == 0 ? client::Wait::refuse : client::Wait::wait;
+}
+
+// No other read has to agree with this one, so it needs no snapshot.
+bool TableReader::is_only_read() const {
+  if (caller_ != Caller::constant) return false;
+  if (!binding_.key(owner_.active_index).primary && !ahead_) return false;
+  if (session_.in_transaction() && form_.in_use->tx_isolation > ISO_READ_COMMITTED) return false;
+  return has_one_source(*form_.in_use);
+}
+
+Cursor::Options TableReader::cursor_options(Extent extent) const {
+  const StatementTraits traits = StatementTraits::of(form_.in_use);
+  Cursor::Options options{{row_lock(), lock_wait()}, filter_};
+  handler::Locking& locking = options.locking;
+  locking.newest = is_source_of_copy();
+  locking.alone = is_only_read();
+  ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(form_);
+  if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
+  locking.to_end = needed == 0;
+  options.wanted =
+      needed == 0 ? kFirstRowsOfAll : static_cast<std::uint32_t>(std::min<ha_rows>(needed, kFirstRowsOfAll));
+  if (ahead_) {
+    locking.batch = handler::kLockedTogether;
+    locking.needed = static_cast<std::uint32_t>(std::min<ha_rows>(needed, UINT32_MAX));
+    options.ahead = ahead_.get();
+  }
+  locking.recalls = ahead_ || traits.allows(Shortcut::foreseen_conflict);
+  options.key = owner_.active_index;
+  options.projects = traits.allows(Shortcut::projection);
+  return options;
+}
+
+void TableReader::close_cursor() {
+  cursor_.reset();
+  if (ahead_) ahead_->listed().clear();
+  list_.is_in_range = false;
+}
+
+int TableReader::take(Bytes image, uchar* record) {
+  current_ = image;
+  if (ahead_) ahead_->note_row();
+  const bool changes = lock_.is_for_writes();
+  if (changes) owner_.writer().will_change(current_);
+  const Failure failure = binding_.decode(
+      current_, {record, changes, owner_.active_index, lock_.mode != client::Lock::none}, session_.transaction());
+  return failure ? session_.fail(failure) : 0;
+}
+
+int TableReader::deliver(Failure failure, uchar* record) {
+  for (; !failure && !cursor().at_end(); failure = cursor().next()) {
+    if (cursor().lacks_fields()) [[unlikely]] {
+      failure = cursor().complete_row();
+      if (failure) break;
+      if (cursor().image().empty()) continue;
+    }
+    if (!cursor().needs_test()) return take(cursor().image(), record);
+    if (const int error = take(cursor().image(), form_.record[0])) return error;
+    if (cursor().in_range()) return record == form_.record[0] ? 0 : take(cursor().image(), record);
+  }
+  return failure ? session_.fail(failure) : HA_ERR_END_OF_FILE;
+}
+
+// ---- the whole table
+
+int TableReader::next_in_scan(uchar* record) {
+  if (!scan_begins_ && !cursor_) return resume(record, binding_.primary_order(), false);
+  Cursor& rows = cursor();
+  const int status =
+      deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);
+  if (status != HA_ERR_END_OF_FILE || session_.copy() == nullptr) return status;
+  // On the way to another engine, this is the last moment at which the statement can fail.
+  dictionary().refresh(os::monotonic_now());
+  const Failure failure = session_.copy()->lock().check();
+  return failure ? report(form_.in_use, failure) : status;
+}
+
+void TableReader::note_position(Bytes key) {
+  if (!ahead_ || key.empty() || !cursor_ || cursor().at_end()) return;
+  ahead_->note_position(key);
+  if (row_lock() != client::Lock::none) session_.transaction().hold(binding_.table(), key, row_lock(), current_);
+}
+
+// Another transaction may have deleted a row that was not locked.
+int TableReader::read_at(Bytes key, uchar* record) {
+  if (key.empty()) return HA_ERR_KEY_NOT_FOUND;
+  const Cursor::Options options = cursor_options(Extent::whole);
+  Result<ReadAhead::Rows> fetched = ReadAhead::Rows();
+  if (ahead_) {
+    const Failure failure = session_.attempt([&] {
+      fetched = ahead_->row_at(key, options);
+      return fetched.failure();
+    });
+    if (failure) return session_.fail(failure);
+  }
+  Cursor single(binding_, session_);  // a scan may be under way
+  if (const Failure failure = single.by_primary_key(key, options, *fetched)) return session_.fail(failure);
+  return single.at_end() ? HA_ERR_KEY_NOT_FOUND : take(single.image(), record);
+}
+
+// For count(*). Once it plans a join, MariaDB asks again only to compare indexes, which is not worth a scan.
+ha_rows TableReader::count() {
+  if (session_.copy() != nullptr) return owner_.stats.records;  // for its progress
+  if (form_.reginfo.join_tab != nullptr || !allows(form_.in_use, Shortcut::pushed_count)) return HA_POS_ERROR;
+  handler::Transaction& x = session_.transaction();
+  if (x.changed(binding_.table().id()) != nullptr || row_lock() != client::Lock::none)
+    return HA_POS_ERROR;  // MariaDB then reads the rows
+  counters.scans++;
+  const Result<std::uint64_t> rows = x.committed().count(binding_.table());
+  return rows ? *rows : HA_POS_ERROR;
+}
+
+// ---- the active index
+
+int TableReader::read_range(uchar* record, KeyBound first, KeyBound last, bool backwards) {
+  Cursor& rows = cursor();
+  const bool ends = !(backwards ? first : last).key.empty();
+  const Cursor::Options options = cursor_options(ends ? Extent::whole : Extent::unknown);
+  return deliver(rows.range(owner_.active_index, {std::move(first), std::move(last)}, backwards, options), record);
+}
+
+int TableReader::first(uchar* record) {
+  return caller_ == Caller::range ? begin_range(record, {}) : read_range(record, {}, {}, false);
+}
+
+int TableReader::seek(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) {
+  const std::string tuple(view_of(key, calculate_key_len(&form_, owner_.active_index, key, parts)));
+  if (caller_ == Caller::range) return begin_range(record, {tuple, how == HA_READ_AFTER_KEY});
+  if (ahead_) ahead_->will_look_up(owner_.active_index, key);
+  int status = HA_ERR_WRONG_COMMAND;
+  switch (how) {
+    case HA_READ_KEY_EXACT:
+    case HA_READ_PREFIX:
+      status = read_range(record, {tuple, false}, {tuple, true}, false);
+      break;
+    case HA_READ_PREFIX_LAST:
+      status = read_range(record, {tuple, false}, {tuple, true}, true);
+      break;
+    case HA_READ_KEY_OR_NEXT:
+      status = read_range(record, {tuple, false}, {}, false);
+      break;
+    case HA_READ_AFTER_KEY:
+      status = read_range(record, {tuple, true}, {}, false);
+      break;
+    case HA_READ_BEFORE_KEY:
+      status = read_range(record, {}, {tuple, false}, true);
+      break;
+    case HA_READ_KEY_OR_PREV:
+    case HA_READ_PREFIX_LAST_OR_PREV:
+      status = read_range(record, {}, {tuple, true}, true);
+      break;
+    default:
+      break;
+  }
+  return status == HA_ERR_END_OF_FILE ? HA_ERR_KEY_NOT_FOUND : status;
+}
+
+int TableReader::next(uchar* record) {
+  if (caller_ == Caller::batch) return next_listed();
+  return caller_ == Caller::range ? next_in_range(record) : step(record, false);
+}
+
+// MariaDB may turn round, or walk on beyond the key that it has asked for.
+int TableReader::step(uchar* record, bool backwards) {
+  if (cursor_ && cursor().backwards() == backwards) {
+    const int status = deliver(cursor().next(), record);
+    if (status != HA_ERR_END_OF_FILE || !cursor().bounded() || (backwards && ahead_ && ahead_->reads_one_value()))
+      return status;
+  }
+  return resume(record, binding_.key(owner_.active_index).order, backwards);
+}
+
+// From the last row. A cursor ends with its statement, but HANDLER .. READ NEXT goes on.
+int TableReader::resume(uchar* record, const store::SortOrder* order, bool backwards) {
+  if (current_.empty()) return HA_ERR_END_OF_FILE;
+  if (order == nullptr && form_.open_by_handler)
+    return session_.fail(unsupported("HANDLER .. NEXT without an ordered index"));
+  Cursor& rows = cursor();
+  return deliver(rows.go_on(order, current_, backwards, cursor_options(Extent::unknown)), record);
+}
+
+// As MariaDB reads a range, but the cursor knows where it ends.
+int TableReader::begin_range(uchar* record, KeyBound first) {
+  Cursor& rows = cursor();
+  KeyBound last = owner_.end_range == nullptr ? KeyBound{} : KeyBound::of(*owner_.end_range);
+  return deliver(
+      rows.range(owner_.active_index, {std::move(first), std::move(last)}, false, cursor_options(Extent::whole)),
+      record);
+}
+
+// ---- a list of ranges
+
+void TableReader::begin_list(bool in_batches) {
+  list_ = {};
+  if (!ahead_) return;
+  ahead_->listed().clear();
+  list_.in_batches = list_.has_more = in_batches;
+}
+
+// `needed`: rows, after which the statement may stop; 0 = all. It should not lock many more.
+std::size_t TableReader::next_batch_size(std::size_t needed) const {
+  constexpr std::size_t kKeysTogether = 1024, kKeysWithLimit = 32;
+  if (needed == 0) return kKeysTogether;
+  std::size_t keys = list_.taken / 4;
+  if (row_lock() == client::Lock::none) {
+    keys = std::max({needed, kKeysWithLimit, list_.taken});
+  } else if (binding_.key(owner_.active_index).primary && list_.taken < needed) {
+    keys = needed - list_.taken;
+  }
+  return std::clamp<std::size_t>(keys, 1, kKeysTogether);
+}
+
+Failure TableReader::fetch_batch(const Cursor::Options& options) {
+  NDB_CHECK(list_.has_more);
+  const std::size_t most = next_batch_size(options.locking.needed);
+  std::deque<ReadAhead::Listed>& listed = ahead_->listed();
+  for (KEY_MULTI_RANGE range; listed.size() < most;) {
+    list_.has_more = !owner_.mrr_funcs.next(owner_.mrr_iter, &range);
+    if (!list_.has_more) break;
+    listed.push_back({range.ptr, {KeyBound::of(range.start_key), KeyBound::of(range.end_key)}});
+  }
+  list_.taken += listed.size();
+  cursor_.reset();  // it views the rows of the last batch
+  return ahead_->fetch_listed(owner_.active_index, options);
+}
+
+int TableReader::next_listed() {
+  NDB_CHECK(list_.in_batches);
+  int status = list_.is_in_range ? next_in_range(form_.record[0]) : HA_ERR_END_OF_FILE;
+  while (status == HA_ERR_END_OF_FILE) {
+    list_.is_in_range = false;
+    const Cursor::Options options = cursor_options(Extent::whole);
+    std::deque<ReadAhead::Listed>& listed = ahead_->listed();
+    if (listed.empty() && list_.has_more) {
+      if (const Failure failure = fetch_batch(options)) return session_.fail(failure);
+    }
+    if (listed.empty()) break;
+    KeyRange range = std::move(listed.front().range);
+    list_.range = listed.front().id;
+    listed.pop_front();
+    list_.is_in_range = true;
+    status = deliver(cursor().range(owner_.active_index, std::move(range), false, options), form_.record[0]);
+  }
+  return status;
+}
+
+}  // namespace ndb::mariadb

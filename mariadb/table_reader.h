@@ -1,0 +1,106 @@
+// The reads of one statement from one open table: its cursor, its locks, its pushed condition and its prefetched rows.
+// Results are a handler's statuses.
+#pragma once
+#include "server.h"
+
+#include "cursor.h"
+#include "read_ahead.h"
+
+namespace ndb::mariadb {
+
+class ha_ndb;
+
+// How a statement locks the rows that it reads.
+struct ReadLock {
+  thr_lock_type type = TL_READ;            // as MariaDB has asked
+  client::Lock mode = client::Lock::none;  // as choose() has decided
+
+  bool is_for_writes() const { return type >= TL_FIRST_WRITE; }
+  Failure choose(THD* thd, const client::Table& table);
+};
+
+class TableReader {
+ public:
+  // Every row has to reach MariaDB through one of its wrappers ha_index_* and ha_rnd_*, which compute virtual columns,
+  // set the table's status and count. Ranges and batches therefore call a wrapper, and it calls back.
+  enum class Caller : std::uint8_t { server, range, batch, constant };
+  enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
+
+  // All must outlive it. `current` gets the image of each row; it outlasts the statement for HANDLER .. READ NEXT.
+  TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, std::string& current);
+  TableReader(const TableReader&) = delete;
+  TableReader& operator=(const TableReader&) = delete;
+
+  void enable_read_ahead() { ahead_ = std::make_unique<ReadAhead>(binding_, session_, cursor_); }
+  ReadAhead* read_ahead() const { return ahead_.get(); }  // null: the statement reads row by row
+  void set_filter(std::string filter) { filter_ = std::move(filter); }
+  client::Lock row_lock() const;
+  Cursor::Options cursor_options(Extent extent) const;
+  Bytes current() const { return current_; }
+  int take(Bytes image, uchar* record);  // makes it the current row
+  void close_cursor();
+
+  template <class Read>
+  int call_as(Caller caller, const Read& read) {
+    SCOPE_VALUE(caller_, caller);
+    return read();
+  }
+
+  // ---- the whole table, and positions in it
+  void begin_scan() { scan_begins_ = true; }
+  int next_in_scan(uchar* record);
+  void note_position(Bytes key);  // of the current row, which MariaDB may read again
+  int read_at(Bytes key, uchar* record);
+  ha_rows count();  // HA_POS_ERROR: MariaDB has to read the rows
+
+  // ---- the active index
+  int seek(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how);
+  int first(uchar* record);
+  int last(uchar* record) { return read_range(record, {}, {}, true); }
+  int next(uchar* record);
+  int previous(uchar* record) { return step(record, true); }
+  bool ends_with_its_key() const { return cursor_ && cursor_->bounded() && !cursor_->backwards(); }
+  int next_in_range(uchar* record) { return deliver(cursor().next(), record); }
+
+  // ---- a list of ranges, whose rows are fetched together
+  void begin_list(bool in_batches);
+  bool reads_list() const { return list_.in_batches; }
+  range_id_t listed_range() const { return list_.range; }  // of the current row
+
+ private:
+  struct List {
+    bool in_batches = false;
+    bool has_more = false;     // MariaDB's ranges must not be asked again after their end
+    bool is_in_range = false;  // the cursor is reading `range`
+    std::size_t taken = 0;     // ranges
+    range_id_t range = nullptr;
+  };
+
+  bool is_source_of_copy() const;
+  client::Wait lock_wait() const;
+  bool is_only_read() const;
+  Cursor& cursor() { return cursor_ ? *cursor_ : cursor_.emplace(binding_, session_); }
+  int deliver(Failure failure, uchar* record);
+  int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
+  int begin_range(uchar* record, KeyBound first);
+  int step(uchar* record, bool backwards);
+  int resume(uchar* record, const store::SortOrder* order, bool backwards);
+  std::size_t next_batch_size(std::size_t needed) const;
+  Failure fetch_batch(const Cursor::Options& options);
+  int next_listed();
+
+  ha_ndb& owner_;
+  Binding& binding_;
+  TABLE& form_;
+  Session& session_;
+  const ReadLock& lock_;
+  std::string& current_;
+  std::unique_ptr<ReadAhead> ahead_;
+  std::optional<Cursor> cursor_;  // it views the rows of ahead_
+  std::string filter_;
+  Caller caller_ = Caller::server;
+  bool scan_begins_ = false;
+  List list_;
+};
+
+}  // namespace ndb::mariadb
