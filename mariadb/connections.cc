@@ -9,6 +9,7 @@
 #include "os/files.h"
 #include "settings.h"
 #include "table_locks.h"
+#include "wire/scan_number.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -26,6 +27,21 @@ void name_present_user(wire::SqlUser& user) {
   if (login.user != nullptr && login.host_or_ip != nullptr) user.account.append("@").append(login.host_or_ip);
 }
 
+// For the rows of counters and sequences. Servers lock them briefly all the time, which must not fail a NOWAIT statement.
+Time internal_lock_wait_timeout() {
+  if (current_thd == nullptr) return limits::kClientDeadline;
+  return std::max(settings::lock_wait_timeout(current_thd), kSecond);
+}
+
+void serve_sessions(client::Cluster& cluster) {
+  cluster.name_users(name_present_user);
+  cluster.act_for_sql_server();
+  cluster.interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
+  cluster.limit_lock_waits(internal_lock_wait_timeout);
+  cluster.announce_waits(
+      [](bool begins) { begins ? thd_wait_begin(nullptr, THD_WAIT_ROW_LOCK) : thd_wait_end(nullptr); });
+}
+
 Result<std::shared_ptr<client::Cluster>> open_connection() {
   std::string servers = settings::connectstring();
   if (settings::node_id() != 0) servers += fmt::format(",nodeid={}", settings::node_id());
@@ -34,12 +50,25 @@ Result<std::shared_ptr<client::Cluster>> open_connection() {
   const Failure refusal =
       client::blame_node_id({Error::unreachable, {}}, (*cluster)->catalog().get(), (*cluster)->options().node);
   if (!refusal.text.empty()) return refusal;
-  (*cluster)->name_users(name_present_user);
-  (*cluster)->act_for_sql_server();
-  (*cluster)->interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
-  (*cluster)->announce_waits(
-      [](bool begins) { begins ? thd_wait_begin(nullptr, THD_WAIT_ROW_LOCK) : thd_wait_end(nullptr); });
+  serve_sessions(**cluster);
   return cluster;
+}
+
+// The new connection starts with the other's catalog, so it needs no management server and does not wait.
+Result<std::shared_ptr<client::Cluster>> clone_connection(const client::Cluster& other) {
+  const client::ClientOptions fresh = admin::client_options({});
+  client::ClientOptions options = other.options();
+  options.session = fresh.session;
+  options.seed = fresh.seed;
+  options.catalog = other.catalog();
+  auto cluster = client::Cluster::connect(std::move(options), admin::loop_host());
+  if (cluster) serve_sessions(**cluster);
+  return cluster;
+}
+
+std::uint32_t sessions_per_connection(const meta::Catalog& catalog) {
+  if (catalog.feature_level < wire::kLevelWithWideScanNumbers) return limits::kSessionsPerNarrowClient;
+  return limits::kSessionsPerClient;
 }
 
 bool is_broken(const client::Cluster& cluster) {
@@ -81,10 +110,49 @@ void Connections::stop() {
   size_ = 0;
 }
 
-Result<std::shared_ptr<client::Cluster>> Connections::get(std::uint64_t session) const {
+Result<std::shared_ptr<client::Cluster>> Connections::assign(const THD* session) {
+  NDB_CHECK(session != nullptr);
   const std::lock_guard lock(mutex_);
   if (pool_.empty()) return Failure{Error::unreachable, trouble_};
-  return pool_[session % pool_.size()];
+  if (!assigned_.contains(session)) {
+    const std::size_t chosen = choose_connection();
+    assigned_.emplace(session, chosen);
+    sessions_.at(chosen)++;
+  }
+  return pool_.at(assigned_.at(session));
+}
+
+// If the pool cannot grow, more sessions share a connection. Most of them use far less than their share.
+std::size_t Connections::choose_connection() {
+  NDB_CHECK(!pool_.empty());
+  const auto counts = std::span(sessions_).first(pool_.size());
+  const auto emptiest = static_cast<std::size_t>(std::ranges::min_element(counts) - counts.begin());
+  const client::Cluster& first = *pool_.front();
+  if (pool_.size() == kConnectionsMax) return emptiest;
+  if (is_broken(first)) return emptiest;
+  if (counts[emptiest] < sessions_per_connection(*first.catalog())) return emptiest;
+  auto added = clone_connection(first);
+  if (!added) return emptiest;
+  pool_.push_back(std::move(*added));
+  size_ = pool_.size();
+  return pool_.size() - 1;
+}
+
+void Connections::release(const THD* session) {
+  const std::lock_guard lock(mutex_);
+  const auto assignment = assigned_.extract(session);
+  if (assignment.empty()) return;
+  NDB_CHECK(sessions_.at(assignment.mapped()) > 0);
+  sessions_.at(assignment.mapped())--;
+}
+
+Result<std::shared_ptr<client::Cluster>> Connections::get(const THD* session) const {
+  const std::lock_guard lock(mutex_);
+  if (pool_.empty()) return Failure{Error::unreachable, trouble_};
+  if (session == nullptr) return pool_.front();
+  const auto assignment = assigned_.find(session);
+  if (assignment == assigned_.end()) return pool_.front();
+  return pool_.at(assignment->second);
 }
 
 Connections::Pool Connections::all() const {
@@ -132,6 +200,8 @@ void Connections::connect() {
   const std::lock_guard lock(mutex_);
   cluster_id_ = cluster_id;
   pool_ = std::move(pool);
+  assigned_.clear();
+  sessions_.fill(0);
   size_ = pool_.size();
   generation_++;
 }

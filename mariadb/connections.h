@@ -1,13 +1,18 @@
 // The server's connections to the cluster. A thread makes them, makes them again if another cluster takes the place of
 // the first or an exception has broken one (guard.h), and keeps the dictionary current.
+//
+// A connection has room for a bounded number of transactions, scans and snapshots, so the pool grows with the sessions
+// (limits::kSessionsPerClient). A session keeps its connection, which owns its table locks. The pool never shrinks.
 #pragma once
 #include "server.h"
 
+#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <thread>
+#include <unordered_map>
 #include <vector>
 
 #include "client/cluster.h"
@@ -21,15 +26,22 @@ class Connections {
   void start();  // returns when it is connected, or after ndb_wait_connected
   void stop();
 
-  // The first connection also serves definitions and AUTO_INCREMENT blocks. unreachable says why there is none.
-  Result<std::shared_ptr<client::Cluster>> get(std::uint64_t session = 0) const;
+  // The session's connection. The first call chooses the one with the fewest sessions, or adds one. It never waits.
+  Result<std::shared_ptr<client::Cluster>> assign(const THD* session);
+  void release(const THD* session);
+  // The connection that is assigned to the session, or else the first one, which also serves definitions and
+  // AUTO_INCREMENT blocks. unreachable says why there is none.
+  Result<std::shared_ptr<client::Cluster>> get(const THD* session = nullptr) const;
   Pool all() const;
-  std::uint64_t generation() const { return generation_; }  // changes with the pool
+  std::uint64_t generation() const { return generation_; }  // changes when a connection is replaced
   // False while the cluster is not connected, or does not answer. trouble() then says why.
   bool in_contact() const { return in_contact_; }
   std::string trouble() const;
 
  private:
+  static constexpr std::size_t kConnectionsMax = 64;  // data nodes remember the outcomes of a bounded number of clients
+
+  std::size_t choose_connection();  // REQUIRES: mutex_ is held, and the pool is not empty
   void run();
   void keep_contact();
   void connect();
@@ -40,6 +52,8 @@ class Connections {
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   Pool pool_;
+  std::unordered_map<const THD*, std::size_t> assigned_;   // indexes into pool_
+  std::array<std::uint32_t, kConnectionsMax> sessions_{};  // of each connection
   std::string trouble_ = "the server has not connected yet";
   bool stopping_ = false;
   decltype(meta::Catalog::cluster_id) cluster_id_{};  // of the pool; only the thread uses it

@@ -72,7 +72,8 @@ Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName&
   };
   auto known = look_up(thd, name);
   for (const Time end = os::monotonic_now() + 5 * kSecond; known && lacks_rules(**known); known = look_up(thd, name)) {
-    if (os::monotonic_now() > end || thd->killed != NOT_KILLED)
+    if (thd->killed != NOT_KILLED) return Error::cancelled;
+    if (os::monotonic_now() > end)
       return Failure{Error::illegal_change,
                      "an ALTER TABLE stopped half way; complete it with ndb-sql, or give up the table's "
                      "expressions there with ALTER TABLE .. DROP SERVER DEFINITION"};

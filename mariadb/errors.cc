@@ -1,5 +1,6 @@
 #include "errors.h"
 
+#include "client/remedy.h"
 #include "repetition.h"
 
 namespace ndb::mariadb {
@@ -42,6 +43,38 @@ uint number_with_own_sentence(Error error) {
   }
 }
 
+// Whether load has caused the error, and no conflict with another transaction.
+bool is_overload(Error error) {
+  if (error == Error::scan_too_old) return true;  // its old versions have filled the memory
+  const client::Remedy remedy = client::remedy_of(error);
+  return remedy == client::Remedy::wait_for_capacity || remedy == client::Remedy::wait_for_slot;
+}
+
+void add_reason(THD* thd, const Failure& failure) {
+  push_warning(thd, Sql_condition::WARN_LEVEL_NOTE, ER_GET_ERRMSG, ("NDB: " + failure.sentence()).c_str());
+}
+
+// Only MariaDB knows the cause: KILL, max_statement_time or a shutdown. An operator may also have cancelled a job.
+void report_interruption(THD* thd, const Failure& failure) {
+  if (thd->killed_errno() != 0) {
+    thd->send_kill_message();
+  } else {
+    my_error(ER_QUERY_INTERRUPTED, MYF(0));
+  }
+  add_reason(thd, failure);
+}
+
+void report_rollback(THD* thd, const Failure& failure) {
+  thd->mark_transaction_to_rollback(true);
+  repeat_statement_if_safe(thd);
+  if (is_overload(failure.error)) {
+    my_error(ER_GET_TEMPORARY_ERRMSG, MYF(0), static_cast<int>(failure.error), failure.sentence().c_str(), "NDB");
+    return;
+  }
+  my_error(ER_LOCK_DEADLOCK, MYF(0));
+  add_reason(thd, failure);
+}
+
 }  // namespace
 
 bool ends_snapshot(Error e) {
@@ -55,7 +88,7 @@ int report(THD* thd, const Failure& failure) {
     return my_message(code, sentence.c_str(), MYF(0)), kReported;
   const auto say_with_reason = [&](uint code) {
     my_error(code, MYF(0));
-    push_warning(thd, Sql_condition::WARN_LEVEL_NOTE, ER_GET_ERRMSG, ("NDB: " + sentence).c_str());
+    add_reason(thd, failure);
   };
   switch (failure.error) {
     case Error::snapshot_table_changed:
@@ -71,7 +104,7 @@ int report(THD* thd, const Failure& failure) {
       say_with_reason(ER_LOCK_WAIT_TIMEOUT);
       break;
     case Error::cancelled:
-      say_with_reason(ER_QUERY_INTERRUPTED);
+      report_interruption(thd, failure);
       break;
     case Error::unreachable:
     case Error::timed_out:
@@ -79,9 +112,7 @@ int report(THD* thd, const Failure& failure) {
       break;
     default:
       if (is_temporary(failure.error) || failure.error == Error::txn_aborted) {
-        thd->mark_transaction_to_rollback(true);  // as a client expects after this error
-        repeat_statement_if_safe(thd);
-        say_with_reason(ER_LOCK_DEADLOCK);
+        report_rollback(thd, failure);
       } else {
         my_error(ER_GET_ERRMSG, MYF(0), static_cast<int>(failure.error), sentence.c_str(), "NDB");
       }

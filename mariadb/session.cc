@@ -17,7 +17,7 @@ Session::Session(THD* thd) : thd_(thd), buffer_(x_, [thd] { return settings::loc
   x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
 }
 
-Session::~Session() = default;
+Session::~Session() { connections().release(thd_); }
 
 Session* Session::existing(THD* thd) { return static_cast<Session*>(thd_get_ha_data(thd, ndbcluster_hton)); }
 
@@ -36,7 +36,7 @@ bool Session::in_transaction() const { return thd_->in_multi_stmt_transaction_mo
 Failure Session::connect() {
   const std::uint64_t generation = connections().generation();
   if (cluster_ == nullptr || (generation != pool_generation_ && !x_.active() && !has_level_)) {
-    auto cluster = connections().get(thd_->thread_id);
+    auto cluster = connections().assign(thd_);
     if (!cluster) return cluster.failure();
     x_.attach(**cluster);
     cluster_ = std::move(*cluster);

@@ -27,7 +27,7 @@ MYSQL_SYSVAR_STR(tls_search_path, search_path_value, kAtStart, "The directory of
 MYSQL_SYSVAR_UINT(nodeid, node_id_value, kAtStart, "The node id of a [mysqld] section that this server uses; 0 = none",
                   nullptr, nullptr, 0, 0, limits::kNodeIdMax, 0);
 MYSQL_SYSVAR_UINT(connections, connections_value, kAtStart,
-                  "Connections to the cluster, which the sessions share; 0 = by processors and max_connections",
+                  "Connections to the cluster at the start; sessions add more. 0 = by processors and max_connections",
                   nullptr, nullptr, 0, 0, 64, 0);
 MYSQL_SYSVAR_UINT(wait_connected, wait_connected_value, kAtStart,
                   "Seconds that the server's start waits for the cluster before it goes on without it", nullptr,

@@ -2,7 +2,10 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "client/retry.h"
+#include "meta/rights.h"
 #include "store/domain.h"
+#include "wire/client_rights.h"
 
 namespace ndb::client {
 
@@ -77,6 +80,27 @@ std::size_t Cluster::serving_nodes() const {
 
 void Cluster::interrupt_when(bool (*interrupted)()) {
   core_->with([&](ClientMachine&) { core_->interrupted = interrupted; });
+}
+
+void Cluster::limit_lock_waits(Time (*timeout)()) {
+  core_->with([&](ClientMachine&) { core_->lock_wait_timeout = timeout; });
+}
+
+std::optional<bool> Cluster::may_write(const Table& t) {
+  const auto known = catalog();
+  const meta::Table* table = known->table(t.id());
+  if (table != nullptr && table->owner != 0) table = known->table(table->owner);
+  if (table == nullptr) return std::nullopt;
+  std::shared_ptr<const env::Identity> rights;
+  const auto copy_rights = [&](ClientMachine& m) { rights = m.rights(); };
+  core_->with(copy_rights);
+  if (rights == nullptr && known->feature_level >= wire::kLevelWithClientRights) {
+    // No link to a data node is open yet. Any call opens one, and this call needs no right.
+    (void)call({known->primary({table->id, 0}), 0, wire::Type::table_users, std::string(sizeof(std::uint64_t), '\0')});
+    core_->with(copy_rights);
+  }
+  if (rights == nullptr) return std::nullopt;
+  return meta::has_right(*rights, env::Right::write, *table);
 }
 
 void Cluster::announce_waits(void (*announce)(bool)) {
@@ -199,26 +223,30 @@ Transaction Cluster::begin(const TransactionOptions& options) {
 Failure Cluster::run(const std::function<Failure(Transaction&)>& f, Time patience) { return run({}, f, patience); }
 
 Failure Cluster::run(const TransactionOptions& options, const std::function<Failure(Transaction&)>& f, Time patience) {
-  const Time deadline = deadline_after(core_->now(), patience);
-  for (int attempt = 0;; attempt++) {
+  Retry retry(*this, patience);
+  retry.all_temporary().obey_lock_wait_timeout().start_now();
+  return retry.run([&] {
     Transaction t = begin(options);
     Failure failure = f(t);
     if (!failure && t.open()) failure = t.commit();
     if (t.failure_ && (!failure || failure.error == Error::txn_aborted)) failure = t.failure_;  // f has overlooked it
     t.abort();
-    if (!failure || !is_temporary(failure.error) || core_->now() >= deadline) return failure;
-    const Time pause = std::min(limits::kClientBackOffMin << std::min(attempt, 6), limits::kClientBackOffMax);
-    core_->wait(core_->now() + pause, [] { return false; });
-  }
+    return failure;
+  });
 }
 
 Batch Cluster::batch() { return Batch(core_); }
 
 Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
   Scan s(core_);
-  core_->with([&](ClientMachine& m) { s.scan_ = m.scans().open(t.id(), std::move(options)); });
+  std::uint32_t capacity = 0;
+  core_->with([&](ClientMachine& m) {
+    s.scan_ = m.scans().open(t.id(), std::move(options));
+    capacity = m.scans().capacity();
+  });
   // One stays free: a write that searches for children would wait for a scan that only its own thread can close.
-  if (s.scan_ >= limits::kClientScansMax) return Failure{Error::too_many_open, "too many open scans"};
+  if (s.scan_ >= capacity)
+    return Failure{Error::too_many_open, fmt::format("too many open scans: a connection can have {}", capacity)};
   return s;
 }
 

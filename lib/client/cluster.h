@@ -180,6 +180,11 @@ class Transaction {
   // one, and a part of it may stay locked.
   Result<std::vector<std::optional<std::uint64_t>>> try_lock_ranges(const Table& t,
                                                                     std::span<const RangeOptions> ranges, Lock lock);
+  // The same, but from feature level 11 on it locks nothing from the first conflict on. So the caller may then wait for
+  // that range without breaking the order of its locks.
+  Result<std::vector<std::optional<std::uint64_t>>> lock_ranges_until_conflict(const Table& t,
+                                                                               std::span<const RangeOptions> ranges,
+                                                                               Lock lock);
   bool locks_ranges() const { return isolation_ >= Isolation::repeatable_read; }
   std::uint8_t flags_of_lock(Wait wait) const;  // for a locking read that add() gets
   Isolation isolation() const { return isolation_; }
@@ -249,6 +254,8 @@ class Transaction {
   Failure collect(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload, std::uint8_t flags);
   Result<bool> read_in_moment(const Table& t, Bytes key, std::string* image);
   Result<bool> has_written(const Table& t, Bytes key);
+  Result<std::vector<std::optional<std::uint64_t>>> try_ranges(const Table& t, std::span<const RangeOptions> ranges,
+                                                               Lock lock, std::uint8_t range_flags);
   void stop_waiting(bool may_stop, detail::Answer* answer);
   void collect_again(Bytes operations);
   Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each);
@@ -406,6 +413,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
   Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
   Result<std::string> call(Call call);    // asks one data node (client/calls.h)
+  // Whether this client's certificate allows it to change and lock the table's rows. Nothing: no data node has told it,
+  // as those of release 1.2 and earlier never do.
+  std::optional<bool> may_write(const Table& t);
   ClientCounts counts() const;
   // For the engine of an SQL server. The client may then write to tables with a meta::Table::server_rule, and leaves it
   // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
@@ -414,6 +424,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited. A request
   // with TransactionOptions::lock_wait ends as if that time were over.
   void interrupt_when(bool (*interrupted)());
+  // A thread that retries after lock_timeout calls this, and gives up when it has waited so long (client/retry.h).
+  void limit_lock_waits(Time (*timeout)());
   void announce_waits(void (*announce)(bool begins));  // a thread calls it before and after each wait
   void name_users(void (*name)(wire::SqlUser&));  // a thread calls it for each transaction and snapshot that it opens
   const ClientOptions& options() const;
@@ -429,6 +441,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   friend class FilledColumns;
   friend class Lookups;
   friend class Numbers;
+  friend class Retry;
   friend class SideTable;
   friend class Snapshot;
   friend class TableLocker;

@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "client/moment.h"
+#include "env/identity.h"
 #include "env/limits.h"
 #include "meta/catalog.h"
 #include "wire/client_names.h"
@@ -58,6 +59,8 @@ struct Context {
   ClientCounts counts;
   std::string trouble;  // why the last attempt to reach a node failed
 
+  std::shared_ptr<const env::Identity> rights;  // from the newest link; null until a data node has sent them
+
   // ---- the catalog; null until one is known
   std::shared_ptr<const meta::Catalog> catalog;
   std::shared_ptr<const Routing> routing;  // a scan keeps the one that it began with
@@ -91,10 +94,14 @@ struct Context {
     retry_now = true;
     next_tick = std::min(next_tick, now);
   }
-  // Schedules a tick after a randomised pause that doubles with each attempt, and returns its time.
-  Time back_off(Time now, int attempts) {
+  // A randomised pause that doubles with each attempt.
+  Time draw_pause(int attempts) {
     const Time most = std::min<Time>(limits::kClientBackOffMin << std::min(attempts, 6), limits::kClientBackOffMax);
-    const Time at = now + most / 2 + static_cast<Time>(prng.below(static_cast<std::uint64_t>(most / 2) + 1));
+    return most / 2 + static_cast<Time>(prng.below(static_cast<std::uint64_t>(most / 2) + 1));
+  }
+  // Schedules a tick after such a pause, and returns its time.
+  Time back_off(Time now, int attempts) {
+    const Time at = now + draw_pause(attempts);
     next_tick = std::min(next_tick, at);
     return at;
   }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "client/core.h"
+#include "client/retry.h"
 #include "meta/features.h"
 #include "store/counter_row.h"
 
@@ -12,9 +13,10 @@ using wire::CounterChange;
 using wire::CounterReply;
 
 namespace {
-Time counter_pause(int attempt) {
-  constexpr int kDoublings = 6;
-  return std::min(limits::kClientBackOffMin << std::min(attempt, kDoublings), limits::kClientBackOffMax);
+Retry counter_retry(Cluster& cluster) {
+  Retry retry(cluster);
+  retry.also(Remedy::wait_for_slot).also(Remedy::wait_for_operator).obey_lock_wait_timeout();
+  return retry;
 }
 }  // namespace
 
@@ -27,22 +29,26 @@ Counter::Counter(Cluster& cluster, const Table& table, std::uint16_t column)
 Result<std::uint64_t> Counter::change(CounterChange change) {
   NDB_CHECK(change.step != 0);
   if (cluster_.catalog()->feature_level < meta::kLevelWithCounters) return change_row(change);
-  const Time deadline = cluster_.now() + limits::kClientDeadline;
+  Retry retry = counter_retry(cluster_);
   for (int attempt = 0;; attempt++) {
     if (attempt == 3) change.flags |= CounterChange::kAhead;  // others keep taking what this client has granted
-    const Result<CounterReply> reply = call(change, deadline);
+    const Result<CounterReply> reply = call(change, retry);
     if (!reply) return reply.failure();
-    const Failure failure = reply->wanted != 0 ? grant(*reply) : Failure{};
+    Failure failure;
+    if (reply->wanted != 0) failure = grant(*reply);
     if (reply->before != 0) return +reply->before;
-    if (failure && (!is_temporary(failure.error) || failure.error == Error::unreachable)) return failure;
-    if (cluster_.now() >= deadline) return failure ? failure : Failure{Error::row_changed, {}};
-    if (failure) cluster_.sleep(counter_pause(attempt));
+    // After a grant the holder has numbers, so the next attempt needs no pause.
+    const bool has_granted = !failure;
+    if (has_granted) failure = {Error::row_changed, {}};
+    if (!retry.allows(failure)) return retry.explain(failure);
+    if (!has_granted) retry.pause();
   }
 }
 
 Result<std::uint64_t> Counter::peek() {
   if (cluster_.catalog()->feature_level >= meta::kLevelWithCounters) {
-    const auto reply = call({.flags = CounterChange::kPeek}, cluster_.now() + limits::kClientDeadline);
+    Retry retry = counter_retry(cluster_);
+    const auto reply = call({.flags = CounterChange::kPeek}, retry);
     if (!reply) return reply.failure();
     return reply->ceiling != 0 ? +reply->before : after_rows();
   }
@@ -74,17 +80,17 @@ Result<std::uint64_t> Counter::after_rows() {
 
 // ---- the holder
 
-Result<CounterReply> Counter::call(const CounterChange& change, Time deadline) {
+Result<CounterReply> Counter::call(const CounterChange& change, Retry& retry) {
   Writer body;
   body.u32(table_.side().id());
   body.put(change);
-  for (int attempt = 0;; attempt++) {
+  for (;;) {
     const Result<std::string> answer = call_once(body.view());
     if (answer && answer->size() < sizeof(CounterReply)) return Error::bad_message;
     if (answer) return load<CounterReply>(answer->data());
-    if (!is_temporary(answer.error()) || cluster_.now() >= deadline) return answer.failure();
+    if (!retry.allows(answer.failure())) return retry.explain(answer.failure());
+    retry.pause();
     // A read finds the row's new primary, with the patience and the errors of any other operation.
-    cluster_.sleep(counter_pause(attempt));
     std::string image;
     if (Failure f = cluster_.read(table_.side(), CounterRow::key(), &image).failure()) return f;
   }

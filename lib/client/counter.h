@@ -12,6 +12,8 @@ struct CounterRow;
 
 namespace ndb::client {
 
+class Retry;
+
 class Counter {
  public:
   // The cluster and the table must outlive this. REQUIRES: the table has a side table, and this column.
@@ -23,7 +25,7 @@ class Counter {
   Result<std::uint64_t> after_rows();  // one more than the highest number in the column
 
  private:
-  Result<wire::CounterReply> call(const wire::CounterChange& change, Time deadline);
+  Result<wire::CounterReply> call(const wire::CounterChange& change, Retry& retry);
   Result<std::string> call_once(Bytes body);
   Failure grant(const wire::CounterReply& request);
   Result<std::uint64_t> change_row(const wire::CounterChange& change);

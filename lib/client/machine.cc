@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "wire/client_rights.h"
 
 namespace ndb::client {
 
@@ -131,6 +132,10 @@ void ClientMachine::on_message(Time now, Peer& p, const wire::Message& m, env::O
       return;
     case wire::Type::client_heartbeat:
       return heartbeats_.on_interval(now, p.link, m.body, out);
+    case wire::Type::client_rights:
+      if (auto told = wire::read_client_rights(m.body))
+        context_.rights = std::make_shared<env::Identity>(std::move(*told));
+      return;
     case wire::Type::refused:
       return links_.on_refused(now, p, m.body, out);
     default:

@@ -140,6 +140,8 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // or a later one.
   Epoch epoch() const { return epoch_; }
   const ClientOptions& options() const { return context_.options; }
+  std::shared_ptr<const env::Identity> rights() const { return context_.rights; }  // wire/client_rights.h; may be null
+  Time draw_pause(int attempts) { return context_.draw_pause(attempts); }          // before a retry by the owner
   void act_for_sql_server() { context_.for_sql_server = true; }
   bool acts_for_sql_server() const { return context_.for_sql_server; }
   std::uint64_t unix_ms(Time now) const { return static_cast<std::uint64_t>((now + unix_offset_) / kMillisecond); }

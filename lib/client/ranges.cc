@@ -21,6 +21,7 @@
 #include "store/scan_cursor.h"
 #include "wire/aggregation.h"
 #include "wire/columns.h"
+#include "wire/scan_number.h"
 
 namespace ndb::client {
 
@@ -139,7 +140,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   if (s.options.groups) flags |= wire::kWithAggregates;
   r.flags = static_cast<std::uint8_t>(flags);
   r.cursor_use = use_of(s, c);
-  r.scan_number = static_cast<std::uint8_t>(s.handle);
+  wire::set_scan_number(r, s.handle);
   Writer& w = out.link(c.link);
   const auto at = wire::begin_message(w, wire::Type::range, route.worker, 0);
   w.put(r);

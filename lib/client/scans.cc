@@ -7,35 +7,48 @@
 //
 // Ranges of ordered indexes share all this, but for their cursors (ranges.cc).
 //
-// A request number of a scan: bit 31 · 8 bits scan · 23 bits that count the requests.
+// A request number of a scan: bit 31 · 13 bits handle · 18 bits that count the requests of that handle.
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/probe.h"
+#include "client/remedy.h"
 #include "client/scans.h"
 #include "meta/features.h"
 #include "store/scan_cursor.h"
 #include "wire/aggregation.h"
 #include "wire/columns.h"
+#include "wire/scan_number.h"
 
 namespace ndb::client {
 
 namespace {
 constexpr std::uint32_t kScanBit = std::uint32_t{1} << 31;
 constexpr std::uint64_t kCatalogsAsked = 8;  // so many catalogs must lack a table before it counts as missing
-static_assert(limits::kClientScansMax < 256);
+constexpr std::uint32_t kCountBits = 18;
+constexpr std::uint32_t kCountMask = (std::uint32_t{1} << kCountBits) - 1;
+static_assert(limits::kClientScansMax <= UINT8_MAX);
+static_assert(limits::kClientWideScansMax < kScanBit >> kCountBits);
 }  // namespace
+
+std::uint32_t Scans::capacity() const {
+  if (!context_.catalog) return limits::kClientScansMax;
+  if (context_.catalog->feature_level < wire::kLevelWithWideScanNumbers) return limits::kClientScansMax;
+  return limits::kClientWideScansMax;
+}
 
 ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   ScanHandle h = 0;
   while (h < scans_.size() && scans_[h]->used) h++;
-  if (h > limits::kClientScansMax) return kNoScan;  // the last one is for foreign keys (Cluster::scan)
+  if (h > capacity()) return kNoScan;  // the last one is for foreign keys (Cluster::scan)
   if (h == scans_.size()) scans_.push_back(std::make_unique<Scan>());
   Scan& s = *scans_[h];
   std::vector<Batch> spare = std::move(s.spare);
   for (Batch& b : s.batches) spare.push_back(std::move(b));
+  const std::uint32_t requests = s.requests;  // a late answer to the last scan must not match a request of this one
   s = Scan{};
+  s.requests = requests;
   s.spare = std::move(spare);
   s.used = true;
   s.handle = h;
@@ -121,7 +134,7 @@ void Scans::close_unwanted(env::Outbox& out) {
     r.fragment = u.fragment;
     r.cursor = store::kScanEnd;
     r.cursor_use = wire::kCloseCursor;
-    r.scan_number = static_cast<std::uint8_t>(u.scan);
+    wire::set_scan_number(r, u.scan);
     Writer& w = out.link(u.link);
     const auto at = wire::begin_message(w, wire::Type::scan, u.worker, 0);
     w.put(r);
@@ -204,10 +217,18 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
   if (blocked) scan_pauses(s, now, s.error == Error::ok ? Error::node_failure : s.error);
 }
 
+// The count may wrap around while one fragment is slow to answer, so numbers in flight are skipped.
+std::uint32_t Scans::next_request(Scan& s) {
+  for (;;) {
+    const std::uint32_t request = kScanBit | s.handle << kCountBits | (++s.requests & kCountMask);
+    if (std::ranges::find(s.cursors, request, &Cursor::request) == s.cursors.end()) return request;
+  }
+}
+
 void Scans::ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId link, Time now, env::Outbox& out) {
   close_unwanted(out);  // first: one of them may have the same name
   Cursor& c = s.cursors[cursor];
-  c.request = kScanBit | s.handle << 23 | (++scan_requests_ & 0x7fffffu);
+  c.request = next_request(s);
   c.node = route.node;
   c.worker = route.worker;
   c.link = link;
@@ -231,7 +252,7 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
   if (s.projection) r.flags |= wire::kWithColumns;
   if (s.options.groups) r.flags |= wire::kWithAggregates;
   r.cursor_use = use_of(s, c);
-  r.scan_number = static_cast<std::uint8_t>(s.handle);
+  wire::set_scan_number(r, s.handle);
   w.put(r);
   w.raw(s.options.filter);
   if (s.projection) wire::put_columns(w, s.column_bits);
@@ -324,7 +345,7 @@ bool Scans::given_before(const Scan& s, Bytes image) {
 // The cursor that has its answer; nullptr: there is nothing in it, or it is of an earlier time.
 Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Time now, ScanHandle* scan) {
   context_.saw_view(view);
-  const ScanHandle h = *scan = request >> 23 & 0xff;
+  const ScanHandle h = *scan = (request & ~kScanBit) >> kCountBits;
   if ((request & kScanBit) == 0 || h >= scans_.size() || !scans_[h]->used) return nullptr;
   Scan& s = *scans_[h];
   const auto c =
@@ -339,10 +360,7 @@ Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Ti
     // A table, an index or a column may be new to the node.
     const bool unknown =
         error == Error::no_such_table || error == Error::no_such_index || error == Error::no_such_column;
-    const bool lasts = error == Error::single_user || error == Error::scan_too_old ||
-                       error == Error::snapshot_too_old || error == Error::snapshot_interrupted ||
-                       error == Error::snapshot_table_changed;
-    const bool again = unknown || (is_temporary(error) && !lasts);
+    const bool again = unknown || may_resend(error);
     if (again) context_.refresh();
     again ? scan_pauses(s, now, error) : scan_failed(s, error);
     return nullptr;

@@ -71,6 +71,8 @@ class Scans {
 
   // ---- for the owner of the machine
   ScanHandle open(TableId table, ScanOptions options, std::uint64_t tag = 0);  // kNoScan: too many
+  // So many scans may be open, besides one for foreign keys.
+  std::uint32_t capacity() const;
   ScanState state(ScanHandle s) const { return scans_[s]->state; }
   Error error(ScanHandle s) const { return scans_[s]->error; }
   // The oldest batch that has arrived: rows, each u32 bytes and image. False: none now. Valid until drop.
@@ -141,6 +143,7 @@ class Scans {
   struct Scan {
     bool used = false, interrupted = false;
     ScanHandle handle = 0;
+    std::uint32_t requests = 0;  // of all scans that have had this handle
     ScanState state = ScanState::running;
     Error error = Error::ok;
     std::uint16_t attempts = 0;
@@ -175,6 +178,7 @@ class Scans {
   // --- scans.cc
   void flush_scan(Scan& s, Time now, env::Outbox& out);
   void ask(Scan& s, std::size_t cursor, const Route& route, env::LinkId link, Time now, env::Outbox& out);
+  static std::uint32_t next_request(Scan& s);
   static std::uint8_t use_of(const Scan& s, const Cursor& c);
   const std::shared_ptr<const Routing>& routing_for(const Scan& s) const;
   Route route_of(const Scan& s, FragmentId fragment) const;
@@ -222,7 +226,6 @@ class Scans {
   std::vector<ScanHandle> scans_ready_;
   std::vector<ScanHandle> locating_;  // those with a directory_call
   std::vector<Unwanted> unwanted_;
-  std::uint32_t scan_requests_ = 0;
   Writer unpacked_;  // scratch
 };
 

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "client/own_node_id.h"
+#include "client/remedy.h"
 
 namespace ndb::client {
 
@@ -250,8 +251,8 @@ Failure Snapshots::advance(Read& r, Part& p, Time now) {
       const bool has_moved = e == Error::node_failure || e == Error::stale_view;
       if (has_moved && r.moment == nullptr) return {Error::snapshot_interrupted, {}};
       if (has_moved) context_.refresh();
-      const bool passes = has_moved || e == Error::not_ready || e == Error::too_many_open || e == Error::lock_timeout;
-      return passes && pause(p.retries, now) ? Failure{} : answer.failure();
+      if (may_resend(e) && pause(p.retries, now)) return {};
+      return answer.failure();
     }
     Reader images(*answer);
     do {

@@ -168,6 +168,7 @@ bool Transactions::draw_number(Slot& s) {
     s.number = n;
     return true;
   }
+  s.last_error = Error::too_many_open;
   return false;
 }
 

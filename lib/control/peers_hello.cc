@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "control/peers.h"
+#include "wire/client_rights.h"
 
 namespace ndb::control {
 
@@ -20,6 +21,12 @@ const char* kind_word(wire::PeerKind k) {
       return "a management server";
   }
   return "a process";
+}
+
+bool expects_rights(const wire::Hello& hello) {
+  if (hello.kind != wire::PeerKind::api) return false;
+  if (hello.worker_links != 0) return false;  // its link to the node has brought them
+  return hello.incarnation >= wire::kLevelWithClientRights;
 }
 
 }  // namespace
@@ -105,6 +112,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
     if (hello.raft_id != 0) by_raft_[hello.raft_id] = id;
   }
   if (!link.ours) say_hello(id, out, hello.kind == wire::PeerKind::api ? self_.worker_links : std::uint8_t{0});
+  if (expects_rights(hello)) wire::write_client_rights(out.link(id), out.identity(id).get());
   link.stage = Stage::open;
   link.deadline = kNever;
   link.hello = std::move(hello);

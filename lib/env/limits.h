@@ -92,7 +92,7 @@ inline constexpr std::size_t kReadBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kPooledBytesMax = std::size_t{2} << 20;  // a larger buffer is not kept for reuse
 inline constexpr std::uint32_t kScanBatchRows = 1024;
 inline constexpr std::uint32_t kScanBatchBytes = 256u << 10;
-inline constexpr std::size_t kScanCursorsMax = 8192;    // open between two batches; then the longest idle one goes
+inline constexpr std::size_t kScanCursorsMax = 16384;   // open between two batches; then the longest idle one goes
 inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops it
 inline constexpr std::size_t kSnapshotsMax = 1024;      // open at once; more are refused
 inline constexpr int kClientSnapshotsMax = 256;         // the same of one client
@@ -142,6 +142,15 @@ inline constexpr std::uint32_t kClientWritesMax =
     512;                                               // of one session without a known outcome: txn::Outcomes::kWindow
 inline constexpr std::uint32_t kClientScansMax = 255;  // open scans of one client, besides one for foreign keys
 inline constexpr std::uint32_t kClientScanParallel = 4;  // cursors of one scan that are read at the same time
+// Replaces kClientScansMax from wire::kLevelWithWideScanNumbers on.
+inline constexpr std::uint32_t kClientWideScansMax = 8191;
+// The sessions of an SQL server that share one client, with wide scan numbers and without them.
+inline constexpr std::uint32_t kSessionsPerClient = 128;
+inline constexpr std::uint32_t kSessionsPerNarrowClient = 32;
+static_assert(4 * kSessionsPerClient <= kClientWritesMax, "counters, sequences and named locks need transactions too");
+static_assert(61 * kSessionsPerClient <= kClientWideScansMax, "each session can be in MariaDB's largest join");
+static_assert(7 * kSessionsPerNarrowClient <= kClientScansMax);
+static_assert(2 * kSessionsPerClient <= kClientSnapshotsMax);
 // steps of a machine (base/work.h)
 inline constexpr Time kStepMax = 5 * kMillisecond;    // none takes longer
 inline constexpr std::uint64_t kStepWorkMax = 20000;  // nor does more: cold rows, some 0.1 us each, and a reserve

@@ -1,22 +1,38 @@
 // The locks of a Transaction.
 #include "client/any_key.h"
+#include "client/retry.h"
 #include "handler/transaction.h"
 #include "handler/write_buffer.h"
 
 namespace ndb::handler {
 
-// A refused lock may end the transaction, so another one tries it first.
+namespace {
+
+// Tries to lock a row, in a transaction of its own because a refusal ends it. no_write_right is the negative answer.
+Failure probe_write_right(client::Cluster& cluster, const client::Table& table) {
+  const std::string key = client::any_key(table.definition(), 0xa5);
+  client::Transaction probe = cluster.begin();
+  // The library resends a transaction's first request while a READ lock refuses it, so a plain read goes first.
+  if (Failure failure = probe.add(wire::Op::read, table, key)) return failure;
+  if (Failure failure = probe.execute()) return failure;
+  if (Failure failure = probe.add(wire::Op::read_exclusive, table, key, {}, wire::kNoWait)) return failure;
+  Failure failure = probe.execute();
+  if (failure.error == Error::lock_timeout) return {};  // nodes check rights before table locks
+  return failure;
+}
+
+}  // namespace
+
 Result<bool> Transaction::may_lock(const client::Table& table) {
   if (changed_.contains(table.id())) return true;
   if (const auto known = lockable_.find(table.id()); known != lockable_.end()) return known->second;
-  const Failure f = cluster_->run([&](client::Transaction& x) {
-    const Failure added =
-        x.add(wire::Op::read_exclusive, table, client::any_key(table.definition(), 0xa5), {}, wire::kNoWait);
-    return added ? added : x.execute();
-  });
-  // A table lock refuses the request only after its right has been tested.
-  if (f && f.error != Error::no_write_right && f.error != Error::lock_timeout) return f;
-  return lockable_[table.id()] = f.error != Error::no_write_right;
+  if (const std::optional<bool> told = cluster_->may_write(table)) return *told;
+  client::Retry retry(*cluster_, limits::kClientDeadline, interrupted);
+  retry.obey_lock_wait_timeout().start_now();
+  const Failure failure = retry.run([&] { return probe_write_right(*cluster_, table); });
+  if (failure && failure.error != Error::no_write_right) return failure;
+  lockable_[table.id()] = !failure;
+  return !failure;
 }
 
 Failure Transaction::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/text.h"
+#include "client/retry.h"
 #include "client/table_rules.h"
 
 namespace ndb::restore {
@@ -12,8 +13,7 @@ namespace ndb::restore {
 namespace {
 
 constexpr std::size_t kChildrenTogether = 1024;
-constexpr int kScanAttempts = 20;
-constexpr Time kScanPause = 500 * kMillisecond;
+constexpr Time kTestPatience = 600 * kSecond;  // each attempt scans a whole table
 
 // One foreign key of the table that is being scanned.
 struct ParentLookup {
@@ -184,16 +184,15 @@ Result<Violations> find_violations(client::Cluster& cluster, const std::vector<s
   }
   Violations all;
   for (const TableId id : tested) {
-    for (int attempt = 1;; attempt++) {
-      Violations found = all;
-      const Failure f = TableTest(cluster, rules.of(id), named, &found).run(given.contains(id), given);
-      if (f && (!is_temporary(f.error) || attempt == kScanAttempts)) return f;
-      if (!f) {
-        all = std::move(found);
-        break;
-      }
-      cluster.sleep(kScanPause);
-    }
+    Violations found;
+    client::Retry retry(cluster, kTestPatience);
+    retry.also(client::Remedy::wait_for_slot).also(client::Remedy::wait_for_cluster);
+    const Failure failure = retry.run([&] {
+      found = all;
+      return TableTest(cluster, rules.of(id), named, &found).run(given.contains(id), given);
+    });
+    if (failure) return failure;
+    all = std::move(found);
   }
   return all;
 }

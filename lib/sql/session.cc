@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "client/retry.h"
 #include "sql/ddl/alter.h"
 #include "sql/waits.h"
 #include "sql/create_as.h"
@@ -219,9 +220,9 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   if (w.size() > 2 && w[0] == "CREATE" && w[2] == "TABLE") {
     if (Failure f = check_temporary_table(statement)) return f;
   }
-  Time pause = limits::kClientBackOffMin;
-  const Time deadline = state_->cluster->now() + limits::kClientDeadline;
-  for (;; pause = std::min(2 * pause, limits::kClientBackOffMax)) {
+  client::Retry retry(*state_->cluster, limits::kClientDeadline, [this]() -> bool { return state_->interrupted; });
+  retry.also(client::Remedy::wait_for_slot).also(client::Remedy::restart_snapshot).start_now();
+  for (;;) {
     const bool alone = sqlite3_get_autocommit(state_->db) != 0;
     bool gave_rows = false;
     Failure f = run(statement, sink, &gave_rows);
@@ -229,11 +230,10 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     const bool outdated = f.error == Error::no_such_index || state_->failure.error == Error::no_such_table;
     if (outdated) state_->cluster->refresh();
     const bool temporary = is_temporary(f.error) || outdated;
-    const bool again = f && alone && !gave_rows && temporary && f.error != Error::single_user &&
-                       f.error != Error::unreachable && state_->cluster->now() < deadline && !state_->interrupted;
-    if (again) {
+    const bool may_run_again = f && alone && !gave_rows;
+    if (may_run_again && retry.allows({outdated ? Error::stale_view : f.error, {}})) {
       sink.repeats(f);
-      state_->cluster->sleep(pause);
+      retry.pause();
       continue;
     }
     // SQLite has undone the statement, if the cluster can do that and the rest of the transaction is worth keeping.

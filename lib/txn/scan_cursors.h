@@ -16,7 +16,7 @@ class ScanCursors {
  public:
   struct Name {
     env::LinkId link = 0;
-    std::uint8_t scan = 0;  // the client's number of it
+    std::uint16_t scan = 0;  // the client's number of it
     FragmentId fragment = 0;
     auto operator<=>(const Name&) const = default;
   };

@@ -10,6 +10,7 @@
 #include "txn/deferred_reads.h"
 #include "wire/columns.h"
 #include "txn/table_gate.h"
+#include "wire/scan_number.h"
 
 namespace ndb::txn {
 
@@ -25,7 +26,7 @@ bool ends_cursor(std::uint8_t use) { return use == wire::kOpenCursor || use == w
 template <class Request>
 DeferredReads::Origin origin_of(const Request& q, env::LinkId link) {
   const bool named = keeps_cursor(q.cursor_use) || ends_cursor(q.cursor_use);
-  return {link, 0, named ? 1u << 24 | std::uint32_t{q.scan_number} << 16 | q.fragment : 0};
+  return {link, 0, named ? 1u << 31 | std::uint32_t{wire::scan_number_of(q)} << 16 | q.fragment : 0};
 }
 }  // namespace
 
@@ -191,7 +192,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
   const auto q = load<ScanRequest>(m.body.data());
   if (ends_cursor(q.cursor_use)) {
     context_.deferred->end_cursor(origin_of(q, link));
-    cursors_.take({link, q.scan_number, q.fragment});
+    cursors_.take({link, wire::scan_number_of(q), q.fragment});
   }
   if (q.cursor_use == wire::kCloseCursor) return;
   Writer& w = context_.writer(link);
@@ -241,7 +242,7 @@ void Scans::on_request(const wire::Message& m, env::LinkId link) {
 Error Scans::read(const ScanRequest& q, env::LinkId link, const Source& source, const Selection& selection, Writer& w,
                   ScanBatch* h) {
   Replica& r = *source.replica;
-  const ScanCursors::Name name{link, q.scan_number, q.fragment};
+  const ScanCursors::Name name{link, wire::scan_number_of(q), q.fragment};
   std::unique_ptr<store::HashCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
     cursor = std::make_unique<store::HashCursor>(r.rows, std::uint64_t{q.cursor});
@@ -336,7 +337,7 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
   const auto q = load<RangeRequest>(m.body.data());
   if (ends_cursor(q.cursor_use)) {
     context_.deferred->end_cursor(origin_of(q, link));
-    cursors_.take({link, q.scan_number, q.fragment});
+    cursors_.take({link, wire::scan_number_of(q), q.fragment});
   }
   Writer& w = context_.writer(link);
   const std::size_t reply_at = w.size();
@@ -364,7 +365,7 @@ void Scans::on_range(const wire::Message& m, env::LinkId link) {
 Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, Writer& w, RangeBatch* h) {
   constexpr std::uint32_t kRowsTogether = 256;  // prefetched
   Replica& r = *range.source.replica;
-  const ScanCursors::Name name{link, q.scan_number, q.fragment};
+  const ScanCursors::Name name{link, wire::scan_number_of(q), q.fragment};
   std::unique_ptr<store::RangeCursor> cursor;
   if (q.cursor_use != wire::kContinueCursor) {
     cursor = std::make_unique<store::RangeCursor>(r.rows, *range.tree, range.first, range.last, range.descending);

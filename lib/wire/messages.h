@@ -44,6 +44,8 @@ enum class Type : std::uint16_t {
   client_heartbeat = 26,  // wire/client_lease.h
   // --- client -> data node; a call, like those below
   table_lock = 27,  // wire/table_lock.h
+  // --- data node -> client, after its hello
+  client_rights = 28,  // wire/client_rights.h
   // --- client <-> worker
   execute = 30,        // Execute, ops
   execute_reply = 31,  // ExecuteReply, results
@@ -345,6 +347,9 @@ enum OperationFlags : std::uint8_t {
   kRange = 32,       // it has no key, and its payload names the rows to lock (wire/range_lock.h)
   kFailsAlone = 64,  // lock_wait_timeout is its result, and the other operations go on
   kSettled = 128,    // without a lock, as the only operation: it waits while a commit is visible in part
+  // Of locking reads, from meta::kLevelWithUnlock on. Instead of reading, it cancels one earlier locking read of its
+  // key. The lock is released when all of them are cancelled, unless the transaction has written the row.
+  kUnlock = 4,
 };
 struct Operation {
   Op kind;
@@ -401,7 +406,7 @@ struct ScanRequest {
   std::uint8_t flags;          // kScanCountOnly
   std::uint8_t cursor_use;     // CursorUse; nodes before 1.1.0 ignore it
   std::uint8_t scan_number;
-  std::uint8_t reserved;
+  std::uint8_t reserved;  // the high byte of the scan's number (wire/scan_number.h)
 };
 static_assert(sizeof(ScanRequest) == 36);
 inline constexpr std::uint8_t kScanCountOnly = 1;  // no images; the matches are only counted
@@ -441,7 +446,7 @@ struct RangeRequest {
   std::uint8_t flags;       // RangeFlags
   std::uint8_t cursor_use;  // as in ScanRequest
   std::uint8_t scan_number;
-  std::uint8_t reserved;
+  std::uint8_t reserved;  // the high byte of the scan's number (wire/scan_number.h)
 };
 static_assert(sizeof(RangeRequest) == 40);
 struct RangeBatch {

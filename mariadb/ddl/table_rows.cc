@@ -1,15 +1,14 @@
 #include "table_rows.h"
 
+#include "client/retry.h"
 #include "connections.h"
 #include "handler/row_source.h"
 #include "handler/table.h"
-#include "os/files.h"
 
 namespace ndb::mariadb {
 namespace {
 constexpr std::size_t kRemovedTogether = 64;
 constexpr std::size_t kCopiedBytesTogether = std::size_t{256} << 10;
-constexpr Time kPassPause = 50 * kMillisecond;
 
 std::size_t blob_bytes_of(const TABLE& form) {
   std::size_t bytes = 0;
@@ -26,7 +25,7 @@ Failure TableRows::bind() {
   auto binding = Binding::make(form_, *known);
   if (!binding || (*known)->version != view_of(version.str, version.length))
     return {Error::version_moved, "another server has altered the table meanwhile"};
-  auto cluster = connections().get(form_.in_use->thread_id);  // the one that has its table locks
+  auto cluster = connections().get(form_.in_use);  // the one that has its table locks
   if (!cluster) return cluster.failure();
   binding_ = std::move(*binding);
   cluster_ = std::move(*cluster);
@@ -38,13 +37,9 @@ Failure TableRows::bind() {
 
 // A read or a removal may be done twice, so an unknown outcome does no harm.
 Failure TableRows::repeat(const std::function<Failure()>& work) {
-  Failure failure = work();
-  const Time end = os::monotonic_now() + limits::kClientDeadline;
-  for (; is_temporary(failure.error) || failure.error == Error::outcome_unknown; failure = work()) {
-    if (reader_.interrupted()) return {Error::cancelled, {}};
-    if (os::monotonic_now() >= end) return {Error::timed_out, failure.sentence()};
-    cluster_->sleep(kPassPause);
-  }
+  client::Retry retry(*cluster_, limits::kClientDeadline, reader_.interrupted);
+  Failure failure = retry.all_temporary().also(client::Remedy::check_outcome).run(work);
+  if (retry.expired()) return {Error::timed_out, failure.sentence()};
   return failure;
 }
 

@@ -3,6 +3,7 @@
 #include <random>
 
 #include "client/aggregate.h"
+#include "client/retry.h"
 #include "connections.h"
 #include "meta/names.h"
 #include "os/files.h"
@@ -132,7 +133,7 @@ Failure ObjectStore::put(client::Transaction& x, const client::Table& table, con
 }
 
 Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchanged) {
-  constexpr int kAttempts = 5;
+  constexpr Time kPatience = 5 * kSecond;
   const auto catalog = dictionary().catalog();
   if (Failure f = !catalog ? catalog.failure() : exists(**catalog) ? Failure{} : create()) return f;
   const auto cluster = connections().get();
@@ -144,16 +145,13 @@ Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchange
   for (const auto& [name, old] : entries_) {
     if (!old.state && old.written_s + kDropRemembered_s < now_s) entries.try_emplace(name);  // its row goes
   }
-  Failure failure;
-  for (int attempt = 0; attempt < kAttempts; attempt++) {
-    client::Transaction x = (*cluster)->begin({client::Isolation::repeatable_read, 5 * kSecond});
-    failure = {};
-    for (auto e = entries.begin(); !failure && e != entries.end(); ++e)
-      failure = put(x, *table, e->first, e->second, if_unchanged || e->second.stamp == 0);
-    if (!failure) failure = x.commit(true);
-    if (!is_temporary(failure.error) || failure.error == Error::version_moved || failure.error == Error::unreachable)
-      break;
-  }
+  Failure failure = client::Retry(**cluster, kPatience).also(client::Remedy::restart_snapshot).run([&] {
+    client::Transaction x = (*cluster)->begin({client::Isolation::repeatable_read, kPatience});
+    for (auto& [name, entry] : entries) {
+      if (Failure refused = put(x, *table, name, entry, if_unchanged || entry.stamp == 0)) return refused;
+    }
+    return x.commit(true);
+  });
   if (failure) return failure;
   for (auto& [name, entry] : entries)
     entry.stamp == 0 ? void(entries_.erase(name)) : void(entries_[name] = std::move(entry));

@@ -40,9 +40,9 @@ EOF
     WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 3000) INSERT INTO big SELECT i, i FROM s'
   python <<'EOF'
 import signal
-signal.alarm(30)
+signal.alarm(300)
 query = "SELECT id FROM big ORDER BY k"
-cursors = [db.execute(query) for _ in range(255)]
+cursors = [db.execute(query)] + [db.execute("SELECT id FROM big WHERE k < 4 ORDER BY k") for _ in range(8190)]
 refused(db, query, "too many open scans")
 with db:
     db.execute("DELETE FROM pp WHERE id = 1")

@@ -1,6 +1,7 @@
 // What arrives before a peer is known, and the messages of the control plane. The first byte selects the parser.
 #include "text/http.h"
 #include "wire/client_lease.h"
+#include "wire/client_rights.h"
 #include "wire/frame.h"
 #include "wire/messages.h"
 #include "wire/pass_report.h"
@@ -35,6 +36,7 @@ void http(Bytes input) {
 }
 
 void client_heartbeat(Bytes input) { (void)read_client_heartbeat(input); }
+void client_rights(Bytes input) { (void)read_client_rights(input); }
 
 constexpr void (*kParsers[])(Bytes) = {frame,
                                        http,
@@ -46,7 +48,8 @@ constexpr void (*kParsers[])(Bytes) = {frame,
                                        body<NodeOrder>,
                                        body<Statistics>,
                                        body<PassReport>,
-                                       client_heartbeat};
+                                       client_heartbeat,
+                                       client_rights};
 
 }  // namespace
 
