@@ -1,19 +1,13 @@
 #!/usr/bin/env bats
 # The round trips of a statement grow with its batches, and its locks stay those of reading row by row.
-# engine_random.bats compares the answers with InnoDB's.
+# tests/sql and engine_random.bats compare the answers with InnoDB's.
 load cluster
 load engine
+load engine_compare
 
 setup_file() {
   start_sql
-  on 1 "CREATE DATABASE shop; USE shop;
-    CREATE TABLE users (id INT PRIMARY KEY, email VARCHAR(30) UNIQUE, n INT, note TEXT);
-    CREATE TABLE orders (id INT PRIMARY KEY, user INT, state INT, total DECIMAL(9,2), made DATE, KEY (state),
-                         FOREIGN KEY (user) REFERENCES users (id));
-    CREATE TABLE items (ord INT, line INT, PRIMARY KEY (ord, line), FOREIGN KEY (ord) REFERENCES orders (id) ON DELETE CASCADE);
-    INSERT INTO users SELECT seq, concat('u', seq), 0, seq * 7 FROM seq_1_to_2000;
-    INSERT INTO orders SELECT seq, 1 + seq % 1900, seq % 20 = 0, seq * 37 % 1009, '2020-01-01' + INTERVAL seq HOUR FROM seq_1_to_8000;
-    INSERT INTO items SELECT id, seq FROM orders, seq_1_to_2 WHERE id <= 1000; ANALYZE TABLE users, orders, items"
+  on 1 "CREATE DATABASE shop; USE shop; $(<"$SQL_FILES/include/shop.sql")"
   export DB=shop
 }
 teardown_file() { stop_sql; }
@@ -94,135 +88,50 @@ rows_read() {
   writes_within 25 'INSERT IGNORE INTO items SELECT id, 1 FROM orders WHERE id BETWEEN 901 AND 1100'
 }
 
-# as_in_innodb STATEMENTS: with and without shortcuts, they give the rows, counts, warnings and errors of InnoDB.
-as_in_innodb() {
-  local way
-  for way in InnoDB,ON NDB,ON NDB,OFF; do
-    mariadb --no-defaults --socket="$(socket_of 1)" --batch --force --unbuffered --show-warnings --skip-print-query-on-error \
-      <<<"DROP DATABASE IF EXISTS way; CREATE DATABASE way; USE way;
-          SET default_storage_engine = ${way%,*}, ndb_shortcuts = ${way#*,}, ndb_local_tables = ALLOW; $1" 2>&1 |
-      sed '/Code 1008/d; s/ fails (.*//' >"$BATS_TEST_TMPDIR/$way"
-    diff "$BATS_TEST_TMPDIR/InnoDB,ON" "$BATS_TEST_TMPDIR/$way"
-  done
-}
-
 # bats test_tags=long
 @test "upserts with computed keys, and of groups, go in batches" {
-  sources=('id + 1500, 1 FROM shop.orders WHERE id <= 1000' 'id % 2500, count(*) FROM shop.orders GROUP BY 1'
-    'id % 2500 + 1, sum(total) FROM shop.orders GROUP BY id % 2500 ORDER BY NULL' 'DISTINCT total * 3, 1 FROM shop.orders'
-    'SQL_BUFFER_RESULT id, user FROM shop.orders WHERE id < 2500' 'id * 2, user FROM shop.orders WHERE id < 900 ORDER BY total, id'
-    'k + 1, c FROM (SELECT total k, count(*) c FROM shop.orders GROUP BY 1) d')
-  sources+=('seq * 3, 1 FROM seq_1_to_3000' 'id, 1 FROM shop.orders ORDER BY id LIMIT 1500, 1000'
-    'id, 1 FROM shop.users UNION ALL SELECT ord * 3, line FROM shop.items' 'a, b FROM shop.in_InnoDB ORDER BY b, a')
-  for engine in InnoDB Aria MyISAM MEMORY; do
-    on 1 "CREATE TABLE in_$engine (a CHAR(9), b INT) ENGINE=$engine SELECT id a, nullif(user, 7) b FROM orders WHERE id < 3000"
-    sources+=("a, b FROM shop.in_$engine WHERE b > 5 AND b % 3 <> 0")
-  done
-  script='CREATE TABLE sums (k INT PRIMARY KEY, n INT); INSERT INTO sums SELECT seq, 1 FROM seq_1_to_2000;'
-  on 1 "$script"
-  for source in "${sources[@]}"; do
-    upsert="INSERT INTO sums SELECT $source ON DUPLICATE KEY UPDATE sums.n = sums.n + VALUES(n)"
-    writes_within 100 "$upsert"
-    for write in "$upsert" "SET STATEMENT tmp_memory_table_size = 0, sort_buffer_size = 4096 FOR REPLACE INTO sums SELECT $source"; do
-      script+="$write; SELECT row_count(), count(*), sum(k * n) FROM sums;"
-    done
-  done
-  for engine in NDB InnoDB Aria MyISAM; do
-    staged="CREATE OR REPLACE TEMPORARY TABLE stage (t TEXT) ENGINE=$engine SELECT seq + 1500 a, md5(seq) t FROM seq_1_to_1500;
-            REPLACE INTO sums SELECT a, ascii(t) FROM stage"
-    writes_within 100 "$staged"
-    script+="$staged; SELECT row_count(), count(*), sum(k * n) FROM sums;"
-  done
-  as_in_innodb "$script INSERT IGNORE INTO sums SELECT 9000 DIV (id - 9), 1 FROM shop.orders WHERE id < 20 ORDER BY id"
+  script=$(statements_of long/upserts-of-queries)
+  on 1 "$(grep -E '^CREATE TABLE (in_|sums)' <<<"$script")"
+  mapfile -t upserts < <(grep 'ON DUPLICATE KEY' <<<"$script")
+  mapfile -t staged < <(grep -w stage <<<"$script" | paste -d ' ' - -)
+  [ "${#upserts[@]} ${#staged[@]}" = '15 4' ]
+  for write in "${upserts[@]}" "${staged[@]}"; do writes_within 100 "${write%;}"; done
 }
 
-@test "a table that refers to itself is written in batches, but a parent must precede its child" {
-  tree='CREATE TABLE tree (id INT PRIMARY KEY, up INT, FOREIGN KEY (up) REFERENCES tree (id));'
-  fill='INSERT INTO tree SELECT seq, nullif(seq DIV 2, 0) FROM seq_1_to_1000;'
-  on 1 "$tree"
-  writes_within 40 "$fill UPDATE tree SET up = 1"
-  writes_within 80 "${fill/INSERT/INSERT IGNORE} DELETE FROM tree ORDER BY id DESC"
-  printf '3001\t3002\n3002\t1\n3003\t3001\n3004\t3002\n' >"$BATS_TEST_TMPDIR/rows"
-  as_in_innodb "$tree $fill INSERT INTO tree VALUES (2001, 2002), (2002, 1); INSERT INTO tree VALUES (2003, 2003), (2004, 2003);
-    INSERT INTO tree VALUES (4, 1), (5, 2005), (2005, 1) ON DUPLICATE KEY UPDATE up = VALUES(up);
-    INSERT INTO tree VALUES (4, 1), (2006, 1), (5, 2006) ON DUPLICATE KEY UPDATE up = VALUES(up);
-    REPLACE INTO tree VALUES (999, 1), (2007, 998), (998, 1); UPDATE tree SET up = id + 1 WHERE id BETWEEN 990 AND 1000;
-    LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' IGNORE INTO TABLE tree; SELECT row_count();
-    INSERT IGNORE INTO tree VALUES (1, 1), (2010, 2011), (2011, 1), (2012, 2011), (2013, 2013), (2010, 2012), (2014, 2015);
-    REPLACE INTO tree VALUES (997, 1), (2012, 1), (2010, 1); REPLACE INTO tree VALUES (997, 1), (2010, 1), (2012, 1);
-    DELETE FROM tree WHERE id IN (400, 800, 801) ORDER BY id; DELETE FROM tree WHERE id IN (401, 802, 803) ORDER BY id DESC;
-    DELETE FROM tree WHERE id > 2000 ORDER BY id; SELECT * FROM tree ORDER BY id"
-}
-
-# family ON-DELETE ON-UPDATE
-family() {
-  local actions="ON DELETE $1 ON UPDATE $2"
-  echo "CREATE TABLE p (id INT AUTO_INCREMENT PRIMARY KEY, code INT UNIQUE);
-    CREATE TABLE c (p INT, line INT, UNIQUE (p, line), FOREIGN KEY (p) REFERENCES p (id) $actions);
-    CREATE TABLE g (p INT, line INT, n INT, FOREIGN KEY (p, line) REFERENCES c (p, line) $actions);
-    CREATE TABLE pair (a INT, b INT, PRIMARY KEY (a, b), FOREIGN KEY (a) REFERENCES p (code) ${actions//SET NULL/CASCADE},
-                       FOREIGN KEY (b) REFERENCES p (code) ${actions//SET NULL/CASCADE});
-    INSERT INTO p SELECT seq, seq FROM seq_1_to_400; INSERT INTO c SELECT id, seq FROM p, seq_1_to_2 WHERE id > 20;
-    INSERT INTO g SELECT *, p FROM c; INSERT INTO pair SELECT p, p - line * 2 FROM c;"
+@test "a table that refers to itself is written in batches" {
+  mapfile -t tree < <(statements_of self-references)
+  on 1 "${tree[0]}"
+  writes_within 40 "${tree[1]} UPDATE tree SET up = 1"
+  writes_within 80 "${tree[1]/INSERT/INSERT IGNORE} DELETE FROM tree ORDER BY id DESC"
 }
 
 @test "parents are replaced, and change their keys, in batches" {
-  on 1 "$(family CASCADE CASCADE)"
-  writes=('UPDATE p SET code = -code ORDER BY id' 'UPDATE p SET id = id + 1000 ORDER BY id'
-    'REPLACE INTO p SELECT seq, seq + 300 FROM seq_1_to_300'
-    'INSERT INTO p SELECT seq, 0 FROM seq_1_to_400 ON DUPLICATE KEY UPDATE code = code + 500')
-  for write in "${writes[@]}"; do writes_within 100 "$write"; done
-  for write in "${writes[@]}" 'UPDATE p SET '{'id = id','code = code'}' + 1 ORDER BY id'{,' DESC'} \
-    'REPLACE INTO p VALUES (1, 1), (30, 31), (31, 30), (30, 30), (5000, 5000)' 'UPDATE p SET id = least(id, 9) * 1000 ORDER BY id'; do
-    script+="BEGIN; $write; SELECT row_count(), sum(id * code) FROM p; SELECT sum(p), count(*) FROM c;
-             SELECT sum(p * n), count(*) FROM g; SELECT sum(a * b + a) FROM pair;
-             INSERT INTO p VALUES () RETURNING id; ROLLBACK;"
-  done
-  for action in CASCADE 'SET NULL' RESTRICT; do as_in_innodb "$(family "$action" "$action") $script"; done
+  script=$(statements_of changed-parents --case 'with CASCADE')
+  on 1 "${script%%BEGIN;*}"
+  mapfile -t writes < <(sed -n '/^BEGIN;/ { n; p }' <<<"$script")
+  for n in 0 1 2 3; do writes_within 100 "${writes[n]%;}"; done
 }
 
-@test "a cascade that makes a duplicate in a child names that child, and IGNORE does not skip it" {
-  for write in 'UPDATE'{,' IGNORE'}' p SET a = 1 WHERE a >= 2 ORDER BY a' 'UPDATE p SET a = a + 6 ORDER BY a' \
-    'INSERT INTO p VALUES (2, 2) ON DUPLICATE KEY UPDATE a = 1' 'UPDATE p SET a = 4, b = 4 WHERE a = 1'; do
-    script+="BEGIN; $write; SELECT * FROM p ORDER BY b; SELECT * FROM c ORDER BY b; ROLLBACK;"
-  done
-  for key in 'PRIMARY KEY (a)' 'UNIQUE one (a)' 'PRIMARY KEY (a, b)'; do
-    as_in_innodb "CREATE TABLE p (a INT, b INT, PRIMARY KEY (a, b)); INSERT INTO p VALUES (1, 1), (2, 2), (3, 3), (4, 4);
-      CREATE TABLE c (a INT, b INT, $key, FOREIGN KEY (a, b) REFERENCES p (a, b) ON UPDATE CASCADE);
-      SET STATEMENT foreign_key_checks = 0 FOR INSERT INTO c VALUES (1, 1), (2, 2), (8, 2);
-      $script UPDATE p SET a = a + 6 ORDER BY a; UPDATE p SET a = 8 WHERE a = 2 AND b = 2; UPDATE p SET a = 7, b = 7 WHERE a > 2"
-    grep -q 'ERROR 1761' "$BATS_TEST_TMPDIR/NDB,ON"
-  done
-}
-
-# loads_in_batches SHAPE..
+# loads_in_batches FILE CASE TRIPS
 loads_in_batches() {
   rows=$BATS_TEST_TMPDIR/rows
-  seq 3000 | awk '{ print $1 % 2900 "\t" ($1 % 500 ? $1 % 2900 : $1 + 7) "\t" $1 % 3 }' >"$rows"
-  for shape; do
-    table="CREATE OR REPLACE TABLE loaded ($shape); INSERT INTO loaded SELECT seq, seq, 1 FROM seq_1_to_2000;"
-    on 1 "$table"
-    for way in IGNORE REPLACE; do
-      load="LOAD DATA INFILE '$rows' $way INTO TABLE loaded"
-      writes_within "$([[ $shape == *TEXT ]] && echo 600 || echo 150)" "$load" # a request locks few rows that may be wide
-      load+="; SELECT row_count(), count(*), sum(id * code + note) FROM loaded;"
-      script+="$table $load $table CREATE TABLE kid (id INT REFERENCES loaded (id) ON DELETE CASCADE);
-        INSERT INTO kid VALUES (5), (1507); $load SELECT * FROM kid ORDER BY id;
-        CREATE OR REPLACE TABLE kid (id INT REFERENCES loaded (id)); INSERT INTO kid VALUES (1200); $load DROP TABLE kid;"
-    done
-  done
-  as_in_innodb "$script"
+  rm -f "$rows"
+  mapfile -t steps < <(statements_of "$1" --case "$2")
+  table=${steps[*]:1:2}
+  on 1 "${steps[0]} $table"
+  for way in IGNORE REPLACE; do writes_within "$3" "LOAD DATA INFILE '$rows' $way INTO TABLE loaded"; done
   run on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv
   [ "$output" = "$(on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv --init-command='SET ndb_shortcuts = OFF')" ]
 }
 
 @test "LOAD DATA skips and replaces rows in batches" {
-  loads_in_batches 'id INT PRIMARY KEY, code CHAR(9) UNIQUE, note INT'
+  loads_in_batches loads 'CHAR(9) UNIQUE' 150
 }
 
 # bats test_tags=long
 @test "LOAD DATA also batches wide rows, and rows without a primary key" {
-  loads_in_batches 'id INT PRIMARY KEY, code INT, note TEXT' 'id INT UNIQUE, code INT UNIQUE, note INT'
+  loads_in_batches long/loads 'note TEXT' 600 # a request locks few rows that may be wide
+  loads_in_batches long/loads 'id INT UNIQUE' 150
 }
 
 @test "a batch fails at the row at which InnoDB would, although a later row makes room" {

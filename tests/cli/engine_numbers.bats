@@ -2,25 +2,17 @@
 # AUTO_INCREMENT through MariaDB: InnoDB's numbers on one server, and one counter for all servers and clients.
 load cluster
 load engine
+load engine_compare
 load engine_traffic
 
 setup_file() { start_sql; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
 
-# same_numbers: the script on standard input gives the same rows and errors with both engines.
-same_numbers() {
-  local engine
-  cat >"$DIR/script.sql"
-  for engine in innodb ndbcluster; do
-    mariadb --no-defaults --socket="$(socket_of 1)" --batch --skip-column-names --force --unbuffered \
-      --skip-print-query-on-error --init-command="SET default_storage_engine = $engine" "$DB" <"$DIR/script.sql" 2>&1 |
-      sed -E 's/^(ERROR [^:]*):.*/\1/; s/ENGINE=\w+//' >"$DIR/$engine"
-  done
-  diff -U 4 "$DIR/innodb" "$DIR/ndbcluster"
-  ! grep 'ERROR 1064' "$DIR/innodb"
+random_numbers() {
+  python3 "$BATS_TEST_DIRNAME/numbered_statements.py" "$@" >"$DIR/script.sql"
+  compare_sql --allow-error=1062 "$DIR/script.sql"
 }
-random_numbers() { same_numbers < <(python3 "$BATS_TEST_DIRNAME/numbered_statements.py" "$@"); }
 
 @test "random statements give InnoDB's numbers" {
   random_numbers 1 40
@@ -29,30 +21,6 @@ random_numbers() { same_numbers < <(python3 "$BATS_TEST_DIRNAME/numbered_stateme
 # bats test_tags=long
 @test "many random statements give InnoDB's numbers" {
   for seed in {2..6}; do random_numbers "$seed" 60; done
-}
-
-@test "loads, triggers and the ends of the types give InnoDB's numbers" {
-  printf '\\N\t%s\n' 1 2 2 3 4 5 >"$DIR/rows"
-  same_numbers <<END
-CREATE OR REPLACE TABLE t (id SERIAL, u INT UNIQUE); CREATE OR REPLACE TABLE log (id SERIAL, n BIGINT UNSIGNED);
-LOAD DATA INFILE '$DIR/rows' INTO TABLE t; SHOW CREATE TABLE t;
-LOAD DATA INFILE '$DIR/rows' IGNORE INTO TABLE t; SELECT *, LAST_INSERT_ID() FROM t ORDER BY id;
-LOAD DATA INFILE '$DIR/rows' REPLACE INTO TABLE t; SELECT *, LAST_INSERT_ID() FROM t ORDER BY id;
-CREATE TRIGGER a AFTER INSERT ON t FOR EACH ROW INSERT INTO log (n) VALUES (NEW.id), (0);
-INSERT INTO t (u) VALUES (10), (11), (12); INSERT INTO t (u) SELECT seq FROM seq_20_to_24; SHOW CREATE TABLE t;
-INSERT INTO t VALUES (1 << 63, 30), (NULL, 31); INSERT INTO t VALUES (~2, 32);
-INSERT INTO t (u) VALUES (33); INSERT INTO t (u) VALUES (34); SELECT * FROM log ORDER BY id; SHOW CREATE TABLE t;
-TRUNCATE t; SET sql_mode = NO_AUTO_VALUE_ON_ZERO; INSERT INTO t VALUES (0, 0), (NULL, 1); SELECT * FROM t ORDER BY id;
-CREATE OR REPLACE TABLE t (id TINYINT UNSIGNED AUTO_INCREMENT KEY) AUTO_INCREMENT = 254;
-INSERT IGNORE INTO t VALUES (), (), (); REPLACE INTO t VALUES (); SELECT * FROM t ORDER BY id; SHOW CREATE TABLE t;
-END
-}
-
-# bats test_tags=long
-@test "a load in parts gives InnoDB's numbers" {
-  { seq 55000 && yes 0 | head -n 5000 && seq 100000 103000; } >"$DIR/rows"
-  same_numbers <<<"CREATE OR REPLACE TABLE t (id INT AUTO_INCREMENT KEY); LOAD DATA INFILE '$DIR/rows' INTO TABLE t;
-    SELECT count(*), sum(id), LAST_INSERT_ID() FROM t; SHOW CREATE TABLE t"
 }
 
 @test "servers and other clients continue each other's numbers, also with the counter on disk" {

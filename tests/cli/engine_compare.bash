@@ -1,0 +1,16 @@
+# shellcheck shell=bash
+# The runner of tests/sql, for the tests of the storage engine. Load `engine` first.
+
+SQL_FILES=$BATS_TEST_DIRNAME/../sql
+
+compare_sql() { python3 -B "$BATS_TEST_DIRNAME/compare_sql.py" "$@"; }
+
+# statements_of NAME [OPTION..]: those of tests/sql/NAME.sql, one a line.
+statements_of() { compare_sql --print "$SQL_FILES/$1.sql" "${@:2}" | sed "s|\${dir}|$BATS_TEST_TMPDIR|g"; }
+
+# add_logging_server: one more SQL server, which writes a binary log.
+add_logging_server() {
+  printf '%s\n' log_bin=binlog binlog_format=ROW log_bin_trust_function_creators >>"$DIR/box/sql/servers.cnf"
+  ndb-sandbox add --sql-servers=1 >&2 3>&-
+  eval "$(ndb-sandbox env)"
+}

@@ -1,0 +1,3 @@
+--for shape in id INT PRIMARY KEY, code CHAR(9) UNIQUE, note INT
+--include include/load.sql
+--end

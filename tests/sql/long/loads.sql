@@ -1,0 +1,3 @@
+--for shape in id INT PRIMARY KEY, code INT, note TEXT | id INT UNIQUE, code INT UNIQUE, note INT
+--include ../include/load.sql
+--end
