@@ -49,6 +49,20 @@ def write():
             first.run(step)
 
 
+def with_overlooked_rows(query, rows):
+    """Adds the rows that InnoDB finds for the same query when its table has one more row, without any text.
+
+    Such a row cannot change which others match. But "<" subtracts 1 from a relevance that depends on the number of rows, and
+    MariaDB takes a relevance of exactly 0 for no match.
+    """
+    first.run("BEGIN")
+    first.run("INSERT INTO theirs (id) VALUES (-1)")
+    overlooked = set(first.run(query)) - set(rows)
+    first.run("ROLLBACK")
+    print(f"InnoDB contradicts itself about {len(overlooked)} rows: {query}")
+    return tuple(sorted([*rows, *overlooked], key=lambda row: int(row[0])))
+
+
 def search(ignores_case):
     columns = draw.choice(["body", "title, body"])
     against = (quoted(boolean_query()) + " IN BOOLEAN MODE" if draw.random() < 0.7
@@ -57,9 +71,8 @@ def search(ignores_case):
         against = re.sub('"[^"]*"', lambda phrase: phrase[0].lower(), against.replace("*", ""))
     query = f"SELECT id FROM @ WHERE MATCH ({columns}) AGAINST ({against}) ORDER BY id"
     ours, theirs = second.ask(query.replace("@", "ours")), first.ask(query.replace("@", "theirs"))
-    if ours.rows != theirs.rows:
-        # InnoDB loses a row whose lowered relevance is exactly 0, which depends on its estimate of the table's size.
-        theirs = first.ask(query.replace("@", "theirs").replace("<", ">"))
+    if "<" in against and set(theirs.rows) < set(ours.rows):
+        theirs.rows = with_overlooked_rows(query.replace("@", "theirs"), theirs.rows)
     if (ours.rows, ours.error) != (theirs.rows, theirs.error):
         print(query, ours, theirs, *first.run(f"SELECT id, {columns} FROM theirs WHERE id IN "
               f"({b','.join(row[0] for row in set(ours.rows) ^ set(theirs.rows)).decode() or 'NULL'}) LIMIT 3"), sep="\n  ")
@@ -70,7 +83,8 @@ def search(ignores_case):
 
 results = []
 for collation in ("utf8mb4_general_ci", "utf8mb4_unicode_ci", "utf8mb4_bin", "latin1_swedish_ci"):
-    for name, engine in (("ours", "NDB"), ("theirs", "InnoDB")):
+    # InnoDB's number of rows must not change in the background.
+    for name, engine in (("ours", "NDB"), ("theirs", "InnoDB STATS_AUTO_RECALC=0")):
         first.run(f"CREATE OR REPLACE TABLE {name} (id INT PRIMARY KEY, title VARCHAR(700), body TEXT, n INT, FULLTEXT (body), "
                   f"FULLTEXT (title, body)) ENGINE={engine} COLLATE={collation}")
     print(collation)
