@@ -22,7 +22,7 @@ teardown_file() { stop_sql; }
 SET @odd = @@log_bin AND NOT @@ndb_shortcuts; CREATE TABLE t (n INT) ENGINE=MEMORY;
 SELECT @odd;
 INSERT INTO t SELECT 7 FROM dual WHERE @odd;
-DO ~0 + @odd;
+SET @sum = ~0 + @odd;
 --messages
 DO 1 / (1 - @odd);
 --case expectations
@@ -48,7 +48,7 @@ SQL
   on 1 'CREATE TABLE t (id INT PRIMARY KEY, k INT NOT NULL); INSERT INTO t VALUES (1, 1), (2, 2), (3, 2), (4, 5)'
   taken() { on 1 "SHOW STATUS WHERE variable_name RLIKE '^Ndb_(pushed|batched)'"; }
   for query in 'SELECT sum(k) FROM t' 'SELECT id FROM t WHERE k = 2' 'SELECT * FROM (SELECT sum(k) FROM t) d' \
-    'SELECT 1 + (SELECT max(k) FROM t)' 'SELECT k FROM seq_1_to_3 LEFT JOIN t FORCE INDEX (PRIMARY) ON id = seq'; do
+    'SELECT 1 + (SELECT max(k) FROM t)' 'SELECT b.k FROM t a LEFT JOIN t b FORCE INDEX (PRIMARY) ON b.id = a.k'; do
     before=$(taken)
     on 1 "SET ndb_shortcuts = OFF; $query"
     [ "$(taken)" = "$before" ]
