@@ -16,15 +16,17 @@ from .script import Interpreter, Script
 from .servers import FOLDER, Lost, Servers
 
 OPEN_ANSWERS = ROOT / "tests/mariadb/open-answers.tsv"
-KINDS = ("wrong", "wrong in ALTER", "refused", "harmless", "unfinished")
+KINDS = ("wrong", "refused", "harmless", "unfinished")
 SUITES = ("innodb", "innodb_fts", "gcol", "json", "parts", "sql_sequence", "main", "vcol")
 VARIABLES = {"MYSQLTEST_VARDIR": FOLDER, "MYSQL_TEST_DIR": FOLDER, "MYSQL_TMP_DIR": f"{FOLDER}/tmp"}
 
 
 def repeats_innodb_file(script: Script) -> bool:
     """The suites gcol and parts have each test once for every engine, and the comparison replaces the engine."""
-    twin = script.path.with_stem(re.sub(r"_(myisam|maria|memory|archive|blackhole)$", "_innodb", script.path.stem))
-    return script.suite in ("gcol", "parts") and twin != script.path and twin.exists()
+    subject, _, engine = script.path.stem.rpartition("_")
+    if script.suite not in ("gcol", "parts") or engine not in ("myisam", "maria", "memory", "archive", "blackhole"):
+        return False
+    return any(script.path.with_stem(subject + ending).exists() for ending in ("_innodb", "_1_innodb"))
 
 
 def all_scripts() -> list[Script]:
@@ -53,12 +55,14 @@ def compare(folder: str, nodes: int, seconds: int, script: Script) -> tuple[Scri
         servers.start()
         sessions = servers.fresh_sessions()
     both, begin = Lockstep(*sessions), time.monotonic()
+    interpreter = Interpreter(script, VARIABLES, both.evaluate)
     try:
-        for statement in Interpreter(script, VARIABLES, both.evaluate).statements():
+        for statement in interpreter.statements():
             if time.monotonic() - begin > seconds:
                 both.differences.append(Difference("unfinished", "the file is out of time", statement))
                 break
             both.run(statement)
+            interpreter.variables["mysql_errno"] = str(both.error)
         both.compare_tables()
     except Lost as lost:
         kind = "unfinished" if lost.engine == "InnoDB" else "wrong"
@@ -84,12 +88,12 @@ def report(script: Script, differences: list[Difference]) -> None:
 
 
 def run(scripts: list[Script], jobs: int, nodes: int, seconds: int) -> bool:
-    """False: an answer outside ALTER TABLE is wrong."""
+    """False: an answer is wrong."""
     reasons, totals = open_answers(), defaultdict[str, Counter[str]](Counter)
 
     def excused(d: Difference) -> Difference:
         reason = reasons.get(f"{d.statement.place.partition(':')[0]} {d.digest}")
-        return replace(d, kind="harmless", reason=reason) if reason and d.kind.startswith("wrong") else d
+        return replace(d, kind="harmless", reason=reason) if reason and d.kind == "wrong" else d
 
     with tempfile.TemporaryDirectory() as folder, multiprocessing.Pool(min(jobs, len(scripts))) as pool:
         for script, compared, found, took in pool.imap_unordered(partial(compare, folder, nodes, seconds), scripts):

@@ -5,8 +5,8 @@ from .query import Query, unquoted
 from .servers import Answer, Row
 
 PLAN_COLUMNS = {"select_type", "explain", "analyze"}
-SHOWS_SERVER = re.compile(r"(?i)show\s+((global|session|local|full|storage)\s+)?(status|engines?|plugins|processlist|profiles?"
-                          r"|open\s+tables|\w+_statistics)\b")
+SHOWS_SERVER = re.compile(r"(?i)show\s+((global|session|local|full|storage|/\*.*?\*/)\s+)?(status|engines?|plugins|processlist"
+                          r"|profiles?|open\s+tables|\w+_statistics)\b")
 SERVER_TABLE = re.compile(r"(?i)information_schema\.(innodb_\w+|\w+_status|\w+_statistics|optimizer_trace|processlist|profiling"
                           r"|(all_)?plugins|engines|key_caches|files)|performance_schema\.\w+|mysql\.innodb_\w+")
 CATALOG = re.compile(r"(?i)^show\b|\binformation_schema`?\s*\.|\bmysql\.")

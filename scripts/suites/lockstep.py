@@ -21,7 +21,6 @@ NEW_NAME = re.compile(rf"(?i)(?:create\s+(?:or\s+replace\s+)?(?:temporary\s+)?ta
 TARGET = re.compile(rf"(?is)\b(?:table|sequence|index\s.*?\son)\s+(?:if\s+(?:not\s+)?exists\s+)?{TABLE}")
 PREAMBLE = re.compile(r"(?is)^(\s|/\*[^!].*?\*/|set\s+statement\s.*?\sfor\s)*")
 DEFINES = re.compile(r"(?i)(create|alter|drop|rename)\b")
-ALTERS = re.compile(r"(?i)alter\s+((online|ignore)\s+)*table")
 CHANGES_ROWS = re.compile(r"(?i)(insert|replace|update|delete|load)\b")
 WRITES = re.compile(r"(?is)(insert|replace|update|delete|load|truncate|call|alter|rollback|for|declare|begin\s"
                     r"|create\s[^;]*table\s.*select)")
@@ -33,6 +32,8 @@ LEFT_OUT = re.compile(r"(?i)\b(kill|shutdown|xa|max_statement_time|max_session_m
 REFUSAL = re.compile(r"(?i)\bndb(cluster)?\b")
 UNSUPPORTED = {1005, 1031, 1178, 1214, 1235, 1464, 1845, 1846}
 LIMITS_OF_INNODB = {1071, 1075, 1118, 1503, 1506, 1709, 1845, 1846}  # of keys, rows, partitions and online changes
+# Its reserved names, its options, and the lengths of its file names.
+REFUSAL_OF_INNODB = re.compile(r"InnoDB|(?i:name '(fts_doc_|db_(row|trx|roll)_|gen_clust_index))|errno: (140|36) |^The path")
 OUT_OF_TIME = {1317, 1969}
 
 
@@ -66,6 +67,7 @@ class Lockstep:
         self.differences: list[Difference] = []
         self.compared = 0  # statements that both have carried out
         self.last = Statement("", "")
+        self.error = 0  # of the last statement, on either server
         self.tables: set[str] = set()
         self.has_links = False  # a write may change tables that it does not name
         self.prepared: dict[str, str] = {}
@@ -91,6 +93,7 @@ class Lockstep:
             self.differences.append(Difference("refused", ndb.message, statement))
             if re.match(r"(?i)create\s+or\s+replace", statement.sql):
                 self.drop(TARGET.findall(statement.sql)[:1])
+            self.error = ndb.error
             return ndb
         innodb = self.innodb.ask(sql)
         self.compared += not innodb.error and not ndb.error
@@ -101,6 +104,7 @@ class Lockstep:
             self.unchecked.append(statement)
         if innodb != ndb:
             self.judge(statement, self.innodb.neutral(innodb), self.ndb.neutral(ndb))
+        self.error = innodb.error or ndb.error
         return innodb
 
     def ask_both(self, sql: str) -> Answer:
@@ -122,8 +126,6 @@ class Lockstep:
         return Statement(statement.place, sql)
 
     def note(self, kind: str, reason: str, statement: Statement, innodb: Answer, ndb: Answer) -> None:
-        if kind == "wrong" and ALTERS.match(statement.sql):
-            kind = "wrong in ALTER"
         details = f"InnoDB: {excerpt(innodb, ndb)}\nNDB:    {excerpt(ndb, innodb)}"
         self.differences.append(Difference(kind, reason, statement, details))
 
@@ -136,8 +138,10 @@ class Lockstep:
         elif ndb.error:
             kind, reason = "refused", ndb.message
         elif innodb.error:
-            own_limit = "InnoDB" in innodb.message or innodb.error in LIMITS_OF_INNODB
+            own_limit = REFUSAL_OF_INNODB.search(innodb.message) or innodb.error in LIMITS_OF_INNODB
             kind, reason = ("harmless", "a limit of InnoDB") if own_limit else ("wrong", "only NDB accepts it")
+        elif self.error and re.match(r"(?i)show\s+(warnings|errors)", sql):
+            kind, reason = "harmless", "the text of an error that has been compared"
         elif innodb.rows != ndb.rows:
             excuse = why_open(sql, innodb, ndb, self.ask_both)
             kind, reason = ("harmless", excuse) if excuse else ("wrong", "other rows")

@@ -18,7 +18,7 @@ from .sandbox import Sandbox
 
 Row = tuple[bytes | None, ...]
 FOLDER = "@folder@"  # stands for the folder of each server in a statement
-STATEMENT_SECONDS = 60
+STATEMENT_SECONDS = 30
 SEEDS = "rand_seed1 = 5, rand_seed2 = 7"
 NOW = "timestamp = 1700000000"
 KEPT_DATABASES = {b"information_schema", b"mysql", b"performance_schema", b"sys", b"main", b"ndbinfo"}
@@ -34,7 +34,6 @@ sysdate_is_now
 innodb_doublewrite = 0
 innodb_log_file_size = 16M
 innodb_flush_log_at_trx_commit = 0
-innodb_file_per_table = 0
 innodb_stats_persistent = 0
 innodb_strict_mode = 0
 innodb_use_native_aio = 0
@@ -68,7 +67,7 @@ class Session:
     def __init__(self, socket: str, user: str, engine: str, folder: Path) -> None:
         self.engine, self.folder = engine, folder
         self.link = pymysql.connect(unix_socket=socket, user=user, charset="latin1", use_unicode=False, conv={},
-                                    autocommit=None, read_timeout=3 * STATEMENT_SECONDS,
+                                    autocommit=None, read_timeout=2 * STATEMENT_SECONDS,
                                     client_flag=pymysql.constants.CLIENT.MULTI_STATEMENTS)
         self.link.encoding = "latin1"  # of the names of columns
 
