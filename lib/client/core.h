@@ -16,6 +16,7 @@
 
 #include "client/alarms.h"
 #include "client/cluster.h"
+#include "client/written_keys.h"
 
 namespace ndb::client::detail {
 
@@ -47,9 +48,7 @@ struct RequestAhead {
 // What the reads without locks of a transaction need.
 struct ReadView {
   std::shared_ptr<Snapshot> moment;
-  std::set<std::pair<TableId, std::string>> written;  // the keys in so much of Transaction::written():
-  std::size_t seen = 0;
-  std::uint64_t rollbacks = 0;
+  std::map<TableId, WrittenKeys> written;
 };
 
 struct NumberBlock {  // of AUTO_INCREMENT: [next, end) belong to this client
@@ -111,6 +110,7 @@ class Core {
   std::size_t batched = 0;          // slots that batches hold; as machine()
   bool (*interrupted)() = nullptr;  // the same; Cluster::interrupt_when()
 
+  Time (*lock_wait_timeout)() = nullptr;                      // the same; Cluster::limit_lock_waits()
   void (*announce_wait)(bool begins) = nullptr;               // the same; Cluster::announce_waits()
   void (*name_user)(wire::SqlUser&) = [](wire::SqlUser&) {};  // the same; Cluster::name_users()
   // For side tables, by their ids. The first five: as machine().

@@ -9,6 +9,11 @@ namespace ndb::client {
 
 namespace {
 constexpr std::size_t kOperationBytesMin = 128;  // a node works for each, however small it is
+
+bool returns_row(const wire::Operation& op) {
+  if (op.kind >= wire::Op::insert) return op.kind == wire::Op::update;
+  return (op.flags & (wire::kRange | wire::kUnlock)) == 0;
+}
 }  // namespace
 
 Bytes Portion::cut(Bytes operations, std::uint32_t count, const Routing& routing, std::size_t most) {
@@ -21,8 +26,7 @@ Bytes Portion::cut(Bytes operations, std::uint32_t count, const Routing& routing
     for (std::size_t weight = 0; operations_ < std::min<std::uint32_t>(left, UINT16_MAX); operations_++) {
       const auto op = load<wire::Operation>(rest.data() + bytes_);
       const std::size_t size = sizeof op + op.key_bytes + op.payload_bytes;
-      const bool reads = op.kind < wire::Op::insert || op.kind == wire::Op::update;
-      const std::size_t row = reads && routing.knows(op.table) ? routing.row_bytes_max(op.table) : 0;
+      const std::size_t row = returns_row(op) && routing.knows(op.table) ? routing.row_bytes_max(op.table) : 0;
       weight += std::max({size, row, kOperationBytesMin});
       if (weight > most && operations_ > 0) break;
       bytes_ += size;

@@ -1,4 +1,5 @@
 // What a Transaction does for its level of isolation: reads in a snapshot, range locks, and long waits for locks.
+#include "base/probe.h"
 #include "client/core.h"
 #include "client/snapshot.h"
 #include "wire/range_lock.h"
@@ -7,6 +8,7 @@ namespace ndb::client {
 namespace {
 
 constexpr int kYieldsMax = 3;
+constexpr std::size_t kRowsLockedInOrderMax = 16384;
 
 // The range as an operation's payload, and the hash by which it is routed.
 class RangeRequest {
@@ -39,6 +41,24 @@ class RangeRequest {
   std::optional<std::uint64_t> home_;
 };
 
+// Locks the first rows of a range by their keys, in the order of the range.
+Failure lock_rows_in_order(Transaction& x, Cluster& cluster, const Table& t, const RangeOptions& range, Lock lock) {
+  NDB_PROBE("client.range_locks_rows_in_order");
+  ScanOptions options{.range = range};
+  options.uses_directory = false;
+  Result<Scan> scan = cluster.scan(t, std::move(options));
+  if (!scan) return {};  // the range lock alone is correct, too
+  const wire::Op op = lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
+  store::KeyBuffer buffer;
+  Bytes image;
+  for (std::size_t rows = 0; rows < kRowsLockedInOrderMax; rows++) {
+    const Result<bool> more = scan->next(&image);
+    if (!more || !*more) break;
+    if (Failure f = x.add(op, t, t.shape().key_of(image, buffer), {}, wire::kFailsAlone)) return f;
+  }
+  return x.execute();
+}
+
 }  // namespace
 
 // ---- reads without locks
@@ -55,14 +75,9 @@ std::shared_ptr<Snapshot> Transaction::moment() {
 Result<bool> Transaction::has_written(const Table& t, Bytes key) {
   if (Failure f = execute()) return f;
   if (view_ == nullptr) view_ = std::make_unique<detail::ReadView>();
-  if (std::exchange(view_->rollbacks, rollbacks_) != rollbacks_) view_->written.clear(), view_->seen = 0;
-  for (Reader r(written_.view().substr(std::exchange(view_->seen, written_.size()))); r.left() > 0;) {
-    const TableId table = r.u32();
-    view_->written.emplace(table, r.bytes16());
-  }
-  if (!t.shape().key_is_collated()) return view_->written.contains({t.id(), std::string(key)});
-  const auto first = view_->written.lower_bound({t.id(), {}}), last = view_->written.lower_bound({t.id() + 1, {}});
-  return std::any_of(first, last, [&](const auto& row) { return t.shape().same_key(row.second, key); });
+  detail::WrittenKeys& keys = view_->written[t.id()];
+  keys.catch_up(written_.view(), t.id(), t.shape());
+  return keys.contains(t.shape().identity(key));
 }
 
 Result<bool> Transaction::read_in_moment(const Table& t, Bytes key, std::string* image) {
@@ -92,6 +107,7 @@ void Transaction::stop_waiting(bool may_stop, detail::Answer* answer) {
 }
 
 // A range that has yielded releases all that it has got, and begins again in the fragment in which it was waiting.
+// To avoid starving, it then queues for its rows one after the other; at last it stops yielding.
 Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock,
                                               Wait wait) {
   if (Failure f = execute()) return f;
@@ -105,9 +121,17 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
                               request.hash(), {}, request.payload(ranges_, flags), flags_of_lock(wait) | wire::kRange);
     return f ? f : execute([&](Error e, Bytes bytes) { error = e, result = Reader(bytes).u64(); });
   };
+  int yields_allowed = kYieldsMax;
   for (int yields = 0;; yields++) {
+    if (yields == kYieldsMax && range) {
+      Cluster cluster(core_);
+      if (cluster.catalog()->feature_level >= meta::kLevelWithLockOrder) {
+        if (Failure f = lock_rows_in_order(*this, cluster, t, *range, lock)) return f;
+        yields_allowed += kYieldsMax;
+      }
+    }
     ranges_++;
-    const Failure f = send_range(yields < kYieldsMax ? wire::RangeLock::kMayYield : 0);
+    const Failure f = send_range(yields < yields_allowed ? wire::RangeLock::kMayYield : 0);
     if (f && f.error != Error::range_yielded) return f;
     if (!f && error == Error::ok) return result;
     request.begin_at(static_cast<FragmentId>(result));
@@ -119,12 +143,23 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
 Result<std::vector<std::optional<std::uint64_t>>> Transaction::try_lock_ranges(const Table& t,
                                                                                std::span<const RangeOptions> ranges,
                                                                                Lock lock) {
+  return try_ranges(t, ranges, lock, 0);
+}
+
+Result<std::vector<std::optional<std::uint64_t>>> Transaction::lock_ranges_until_conflict(
+    const Table& t, std::span<const RangeOptions> ranges, Lock lock) {
+  return try_ranges(t, ranges, lock, wire::RangeLock::kUntilConflict);
+}
+
+Result<std::vector<std::optional<std::uint64_t>>> Transaction::try_ranges(const Table& t,
+                                                                          std::span<const RangeOptions> ranges,
+                                                                          Lock lock, std::uint8_t range_flags) {
   if (Failure f = execute()) return f;
   for (const RangeOptions& range : ranges) {
     const RangeRequest request(t, range);
     if (Failure f =
             collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(), request.hash(), {},
-                    request.payload(++ranges_, 0), flags_of_lock(Wait::refuse) | wire::kRange))
+                    request.payload(++ranges_, range_flags), flags_of_lock(Wait::refuse) | wire::kRange))
       return f;
   }
   std::vector<std::optional<std::uint64_t>> checksums;

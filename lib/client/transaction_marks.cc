@@ -36,6 +36,9 @@ Failure Transaction::roll_back(Mark mark) {
   }
   if (at->written < written_.size()) rollbacks_++;
   written_.truncate(at->written);
+  if (view_ != nullptr) {
+    for (auto& [table, keys] : view_->written) keys.truncate(at->written);
+  }
   cascaded_.resize(at->cascaded);
   marks_.erase(at + 1, marks_.end());
   vouched_ = std::min(vouched_, marks_.back().collected);

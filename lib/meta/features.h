@@ -66,6 +66,9 @@ inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;   // below it, they o
 inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;   // a reorganisation spreads tables over workers, too
 inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;   // of fully replicated tables, behind an alteration
 
-inline constexpr std::uint8_t kNewestLevel = 10;
+inline constexpr std::uint8_t kLevelWithLockOrder = 11;  // a request waits in the order of its operations
+inline constexpr std::uint8_t kLevelWithUnlock = 11;     // wire::kUnlock
+
+inline constexpr std::uint8_t kNewestLevel = 11;
 
 }  // namespace ndb::meta

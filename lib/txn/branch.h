@@ -1,6 +1,7 @@
 // A branch is a transaction's share in one fragment, at the fragment's primary: its locks and its uncommitted changes.
 // Branches are pooled, and named by their number in the pool.
 #pragma once
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,24 @@ inline void clear_buffers(std::initializer_list<Writer*> buffers, std::size_t mo
 
 enum class LockMode : std::uint8_t { shared, exclusive };
 
+// How many operations rely on a lock. wire::kUnlock cancels one of them.
+class Grants {
+ public:
+  void add() {
+    if (!is_pinned()) count_++;
+  }
+  void cancel() {
+    if (any() && !is_pinned()) count_--;
+  }
+  void pin() { count_ = kPinned; }  // the lock stays until its transaction ends
+  bool is_pinned() const { return count_ == kPinned; }
+  bool any() const { return count_ != 0; }
+
+ private:
+  static constexpr std::uint8_t kPinned = UINT8_MAX;  // also for a count that has overflowed
+  std::uint8_t count_ = 1;
+};
+
 // A row that a branch holds.
 struct Touched {
   store::RowRef row = 0;
@@ -36,15 +55,31 @@ struct Touched {
   LockMode mode = LockMode::exclusive;
   bool inserted = false;  // the stored row is this branch's own uncommitted insert
   bool removed = false;
+  Grants grants;
   static constexpr std::uint32_t kNone = UINT32_MAX;
 };
 
 // How to undo one change of a row (wire/steps.h).
 struct Undo {
   std::uint32_t step = 0;
-  std::uint32_t touched = 0;  // the row's place in Branch::touched
-  std::uint32_t change = 0;   // as Touched had them before
+  std::uint32_t lock = 0;    // of the row; the branch owns it
+  std::uint32_t change = 0;  // as Touched had them before
   bool removed = false;
+};
+
+// What a branch needs to retract the operations of a request with kBranchAttempt, with their locks.
+struct Attempt {
+  struct Savepoint {  // the lengths of three lists before an operation
+    std::size_t touched, undo, regrants;
+  };
+  struct Regrant {  // a lock that the branch had already, as it was before
+    std::size_t touched;
+    LockMode mode;
+    Grants grants;
+  };
+  std::vector<Savepoint> savepoints;  // one for each operation that has begun
+  std::vector<Regrant> regrants;
+  std::uint16_t kept = 0;  // operations, for kBranchRetract
 };
 
 enum class BranchState : std::uint8_t {
@@ -107,6 +142,7 @@ struct Branch {
   std::uint32_t live = 0;
   wire::Steps steps;                                  // of the request under way
   std::vector<Undo> undo;                             // of the last changes, in their order
+  std::unique_ptr<Attempt> attempt;                   // the last one
   std::size_t charged_rows = 0, charged_changes = 0;  // how far Operations::charge has come
   std::size_t staged_upto = 0;                        // in `changes`
   std::uint32_t staged_bytes = 0;                     // without the dead ones
@@ -125,6 +161,7 @@ struct Branch {
     return operations_left != 0 && input_at < input.size() ? load<wire::Op>(input.data() + input_at) : wire::Op::read;
   }
   bool is_patient() const { return (flags & kBranchPatient) != 0; }
+  bool attempts() const { return (flags & kBranchAttempt) != 0; }
   bool commit_under_way() const {
     return state == BranchState::logging || state == BranchState::prepared || state == BranchState::finishing;
   }
@@ -157,6 +194,7 @@ struct Branch {
     wait_ticket = 0;
     dead = live = 0;
     steps = {};
+    attempt.reset();
     if (undo.capacity() != 0) undo = std::vector<Undo>();
     staged_upto = charged_rows = charged_changes = staged_bytes = 0;
     results_count = 0;

@@ -31,8 +31,9 @@ struct RemoteBranch {
   bool prepared = false;
   bool awaited = false;  // the client's reply waits until its changes are visible
   bool done = false;
-  std::uint32_t last_write = 0;     // no later step has changed rows there
-  std::vector<std::uint16_t> sent;  // operations of the request under way, in the order sent
+  std::uint32_t last_write = 0;        // no later step has changed rows there
+  std::vector<std::uint16_t> sent;     // operations of the request under way, in the order sent
+  std::vector<std::uint16_t> planned;  // after a conflict: all of them, while `sent` has those of the last message
 };
 
 struct RequestedOperation {  // of the request under way
@@ -45,6 +46,19 @@ struct RequestedOperation {  // of the request under way
   bool follows = false;      // doubled, but it goes only there, as it is (wire::kFollows)
   bool range = false;        // doubled: it goes to all other fragments that may hold its rows (wire::kRange)
   std::uint16_t second = 0;  // fragment; of a range, the one that it went to first
+};
+
+// How far a request has come that takes its locks in the order of its operations (coordinator_order.cc).
+//
+//   none --> attempting --(a branch has stopped)--> retracting --> waiting
+//              ^   |                                                  |
+//              +---+------------- (operations are left) --------------+     otherwise back to none
+struct LockOrder {
+  enum class Stage : std::uint8_t { none, attempting, retracting, waiting };
+  Stage stage = Stage::none;
+  std::size_t begin = 0, end = 0;  // the operations of the last attempt
+  std::size_t stop = 0;            // the first of them that a branch has not completed, or `end`
+  std::size_t result_bytes = 0;    // in Coordination::results before that attempt
 };
 
 struct Coordination {
@@ -71,6 +85,7 @@ struct Coordination {
   std::uint32_t awaited = 0;  // of them, those that the client's reply waits for
   Epoch epoch = 0;            // of the decision
   std::uint8_t round = 0;     // 1 = first targets, 2 = second targets
+  LockOrder order;            // of the first round
   Error error = Error::ok;
   wire::Steps steps;               // of the request under way; between requests, undo_from is the step that has failed
   std::uint32_t last_step = 0;     // that any request had
@@ -78,6 +93,10 @@ struct Coordination {
   bool doomed = false;             // `error` ends the transaction, although the request has a step
 
   bool decided() const { return state == CoordinationState::deciding || state == CoordinationState::committing; }
+  bool prepares_early() const {  // with the operations, because they are the whole transaction
+    constexpr unsigned kWhole = wire::kBegin | wire::kCommit;
+    return (flags & kWhole) == kWhole && (wait_flags & wire::kPrepareLate) == 0;
+  }
   void reset() {
     state = CoordinationState::open;
     branches_used = 0;

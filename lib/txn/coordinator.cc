@@ -96,6 +96,8 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   Error e = read_operations(c, head.operations);
   if (e == Error::ok && ((head.flags & wire::kWithSteps) != 0 || c.last_step != 0)) e = read_steps(c);
   if (e == Error::ok) e = plan_first_round(c);
+  c.order.stage = LockOrder::Stage::none;
+  if (e == Error::ok && (c.wait_flags & wire::kPatient) != 0) e = plan_lock_order(c);
   if (e == Error::ok && begins && c.branches_used > 0) {
     const Replica* anchor = replicas_.find(c.branches[0].ref);
     const Outcome outcome = anchor == nullptr ? Outcome::unknown : anchor->known_outcome(txn);
@@ -208,7 +210,8 @@ Error Coordinator::plan_first_round(Coordination& c) {
 bool Coordinator::plan_second_round(Coordination& c) {
   for (std::uint32_t i = 0; i < c.branches_used; i++) c.branches[i].sent.clear();
   for (std::size_t i = 0; i < c.operations.size(); i++) {
-    const RequestedOperation& o = c.operations[i];
+    RequestedOperation& o = c.operations[i];
+    if (o.error != Error::ok) o.doubled = false;
     if (!o.doubled) continue;
     Bytes key, payload;
     const Operation op = operation_at(c, o, &key, &payload);
@@ -263,8 +266,7 @@ bool has_double_writes(const Coordination& c) {
 
 void Coordinator::send_round(std::uint32_t n, bool second) {
   Coordination& c = coordinations_[n];
-  const bool whole = (c.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit) &&
-                     (c.wait_flags & wire::kPrepareLate) == 0;
+  const bool whole = c.prepares_early();
   const bool doubled = has_double_writes(c);
   const bool wants_images = doubled && !second && !std::ranges::all_of(c.operations, &RequestedOperation::range);
   const std::uint8_t weight = weight_of(c.writes);
@@ -293,6 +295,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
                                         (whole && doubled == second && i != 0 ? kBranchPrepare : 0));
     if (with_steps) h.flags |= kBranchWithSteps;
     if ((c.wait_flags & wire::kPatient) != 0) h.flags |= kBranchPatient;
+    if (c.order.stage == LockOrder::Stage::attempting) h.flags |= kBranchAttempt;
     h.weight = weight;
     h.operations = static_cast<std::uint16_t>(b.sent.size());
     h.anchor = {anchor.table, anchor.fragment, 0};
@@ -363,8 +366,9 @@ void Coordinator::on_reply(const wire::Message& m) {
     o.result_at = static_cast<std::uint32_t>(c.results.size());
     o.result_bytes = static_cast<std::uint32_t>(image.size());
     c.results.raw(image);
-    if (result.error != Error::ok) o.doubled = false;
   }
+  if (c.order.stage == LockOrder::Stage::attempting && r.results < b.sent.size())
+    c.order.stop = std::min<std::size_t>(c.order.stop, b.sent[r.results]);
   if (c.outstanding == 0) return round_done(r.coordinator);
   if (is_in_vain) end_waits(r.coordinator);
 }
@@ -374,6 +378,7 @@ void Coordinator::round_done(std::uint32_t n) {
   const bool failed = c.error != Error::ok;
   if (failed && (c.steps.step == 0 || c.doomed)) return abort(n, c.error, true);
   if (c.round == 1 && !failed) {
+    if (c.order.stage != LockOrder::Stage::none && continue_in_order(n)) return;
     if (c.operations.size() == 1 && follow_index_row(n)) return;
     c.round = 2;
     if (!plan_second_round(c)) return abort(n, Error::not_ready, true);

@@ -18,7 +18,8 @@
 //
 // A participant with more rows than a slice (slice.h) sends only the second branch_done.
 //
-// Files: coordinator.cc has the requests, coordinator_ranges.cc their range locks, coordinator_commit.cc what follows.
+// Files: coordinator.cc has the requests, coordinator_ranges.cc their range locks, coordinator_order.cc the order of
+// their locks, coordinator_commit.cc what follows.
 #pragma once
 #include <map>
 #include <unordered_map>
@@ -84,6 +85,11 @@ class Coordinator {
   void send_round(std::uint32_t n, bool second);
   void on_reply(const wire::Message& m);
   void round_done(std::uint32_t n);
+  // coordinator_order.cc
+  Error plan_lock_order(Coordination& c);
+  bool continue_in_order(std::uint32_t n);
+  void send_operations(std::uint32_t n, std::size_t begin, std::size_t end);
+  void send_retractions(std::uint32_t n);
   // coordinator_ranges.cc
   std::vector<FragmentId> fragments_of_range(const Coordination& c, const RequestedOperation& o) const;
   FragmentId first_of_range(const Coordination& c, const RequestedOperation& o, FragmentId usual) const;

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "base/check.h"
+
 namespace ndb::txn {
 namespace {
 
@@ -23,15 +25,24 @@ Interval Interval::between(const store::SortPlace& first, const store::SortPlace
   return {*from, to.value_or("")};
 }
 
-void Intervals::add(Interval interval) {
-  if (interval.empty()) return;
+Intervals::Merge Intervals::add(Interval interval) {
+  if (interval.empty()) return {};
+  Merge merge;
   auto at = ends_.upper_bound(interval.from);
   if (at != ends_.begin() && (std::prev(at)->second.empty() || std::prev(at)->second >= interval.from)) --at;
   for (; at != ends_.end() && (interval.to.empty() || at->first <= interval.to); at = ends_.erase(at)) {
+    merge.absorbed.push_back({at->first, at->second});
     interval.from = std::min(interval.from, at->first);
     if (!interval.to.empty() && (at->second.empty() || at->second > interval.to)) interval.to = at->second;
   }
+  merge.from = interval.from;
   ends_.emplace(std::move(interval.from), std::move(interval.to));
+  return merge;
+}
+
+void Intervals::undo(const Merge& merge) {
+  NDB_CHECK(ends_.erase(merge.from) == 1);
+  for (const Interval& interval : merge.absorbed) ends_.emplace(interval.from, interval.to);
 }
 
 bool Intervals::overlaps(const Interval& interval) const {

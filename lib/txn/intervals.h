@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 #include <string>
+#include <vector>
 
 #include "store/sort_order.h"
 
@@ -23,7 +24,12 @@ struct Interval {
 
 class Intervals {
  public:
-  void add(Interval interval);
+  struct Merge {       // what add() has done
+    std::string from;  // of the resulting interval
+    std::vector<Interval> absorbed;
+  };
+  Merge add(Interval interval);
+  void undo(const Merge& merge);  // REQUIRES: its interval was not empty, and all later ones are undone
   bool overlaps(const Interval& interval) const;
 
  private:

@@ -81,13 +81,15 @@ LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, Loc
   Lock& l = locks_[n];
   if (l.owner == id) {
     *touched = l.touched;
+    regrant(id, *touched);
     return Grant::granted;
   }
   if (l.owner == 0) {
     const std::size_t mine = find_shared(id, n);
     if (mine != SIZE_MAX) {
-      if (mode == LockMode::exclusive && l.shared == 1) upgrade(id, n, mine);
-      if (mode == LockMode::shared || l.owner == id) {
+      if (mode == LockMode::shared || l.shared == 1) {
+        regrant(id, mine);
+        if (mode == LockMode::exclusive) upgrade(id, n, mine);
         *touched = mine;
         return Grant::granted;
       }
@@ -98,6 +100,49 @@ LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, Loc
   }
   enqueue(id, n, mode);
   return Grant::wait;
+}
+
+// One more operation relies on a lock that the branch holds.
+void LockTable::regrant(std::uint32_t id, std::size_t touched) {
+  Branch& branch = branches_[id];
+  Touched& t = branch.touched[touched];
+  if (branch.attempts()) branch.attempt->regrants.push_back({touched, t.mode, t.grants});
+  t.grants.add();
+}
+
+void LockTable::restore(std::uint32_t id, const Attempt::Regrant& before) {
+  Touched& t = branches_[id].touched[before.touched];
+  t.grants = before.grants;
+  if (t.mode == before.mode) return;
+  Lock& l = locks_[t.lock];
+  NDB_CHECK(l.owner == id);
+  NDB_CHECK(t.change == Touched::kNone);
+  t.mode = LockMode::shared;
+  l.owner = 0;
+  l.sharer = id;
+  l.shared = 1;
+  grant_waiters(t.lock);
+}
+
+void LockTable::unlock(std::uint32_t id, std::uint32_t n) {
+  if (n == 0) return;
+  const std::size_t place = locks_[n].owner == id ? locks_[n].touched : find_shared(id, n);
+  if (place == SIZE_MAX) return;
+  std::vector<Touched>& touched = branches_[id].touched;
+  Touched& t = touched[place];
+  t.grants.cancel();
+  if (t.grants.any() || t.inserted) return;
+  NDB_CHECK(t.change == Touched::kNone);
+  release(id, t, false);
+  t = touched.back();
+  touched.pop_back();
+  if (place == touched.size()) return;
+  Lock& moved = locks_[t.lock];
+  if (moved.owner == id || moved.sharer == id) {
+    moved.touched = static_cast<std::uint32_t>(place);
+  } else {
+    further_sharers_.at({t.lock, id}) = place;
+  }
 }
 
 bool LockTable::would_wait(std::uint32_t id, std::uint32_t lock, LockMode mode) const {
@@ -139,6 +184,7 @@ void LockTable::release(std::uint32_t id, Touched& t, bool row_goes) {
 }
 
 // Grants a lock to the waiters at the head of its queue that can have it now. Frees the lock when it is unused.
+// A waiter's grant is counted when it repeats its operation, not here.
 void LockTable::grant_waiters(std::uint32_t n) {
   Lock& l = locks_[n];
   while (l.wait_head != 0 && l.owner == 0) {
@@ -147,9 +193,11 @@ void LockTable::grant_waiters(std::uint32_t n) {
     if (l.shared == 0) l.granted = context_.now;
     if (branch.wait_mode == LockMode::shared) {
       share(id, n);
+      branch.touched.back().grants.cancel();
     } else if (l.shared == 0) {
       l.owner = id;
       l.touched = static_cast<std::uint32_t>(touch(branch, l.row, n, LockMode::exclusive));
+      branch.touched.back().grants.cancel();
     } else {
       const std::size_t mine = l.shared == 1 ? find_shared(id, n) : SIZE_MAX;
       if (mine == SIZE_MAX) break;

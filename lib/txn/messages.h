@@ -19,6 +19,9 @@ enum BranchFlags : std::uint8_t {
   kBranchNeedsView = 8,
   kBranchWithSteps = 16,  // wire::Steps precede the operations
   kBranchPatient = 32,    // wire::kPatient
+  // These two keep the order of locks (coordinator_order.cc), from meta::kLevelWithLockOrder on.
+  kBranchAttempt = 64,   // stop before the first operation that would wait for a lock, or fail; it gets no result
+  kBranchRetract = 128,  // no operations, but a u16: keep so many of the last attempt, and retract the others
 };
 struct BranchExecute {
   std::uint32_t coordinator;  // the coordinator's number for the transaction

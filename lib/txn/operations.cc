@@ -94,11 +94,11 @@ Bytes pending_image(const Branch& branch, const Touched& t) {
 
 // Replaces the branch's earlier change of the row.
 void record_change(Branch& branch, Touched& t, const Operation& op, ChangeKind kind, Bytes key, Bytes image) {
-  if (branch.steps.step != 0) {
-    const auto touched = static_cast<std::uint32_t>(&t - branch.touched.data());
+  t.grants.pin();
+  if (branch.steps.step != 0 || branch.attempts()) {
     constexpr std::size_t kCopiedMax = 16384;  // beyond that it hardly moves again; unused pages cost nothing
     if (branch.undo.size() == kCopiedMax) branch.undo.reserve(2 * limits::kRowLocksMax);
-    branch.undo.push_back({branch.steps.step, touched, t.change, t.removed});
+    branch.undo.push_back({branch.steps.step, t.lock, t.change, t.removed});
   }
   if (t.change != Touched::kNone) {
     auto c = load<Change>(branch.changes.data() + t.change);
@@ -132,23 +132,6 @@ const Touched* prefetch_next_row(const Branch& branch) {
   return &next;
 }
 
-// Undoes the branch's last change. A row that the branch has inserted keeps its place, because it has the lock.
-void undo_change(Branch& branch, const Undo& u) {
-  Touched& t = branch.touched[u.touched];
-  if (t.change != Touched::kNone) {
-    branch.changes.truncate(t.change);
-    branch.live--;
-  }
-  t.change = u.change;
-  t.removed = u.change == Touched::kNone ? t.inserted : u.removed;
-  if (u.change == Touched::kNone) return;
-  auto c = load<Change>(branch.changes.data() + u.change);
-  c.kind = u.removed ? ChangeKind::remove : ChangeKind::put;
-  branch.changes.patch(u.change, c);
-  branch.dead--;
-  branch.live++;
-}
-
 }  // namespace
 
 Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, Bytes payload) {
@@ -159,7 +142,11 @@ Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, B
   }
   if (op.kind <= Op::read_exclusive) {
     context_.counters.reads++;
-    return (op.flags & wire::kRange) != 0 ? lock_range(id, op, payload) : read(id, op, key);
+    if ((op.flags & (wire::kRange | wire::kUnlock)) != 0) [[unlikely]] {
+      if ((op.flags & wire::kRange) != 0) return lock_range(id, op, payload);
+      if (op.kind != Op::read) return unlock(id, op, key);
+    }
+    return read(id, op, key);
   }
   context_.counters.writes++;
   if (waits_for_comparison(id, op)) return Progress::pending;
@@ -339,7 +326,21 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   std::size_t i = 0;
   if (const Progress p = lock(id, ref, mode, &i); p != Progress::done) return p;
   branch.touched[i].hash = op.hash;
-  return read_held(id, branch.touched[i], op.hash);
+  const Progress progress = read_held(id, branch.touched[i], op.hash);
+  if (progress == Progress::pending) branch.touched[i].grants.cancel();  // the read will lock the row again
+  return progress;
+}
+
+[[gnu::noinline]] Progress Operations::unlock(std::uint32_t id, const Operation& op, Bytes key) {
+  Branch& branch = branches_[id];
+  if (branch.attempts()) return fail(branch, Error::bad_message);  // it would invalidate the savepoints
+  if (const store::RowRef ref = branch.replica->rows.find(key, op.hash)) {
+    locks_.unlock(id, branch.replica->rows.row(ref)->lock);
+  } else {
+    ranges_.unlock_key(id, key);
+  }
+  if (branch.replica->ranged != 0) ranges_.wake_behind(id);
+  return succeed(branch);
 }
 
 // Rows are spread evenly, so the other primaries of the group will send about as much as this one accepts.
@@ -458,18 +459,6 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
   const Error e = branch.replica->table.shape.apply_update(old_image, payload, updated_);
   if (e != Error::ok) return fail(branch, e);
   return enters_range(id, t, key, updated_.view()) ? blocked(id, op) : put_image(branch, t, op, updated_.view());
-}
-
-bool Operations::roll_back(std::uint32_t id, Slice& slice) {
-  Branch& branch = branches_[id];
-  for (; !branch.undo.empty() && branch.undo.back().step >= branch.steps.undo_from; branch.undo.pop_back()) {
-    if (slice.over()) return false;
-    NDB_PROBE("txn.change_undone");
-    undo_change(branch, branch.undo.back());
-    if (branch.replica->ranged != 0) ranges_.changes_undone(id);
-  }
-  branch.steps.undo_from = 0;
-  return true;
 }
 
 // ---- the end of a branch

@@ -15,7 +15,13 @@
 
 namespace ndb::txn {
 
-enum class Progress : std::uint8_t { done, pending, unfinished, failed };  // unfinished: its slice is over
+enum class Progress : std::uint8_t {
+  done,
+  pending,
+  unfinished,  // its slice is over
+  failed,
+  stopped,  // only in an attempt: it would wait for a lock, or fail
+};
 
 struct RequestedWrite {
   wire::Operation op;
@@ -35,6 +41,13 @@ class Operations {
   // Undoes the changes that Branch::steps asks for, and keeps the locks. False: the slice is over; call it again.
   bool roll_back(std::uint32_t id, Slice& slice);
 
+  // ---- attempts (coordinator_order.cc)
+  void begin_attempt(std::uint32_t id);
+  Progress attempt(std::uint32_t id, wire::Operation op, Bytes key, Bytes payload);  // instead of execute()
+  // Undoes the operations behind Attempt::kept, and releases their locks. False: the slice is over; call it again.
+  bool retract(std::uint32_t id, Slice& slice);
+
+  // ---- the end of a branch
   // Makes the branch's changes visible and releases its locks. False: the slice is over; call it again.
   bool apply(std::uint32_t id, Sequence sequence, Slice slice);
   // Releases its locks and removes its uncommitted rows. False: the same.
@@ -64,6 +77,8 @@ class Operations {
   };
 
   Progress read(std::uint32_t id, const wire::Operation& op, Bytes key);
+  Progress unlock(std::uint32_t id, const wire::Operation& op, Bytes key);
+  void undo_last_change(Branch& branch);
   Error charge(Branch& branch);
   Progress lock_range(std::uint32_t id, const wire::Operation& op, Bytes payload);
   Progress blocked(std::uint32_t id, const wire::Operation& op);

@@ -212,6 +212,7 @@ void Participant::run(std::uint32_t id) {
   branch.since = context_.now;
   Slice slice(context_);
   if (branch.steps.undo_from != 0 && !operations_.roll_back(id, slice)) return sliced_.push_back(id);
+  if ((branch.flags & kBranchRetract) != 0 && !operations_.retract(id, slice)) return sliced_.push_back(id);
   for (std::uint32_t done = 0; branch.operations_left > 0; done++) {
     if (slice.over() || swamped(branch)) {
       NDB_PROBE("txn.operations_go_on_later");
@@ -228,7 +229,12 @@ void Participant::run(std::uint32_t id) {
     }
     if (branch.results.size() > limits::kResultBytesMax) return fail(id, Error::result_too_large);
     const std::size_t results = branch.results.size();
-    Progress progress = operations_.execute(id, op, key, payload);
+    Progress progress =
+        branch.attempts() ? operations_.attempt(id, op, key, payload) : operations_.execute(id, op, key, payload);
+    if (progress == Progress::stopped) {
+      branch.operations_left = 0;
+      break;
+    }
     if (progress == Progress::pending && branch.refusal != Error::ok && branch.waits_for_lock())
       progress = operations_.refuse(id, op);
     context_.step_results += branch.results.size() - results;

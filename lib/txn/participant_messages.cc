@@ -95,7 +95,12 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
   branches_[id].weight = h.weight;
   Reader rest(m.body.substr(sizeof h));
   branches_[id].steps = (h.flags & kBranchWithSteps) != 0 ? rest.get<wire::Steps>() : wire::Steps{};
+  if ((h.flags & kBranchRetract) != 0) {
+    if (branches_[id].attempt == nullptr) return fail(id, Error::bad_message);
+    branches_[id].attempt->kept = rest.u16();
+  }
   branches_[id].request_operations(rest.raw(rest.left()), h.operations);
+  if (branches_[id].attempts()) operations_.begin_attempt(id);
   run(id);
 }
 

@@ -23,12 +23,45 @@ bool has_row_lock_against(const Branch& branch, LockMode wanted) {
 
 }  // namespace
 
-void RangeLocks::State::add(const Order& order, Interval keys, LockMode mode) {
-  Held& in = held[order == nullptr ? 0 : order->id()];
-  in.order = order;
-  if (mode == LockMode::exclusive) in.exclusive.add(keys);
-  in.all.add(std::move(keys));
-  strongest = std::max(strongest.value_or(mode), mode);
+std::optional<LockMode> RangeLocks::State::strongest() const {
+  if (exclusive_keys != 0) return LockMode::exclusive;
+  if (!keys.empty()) return strongest_range.value_or(LockMode::shared);
+  return strongest_range;
+}
+
+std::optional<RangeLocks::KeyLock> RangeLocks::State::key_lock(const std::string& identity) const {
+  const auto found = keys.find(identity);
+  if (found == keys.end()) return std::nullopt;
+  return found->second;
+}
+
+void RangeLocks::State::set_key_lock(const std::string& identity, std::optional<KeyLock> lock) {
+  const auto entry = keys.try_emplace(identity).first;
+  if (entry->second.mode == LockMode::exclusive) exclusive_keys--;
+  if (!lock) {
+    keys.erase(entry);
+    return;
+  }
+  entry->second = *lock;
+  if (lock->mode == LockMode::exclusive) exclusive_keys++;
+}
+
+RangeLocks::RangeUndo RangeLocks::State::merge_last() {
+  NDB_CHECK(last->granted);
+  RangeUndo undo{.whole = whole, .strongest_range = strongest_range};
+  const LockMode mode = last->mode;
+  strongest_range = std::max(strongest_range.value_or(mode), mode);
+  if (last->order == nullptr) {
+    whole = std::max(whole.value_or(mode), mode);
+  } else if (!last->keys.empty()) {
+    undo.index = last->order->id();
+    Held& in = held[undo.index];
+    in.order = last->order;
+    if (mode == LockMode::exclusive) undo.exclusive = in.exclusive.add(last->keys);
+    undo.all = in.all.add(std::move(last->keys));
+  }
+  last.reset();
+  return undo;
 }
 
 RangeLocks::State& RangeLocks::state_of(std::uint32_t id) {
@@ -53,7 +86,7 @@ bool RangeLocks::find_blockers(std::uint32_t id, InHeld in_held, InLast in_last)
   const auto fragment = fragments_.find(branches_[id].replica);
   if (fragment == fragments_.end() || branches_[id].moves_rows()) return false;
   const State* own = find(id);
-  const bool has_ranges = own != nullptr && (own->strongest || (own->last && own->last->granted));
+  const bool has_ranges = own != nullptr && (own->strongest() || (own->last && own->last->granted));
   const bool is_newcomer = branches_[id].touched.empty() && !has_ranges;
   const std::uint64_t arrival = own != nullptr && own->arrival != 0 ? own->arrival : UINT64_MAX;
   for (auto& [other, state] : fragment->second) {
@@ -85,12 +118,15 @@ bool RangeLocks::blocks_row(std::uint32_t id, LockMode mode) {
 bool RangeLocks::blocks_image(std::uint32_t id, Bytes key, Bytes image, Bytes before) {
   store::SortBuffer buffer;
   const auto place_in = [&](const Order& order) -> std::optional<Interval> {
-    if (!before.empty() && (order == nullptr || order->same(before, image))) return std::nullopt;
+    if (!before.empty() && order->same(before, image)) return std::nullopt;
     work::add(1);
-    if (order != nullptr) return Interval::of_key(order->sort_key(image, buffer));
-    return Interval::of_key(branches_[id].replica->table.shape.identity(key));
+    return Interval::of_key(order->sort_key(image, buffer));
+  };
+  const auto has_key = [&](const State& s) {
+    return !s.keys.empty() && s.keys.contains(branches_[id].replica->table.shape.identity(key));
   };
   const auto in_held = [&](const State& s) {
+    if (before.empty() && has_key(s)) return true;
     return s.whole || std::ranges::any_of(s.held, [&](const auto& held) {
              const std::optional<Interval> place = place_in(held.second.order);
              return place && held.second.all.overlaps(*place);
@@ -117,14 +153,24 @@ void RangeLocks::wait(std::uint32_t id) {
 // ---- locking
 
 bool RangeLocks::lock_key(std::uint32_t id, Bytes key, LockMode mode) {
-  Interval keys = Interval::of_key(branches_[id].replica->table.shape.identity(key));
+  const std::string identity = branches_[id].replica->table.shape.identity(key);
   const auto in_held = [&](const State& s) {
-    return in_conflict(s.whole, mode) || (s.held.contains(0) && s.held.at(0).conflicts(keys, mode));
+    if (in_conflict(s.whole, mode)) return true;
+    const std::optional<KeyLock> held = s.key_lock(identity);
+    return held && in_conflict(held->mode, mode);
   };
   find_blockers(id, in_held, [&](const Range& r) { return r.order == nullptr && in_conflict(r.mode, mode); });
   if (!passes(id)) return false;
   work::add(2);
-  state_of(id).add(nullptr, std::move(keys), mode);
+  State& own = state_of(id);
+  const std::optional<KeyLock> before = own.key_lock(identity);
+  KeyLock lock{mode};
+  if (before) {
+    lock = {std::max(before->mode, mode), before->grants};
+    lock.grants.add();
+  }
+  own.set_key_lock(identity, lock);
+  if (branches_[id].attempts()) own.key_undo.push_back({branches_[id].results_count, identity, before});
   return true;
 }
 
@@ -133,12 +179,7 @@ RangeLocks::Range& RangeLocks::begin(std::uint32_t id, const wire::LockedRange& 
   State& own = state_of(id);
   const Branch& branch = branches_[id];
   if (own.last && own.last->head.serial == range.head.serial && !own.last->abandoned) return *own.last;
-  if (own.last && own.last->granted && own.last->order != nullptr) {
-    own.add(own.last->order, std::move(own.last->keys), own.last->mode);
-  } else if (own.last && own.last->granted) {
-    own.whole = std::max(own.whole.value_or(own.last->mode), own.last->mode);
-    own.strongest = std::max(own.strongest, own.whole);
-  }
+  if (own.last && own.last->granted) own.merge_last();
   own.arrival = ++arrivals_;
   Range& r = own.last.emplace(Range());
   r.head = range.head;
@@ -153,7 +194,7 @@ RangeLocks::Range& RangeLocks::begin(std::uint32_t id, const wire::LockedRange& 
 
 void RangeLocks::find_ranges(std::uint32_t id, const Range& range) {
   const auto in_held = [&](const State& s) {
-    if (range.order == nullptr) return in_conflict(s.strongest, range.mode);
+    if (range.order == nullptr) return in_conflict(s.strongest(), range.mode);
     const auto held = s.held.find(range.order->id());
     return in_conflict(s.whole, range.mode) || (held != s.held.end() && held->second.conflicts(range.keys, range.mode));
   };
@@ -243,8 +284,13 @@ RangeLocks::Grant RangeLocks::lock(std::uint32_t id, const wire::LockedRange& wa
     return g;
   range.granted = true;
   range.behind_rows = branches_[id].touched.size();
-  state_of(id).arrival = 0;
+  State& own = state_of(id);
+  own.arrival = 0;
   *sum = range.order == nullptr ? branches_[id].replica->rows.checksum() : range.sum;
+  if (branches_[id].attempts()) {
+    own.range_undo.push_back(own.merge_last());
+    own.range_undo.back().operation = branches_[id].results_count;
+  }
   return Grant::granted;
 }
 
@@ -278,11 +324,49 @@ void RangeLocks::release(std::uint32_t id, std::uint32_t serial) {
   const bool is_untouched =
       touched.size() == own->last->behind_rows && branches_[id].changes.size() == own->last->changed_bytes;
   for (; is_untouched && touched.size() > own->last->first_row; touched.pop_back()) {
-    if (touched.back().change != Touched::kNone || touched.back().removed) break;
+    if (touched.back().grants.is_pinned() || touched.back().inserted) break;
     locks_.release(id, touched.back(), false);
   }
   own->last.reset();
   wake_behind(id);
+}
+
+void RangeLocks::unlock_key(std::uint32_t id, Bytes key) {
+  State* own = find(id);
+  if (own == nullptr) return;
+  const std::string identity = branches_[id].replica->table.shape.identity(key);
+  std::optional<KeyLock> lock = own->key_lock(identity);
+  if (!lock) return;
+  lock->grants.cancel();
+  if (!lock->grants.any()) lock.reset();
+  own->set_key_lock(identity, lock);
+}
+
+void RangeLocks::begin_attempt(std::uint32_t id) {
+  State* own = find(id);
+  if (own == nullptr) return;
+  own->key_undo.clear();
+  own->range_undo.clear();
+}
+
+void RangeLocks::retract(std::uint32_t id) {
+  State* own = find(id);
+  if (own == nullptr) return;
+  const std::uint16_t kept = branches_[id].attempt->kept;
+  for (auto& log = own->key_undo; !log.empty() && log.back().operation >= kept; log.pop_back()) {
+    work::add(1);
+    own->set_key_lock(log.back().identity, log.back().before);
+  }
+  for (auto& log = own->range_undo; !log.empty() && log.back().operation >= kept; log.pop_back()) {
+    work::add(1);
+    const RangeUndo& undo = log.back();
+    own->whole = undo.whole;
+    own->strongest_range = undo.strongest_range;
+    if (undo.all) own->held.at(undo.index).all.undo(*undo.all);
+    if (undo.exclusive) own->held.at(undo.index).exclusive.undo(*undo.exclusive);
+  }
+  // A retracted image must not keep ranges waiting.
+  std::erase_if(own->images, [&](const auto& entry) { return entry.second.seen > branches_[id].changes.size(); });
 }
 
 void RangeLocks::changes_undone(std::uint32_t id) {

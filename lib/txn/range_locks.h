@@ -36,6 +36,10 @@ class RangeLocks {
   Grant lock(std::uint32_t id, const wire::LockedRange& range, LockMode mode, std::uint64_t* sum);
   void give_up(std::uint32_t id);  // a pending range; its rows stay locked
   void release(std::uint32_t id, std::uint32_t serial);
+  void unlock_key(std::uint32_t id, Bytes key);  // cancels one lock_key()
+  void begin_attempt(std::uint32_t id);          // earlier locks can no longer be retracted
+  void retract(std::uint32_t id);                // the keys and ranges behind Attempt::kept; not their rows
+  void wake_behind(std::uint32_t id);            // the branch has released something. REQUIRES: Replica::ranged != 0
   void changes_undone(std::uint32_t id);
   void end(std::uint32_t id);  // the branch has released its rows
 
@@ -63,7 +67,7 @@ class RangeLocks {
     std::size_t first_row = 0, behind_rows = 0;  // in Branch::touched
     std::size_t changed_bytes = 0;               // of the branch, when it began
   };
-  struct Held {  // in one index, or by primary key
+  struct Held {  // in one index
     Order order;
     Intervals all, exclusive;
     bool conflicts(const Interval& keys, LockMode mode) const {
@@ -74,14 +78,36 @@ class RangeLocks {
     std::size_t seen = 0;
     std::set<std::string> keys;
   };
+  struct KeyLock {
+    LockMode mode = LockMode::shared;
+    Grants grants{};
+  };
+  struct KeyUndo {
+    std::uint16_t operation = 0;  // of the attempt
+    std::string identity;
+    std::optional<KeyLock> before;
+  };
+  struct RangeUndo {
+    std::uint16_t operation = 0;
+    std::optional<LockMode> whole, strongest_range;  // as they were before
+    std::uint64_t index = 0;
+    std::optional<Intervals::Merge> all{}, exclusive{};
+  };
   struct State {  // of one branch
-    std::optional<LockMode> whole, strongest;
-    std::map<std::uint64_t, Held> held;  // by index; 0: absent keys
+    std::optional<LockMode> whole, strongest_range;
+    std::map<std::string, KeyLock> keys;  // absent ones, by identity
+    std::size_t exclusive_keys = 0;
+    std::vector<KeyUndo> key_undo;  // these two: of the last attempt
+    std::vector<RangeUndo> range_undo;
+    std::map<std::uint64_t, Held> held;  // by index
     std::optional<Range> last;           // apart from the others, so that it can be released
     std::map<std::uint64_t, Images> images;
     std::uint64_t arrival = 0;  // of the operation that is blocked or pending; 0 = none is
     std::vector<Blocker> blockers;
-    void add(const Order& order, Interval keys, LockMode mode);
+    std::optional<LockMode> strongest() const;  // of all but `last`
+    std::optional<KeyLock> key_lock(const std::string& identity) const;
+    void set_key_lock(const std::string& identity, std::optional<KeyLock> lock);
+    RangeUndo merge_last();  // into `held` or `whole`. REQUIRES: it is granted
   };
   using States = std::map<std::uint32_t, State>;
 
@@ -96,7 +122,6 @@ class RangeLocks {
   bool find_writers(std::uint32_t id, const Range& range, Slice& slice);
   std::optional<bool> has_image_in(std::uint32_t writer, const Range& range, Slice& slice);
   Grant lock_rows(std::uint32_t id, Range& range, Slice& slice);
-  void wake_behind(std::uint32_t id);
 
   Context& context_;
   Pool<Branch>& branches_;

@@ -18,6 +18,9 @@ struct RangeLock {
     kHome = 4,      // all its rows have the operation's hash
     kMayYield = 8,  // it ends with range_yielded if that breaks a deadlock
     kRelease = 16,  // instead of locking, it releases what the range with this serial number has locked
+    // On all operations of a request, with kNoWait: the first range that meets a conflict locks nothing, and neither
+    // do those behind it. Ignored below meta::kLevelWithLockOrder.
+    kUntilConflict = 32,
   };
   static constexpr std::uint16_t kAnyFragment = UINT16_MAX;
 

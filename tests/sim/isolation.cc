@@ -2,7 +2,8 @@
 // delete, while nodes fail and rows move. Laws:
 //   * the locking part of each transaction, and each snapshot, have a place in one serial order (sim/predicate_check.h)
 //   * every deadlock ends, although some transactions wait without a limit
-//   * where all lock their rows in one order, nobody is a victim
+//   * where all lock their rows in one order, nobody is a victim, even if one request takes many locks
+//   * each write of such a batch takes effect once, and an unlock releases no lock that another read relies on
 #include "client/cluster.h"
 #include "cluster_run.h"
 #include "management.h"
@@ -62,7 +63,11 @@ class IsolatedSession : public sim::Actor {
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
     if (r.error != Error::ok) model_.errors[r.error]++;
     if (r.error == Error::deadlock && model_.in_order) model_.run.world.fail("a victim without a deadlock");
+    const bool is_batch = !steps_.empty() && !steps_.front().batch.empty();
+    if (is_batch && (r.error == Error::row_exists || r.error == Error::no_such_row))
+      model_.run.world.fail("a write of a batch is lost or doubled");
     if (r.state != wire::TxnState::open) return end(now, m, r.state);
+    if (is_batch && !writing_) return finish_batch(r, m);
     Error error = Error::ok;
     Bytes result;
     client::ResultReader(r).next(&error, &result);
@@ -92,7 +97,54 @@ class IsolatedSession : public sim::Actor {
     PredicateTxn::Read read;
     Op lock = Op::read;
     bool writes = false;
+    std::vector<std::uint64_t> batch{};  // keys that one request locks, ascending
   };
+
+  void add_batch() {
+    Step step{{}, prng_.chance(0.6) ? Op::read_exclusive : Op::read_shared};
+    for (std::uint64_t key = prng_.between(2, model_.window); key-- > 0;) {
+      if (prng_.chance(0.5)) step.batch.insert(step.batch.begin(), model_.first_key + key);
+    }
+    if (step.batch.empty()) return;
+    if (model_.in_order) std::erase_if(steps_, [&](const Step& s) { return s.read.key <= step.batch.back(); });
+    steps_.insert(model_.in_order ? steps_.begin() : std::ranges::find_if(steps_, &Step::writes), std::move(step));
+  }
+
+  // A row that only this transaction uses, and removes again.
+  std::uint64_t scratch_key(std::size_t place) const { return 2 * kGrave + locking_ * model_.window + place; }
+
+  void lock_batch(client::ClientMachine& m) {
+    const Step& step = steps_.front();
+    for (std::size_t i = 0; i < step.batch.size(); i++) {
+      const std::string key = table_.key(step.batch[i]);
+      m.add(handle_, step.lock, table_.id(), table_.hash(key), key, {}, wire::kFailsAlone | wire::kAbsent);
+      table_.put(m, handle_, Op::insert, scratch_key(i), kGrave, {});
+    }
+    m.send(handle_, 0);
+  }
+
+  // It unlocks some of the keys, and relies on the others.
+  void finish_batch(const client::RequestResult& r, client::ClientMachine& m) {
+    Step& step = steps_.front();
+    client::ResultReader results(r);
+    for (std::size_t i = 0; i < step.batch.size(); i++) {
+      Error locked = Error::ok, inserted = Error::ok;
+      Bytes image, nothing;
+      NDB_CHECK(results.next(&locked, &image));
+      NDB_CHECK(results.next(&inserted, &nothing));
+      table_.add(m, handle_, Op::remove, scratch_key(i));
+      if (locked == Error::lock_wait_timeout) continue;
+      if (prng_.chance(0.5)) {
+        const std::string key = table_.key(step.batch[i]);
+        m.add(handle_, step.lock, table_.id(), table_.hash(key), key, {}, wire::kUnlock);
+        continue;
+      }
+      step.read.key = step.batch[i];
+      note(locking_, image.empty() ? std::vector<std::string>() : std::vector{std::string(image)});
+    }
+    writing_ = true;
+    m.send(handle_, 0);
+  }
 
   Step draw_step(bool writes) {
     Step step{{}, writes || prng_.chance(0.2) ? Op::read_exclusive : Op::read, writes};
@@ -117,6 +169,7 @@ class IsolatedSession : public sim::Actor {
       return (s.writes || model_.in_order) && s.read.key && !keys.insert(*s.read.key).second;
     });
     if (model_.in_order) std::ranges::sort(steps_, {}, [](const Step& s) { return s.read.key; });
+    if (m.catalog()->feature_level >= meta::kLevelWithUnlock && prng_.chance(0.25)) add_batch();
     handle_ = m.open();
     m.set_lock_wait(handle_, prng_.chance(0.3) ? static_cast<Time>(prng_.below(50)) * kMillisecond : kEndless);
     locking_ = model_.begin();
@@ -135,7 +188,9 @@ class IsolatedSession : public sim::Actor {
     state_ = State::requesting;
     if (steps_.empty()) return m.send(handle_, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
     const Step& step = steps_.front();
-    if (step.lock == Op::read) {
+    if (!step.batch.empty()) {
+      lock_batch(m);
+    } else if (step.lock == Op::read) {
       if (level_ == Isolation::read_committed) close_snapshot(m);
       if (snapshot_ == 0) snapshot_ = m.snapshots().open(), reading_ = model_.begin();
       state_ = State::reading;
