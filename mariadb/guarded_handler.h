@@ -63,6 +63,9 @@ class GuardedHandler final : public ha_ndb {
   int rnd_pos(uchar* record, uchar* place) override {
     return guarded([&] { return ha_ndb::rnd_pos(record, place); }, kReported);
   }
+  void unlock_row() override {
+    return guarded([&] { return ha_ndb::unlock_row(); });
+  }
   int index_init(uint key, bool sorted) override {
     return guarded([&] { return ha_ndb::index_init(key, sorted); }, kReported);
   }

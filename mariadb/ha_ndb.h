@@ -41,6 +41,7 @@ class ha_ndb : public CostedHandler {
   int rnd_end() override { return index_end(); }
   void position(const uchar* record) override;
   int rnd_pos(uchar* record, uchar* position) override;
+  void unlock_row() override;
   int index_init(uint key, bool sorted) override;
   int index_end() override;
   int index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) override;

@@ -32,6 +32,10 @@ void ha_ndb::position(const uchar*) {
 
 int ha_ndb::rnd_pos(uchar* record, uchar* position) { return reader().read_at(key_at(position), record); }
 
+void ha_ndb::unlock_row() {
+  if (reader_) reader_->reject_current();
+}
+
 ha_rows ha_ndb::records() { return reader_ ? reader_->count() : HA_POS_ERROR; }
 
 // Whether MariaDB can read every value; other front ends may have stored some that it cannot hold.

@@ -97,6 +97,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
   handler::Locking& locking = options.locking;
   locking.newest = is_source_of_copy();
   locking.alone = is_only_read();
+  locking.provisional = true;
   ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(form_);
   if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
   locking.to_end = needed == 0;
@@ -114,6 +115,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
 }
 
 void TableReader::close_cursor() {
+  may_reject_ = false;
   cursor_.reset();
   if (ahead_) ahead_->listed().clear();
   list_.is_in_range = false;
@@ -121,6 +123,9 @@ void TableReader::close_cursor() {
 
 int TableReader::take(Bytes image, uchar* record) {
   current_ = image;
+  handler::ProvisionalLocks* locks = session_.transaction().provisional_locks();
+  may_reject_ = locks != nullptr && row_lock() != client::Lock::none;
+  if (may_reject_) locks->use(binding_.table(), current_);
   if (ahead_) ahead_->note_row();
   const bool changes = lock_.is_for_writes();
   if (changes) owner_.writer().will_change(current_);
@@ -129,7 +134,14 @@ int TableReader::take(Bytes image, uchar* record) {
   return failure ? session_.fail(failure) : 0;
 }
 
+void TableReader::reject_current() {
+  if (!std::exchange(may_reject_, false)) return;
+  if (sorted_rows(form_) != nullptr) return;  // MariaDB means a row of its sort buffer
+  if (auto* locks = session_.transaction().provisional_locks()) locks->reject(binding_.table(), current_);
+}
+
 int TableReader::deliver(Failure failure, uchar* record) {
+  may_reject_ = false;
   for (; !failure && !cursor().at_end(); failure = cursor().next()) {
     if (cursor().lacks_fields()) [[unlikely]] {
       failure = cursor().complete_row();
@@ -138,7 +150,10 @@ int TableReader::deliver(Failure failure, uchar* record) {
     }
     if (!cursor().needs_test()) return take(cursor().image(), record);
     if (const int error = take(cursor().image(), form_.record[0])) return error;
-    if (cursor().in_range()) return record == form_.record[0] ? 0 : take(cursor().image(), record);
+    const bool is_in_range = cursor().in_range();
+    if (is_in_range && record == form_.record[0]) return 0;
+    reject_current();
+    if (is_in_range) return take(cursor().image(), record);
   }
   return failure ? session_.fail(failure) : HA_ERR_END_OF_FILE;
 }

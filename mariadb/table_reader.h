@@ -38,6 +38,7 @@ class TableReader {
   Cursor::Options cursor_options(Extent extent) const;
   Bytes current() const { return current_; }
   int take(Bytes image, uchar* record);  // makes it the current row
+  void reject_current();                 // it does not match; at READ COMMITTED, the end of the statement unlocks it
   void close_cursor();
 
   template <class Read>
@@ -100,6 +101,7 @@ class TableReader {
   std::string filter_;
   Caller caller_ = Caller::server;
   bool scan_begins_ = false;
+  bool may_reject_ = false;  // the last read has returned the current row, under a provisional lock
   List list_;
 };
 

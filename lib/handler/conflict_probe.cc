@@ -140,13 +140,18 @@ Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
     for (std::size_t i = 0; i < rows.size(); i++) {
       const bool is_absent = (*found)[i] == "" || x_.own(table_of(key).id(), asked[i]) != nullptr;
       has_duplicate[rows[i]] = has_duplicate[rows[i]] || !is_absent;
-      is_absent ? void(seen_free_.emplace(key, std::move(asked[i])))
-                : locks->push_back({&table_of(key), rows_[rows[i]][key], Lock::shared});
+      if (is_absent) seen_free_.emplace(key, std::move(asked[i]));
     }
   }
-  for (std::size_t row = 0; row < rows_.size(); row++) {
-    for (KeyId key = 0; key < rows_[row].size() && !has_duplicate[row]; key++)
-      locks->push_back({&table_of(key), rows_[row][key], key < own_keys() ? Lock::exclusive : Lock::shared});
+  for (std::size_t row = 0; row < rows_.size(); row++) {  // in the order of the statement
+    for (KeyId key = 0; key < rows_[row].size(); key++) {
+      const std::string& bytes = rows_[row][key];
+      if (!has_duplicate[row]) {
+        locks->push_back({&table_of(key), bytes, key < own_keys() ? Lock::exclusive : Lock::shared});
+      } else if (key < own_keys() && !seen_free_.contains({key, bytes})) {
+        locks->push_back({&table_of(key), bytes, Lock::shared});
+      }
+    }
   }
   return {};
 }

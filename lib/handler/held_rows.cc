@@ -23,6 +23,13 @@ const std::string* HeldRows::find(const client::Table& table, Bytes key, client:
   return &held->second.rows[number].second;
 }
 
+void HeldRows::forget(const client::Table& table, Bytes key) {
+  const auto held = tables_.find(table.id());
+  if (held == tables_.end()) return;
+  const std::uint32_t number = held->second.identities.find(table.shape().identity(key));
+  if (number != KeyNumbers::kNone) held->second.rows[number] = {client::Lock::none, {}};
+}
+
 void HeldRows::clear() {
   tables_.clear();
   bytes_ = 0;

@@ -14,6 +14,7 @@ class HeldRows {
   void add(const client::Table& table, Bytes key, client::Lock lock, Bytes image);
   // Null: it knows of no such lock. The result lasts until the next add().
   const std::string* find(const client::Table& table, Bytes key, client::Lock lock) const;
+  void forget(const client::Table& table, Bytes key);  // it may be unlocked
   void clear();
 
  private:

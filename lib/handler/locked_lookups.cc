@@ -24,19 +24,40 @@ Result<FoundRows> lock_keys(Transaction& x, const client::Table& table, std::spa
 
 Result<FoundRows> lock_unique_keys(Transaction& x, const client::Table& table, std::size_t index,
                                    std::span<const std::string> keys, Locking locking) {
-  Result<FoundRows> found = lock_keys(x, table.unique()[index], keys, locking);
+  const client::Table& hidden = table.unique()[index];
+  Locking index_locking = locking;
+  index_locking.provisional = false;  // an index row is noted with its row, below
+  Result<FoundRows> found = lock_keys(x, hidden, keys, index_locking);
+  if (!found) return found;
   std::vector<std::string> row_keys;
-  std::vector<client::Lookups::Rows*> places;
-  for (client::Lookups::Rows& index_row : *found) {
+  std::vector<std::size_t> places;
+  for (std::size_t place = 0; place < keys.size(); place++) {
+    const client::Lookups::Rows& index_row = (*found)[place];
     if (!index_row || index_row->empty()) continue;
     Writer key;
     if (const Error e = key_in(table, index, Reader(*index_row).bytes32(), &key); e != Error::ok) return e;
     row_keys.emplace_back(key.view());
-    places.push_back(&index_row);
+    places.push_back(place);
   }
   Result<FoundRows> rows = lock_keys(x, table, row_keys, locking);
   if (!rows) return rows;
-  for (std::size_t i = 0; i < places.size(); i++) *places[i] = std::move((*rows)[i]);
+  ProvisionalLocks* provisional = locking.provisional ? x.provisional_locks() : nullptr;
+  std::size_t answered = 0;
+  for (; answered < places.size() && (*rows)[answered]; answered++) {
+    (*found)[places[answered]] = std::move((*rows)[answered]);
+    if (provisional != nullptr)
+      provisional->add(table, row_keys[answered], hidden, keys[places[answered]], locking.lock);
+  }
+  if (answered == places.size()) return found;
+
+  // The owner will wait for the refused row, and must not hold the later index rows then.
+  std::vector<Transaction::Key> too_early;
+  for (std::size_t place = places[answered]; place < keys.size(); place++) {
+    const client::Lookups::Rows index_row = std::exchange((*found)[place], std::nullopt);
+    if (!index_row) continue;
+    if (!index_row->empty() || x.locks_ranges()) too_early.push_back({&hidden, keys[place], locking.lock});
+  }
+  if (Failure f = x.unlock(too_early)) return f;
   return found;
 }
 

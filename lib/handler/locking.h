@@ -1,4 +1,4 @@
-// How a read locks the rows that it returns. Locks stay until the transaction ends.
+// How a read locks the rows that it returns. Locks stay until the transaction ends, unless they are provisional.
 #pragma once
 #include "client/cluster.h"
 
@@ -19,6 +19,7 @@ struct Locking {
   // write that cascades to them
   bool absent_keys = false;     // a key without a row is locked at every level. REQUIRES: feature level 10
   std::uint32_t row_bytes = 0;  // of the rows, on average, if they have just been read without a lock
+  bool provisional = false;     // its owner reports the rows that it uses (provisional_locks.h)
 };
 
 inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows

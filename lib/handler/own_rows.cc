@@ -46,11 +46,12 @@ void OwnRows::set(Bytes key, Row row, bool undoable) {
 void OwnRows::undo() {
   Undo last = std::move(undo_.back());
   undo_.pop_back();
+  history_.push_back(last.number);
   if (last.before) {
     rows_->images[last.number] = std::move(*last.before);
-    history_.push_back(last.number);
     return;
   }
+  shadowed_prefixes_.reset();
   if (rows_.use_count() > 1) rows_ = std::make_shared<Rows>(*rows_);  // the Keys of open scans keep the row
   rows_->identities.remove_last();
   rows_->images.pop_back();
@@ -72,25 +73,59 @@ const std::string* OwnRows::image_of(const std::string& identity) const {
   return number == KeyNumbers::kNone || !rows_->images[number] ? nullptr : &*rows_->images[number];
 }
 
-std::vector<std::pair<std::string, std::string>> OwnRows::between(const store::SortOrder& order, store::SortPlace first,
-                                                                  store::SortPlace last) {
+const OwnRows::Sorted::value_type& OwnRows::Cursor::entry() const {
+  NDB_CHECK(!at_end());
+  return descending_ ? *std::prev(end_) : *begin_;
+}
+
+void OwnRows::Cursor::next() {
+  NDB_CHECK(!at_end());
+  if (descending_) {
+    --end_;
+  } else {
+    ++begin_;
+  }
+  if (begin_ == end_) *this = {};
+}
+
+void OwnRows::catch_up(Ordered& index, const store::SortOrder* order) const {
+  const Rows& changed = rows();
+  if (index.seen == history_.size()) return;
+  if (index.sorted.use_count() > 1) index.sorted = std::make_shared<Sorted>(*index.sorted);
   store::SortBuffer buffer;
-  Ordered& known = ordered_[order.id()];
-  rows();
-  for (; known.seen < history_.size(); known.seen++) {
-    if (history_[known.seen] >= all().size()) continue;
-    const std::string identity(rows_->identities.key(history_[known.seen]));
-    if (const std::string* image = image_of(identity)) known.had_key.emplace(order.sort_key(*image, buffer), identity);
+  for (; index.seen < history_.size(); index.seen++) {
+    const std::uint32_t number = history_[index.seen];
+    if (number >= index.sort_keys.size()) index.sort_keys.resize(number + 1);
+    std::string& key = index.sort_keys[number];
+    // After a rollback, the same row may have come back under another number.
+    const auto old = index.sorted->find(key);
+    if (old != index.sorted->end() && old->second == number) index.sorted->erase(old);
+    key.clear();
+    if (number >= changed.images.size()) continue;
+    const Row& row = changed.images[number];
+    if (!row) continue;
+    key = order != nullptr ? order->sort_key(*row, buffer) : changed.identities.key(number);
+    index.sorted->insert_or_assign(key, number);
   }
-  std::vector<std::pair<std::string, std::string>> found;
-  auto i = known.had_key.lower_bound({std::string(first.key), {}});
-  while (i != known.had_key.end() && last.follows(i->first)) {
-    const std::string* image = image_of(i->second);
-    const bool current = image != nullptr && order.sort_key(*image, buffer) == i->first;
-    if (current && !first.follows(i->first)) found.emplace_back(i->first, *image);
-    i = current ? std::next(i) : known.had_key.erase(i);
-  }
-  return found;
+}
+
+OwnRows::Cursor OwnRows::scan(const store::SortOrder* order, store::SortPlace first, store::SortPlace last,
+                              bool descending) {
+  Ordered& index = ordered_[order != nullptr ? order->id() : 0];
+  catch_up(index, order);
+  Cursor cursor;
+  cursor.begin_ = index.sorted->lower_bound(first);
+  if (cursor.begin_ == index.sorted->end() || !last.follows(cursor.begin_->first)) return {};
+  cursor.end_ = index.sorted->lower_bound(last);
+  cursor.rows_ = rows_;
+  cursor.sorted_ = index.sorted;
+  cursor.descending_ = descending;
+  return cursor;
+}
+
+std::shared_ptr<OwnRows::ShadowedPrefixes> OwnRows::shadowed_prefixes() {
+  if (shadowed_prefixes_ == nullptr) shadowed_prefixes_ = std::make_shared<ShadowedPrefixes>();
+  return shadowed_prefixes_;
 }
 
 std::set<std::string> OwnRows::with(const client::Table& table, std::size_t index, Bytes key) {

@@ -13,7 +13,9 @@ constexpr std::size_t kFirstInOrder = 1024;  // of rows in the order of an index
 constexpr std::size_t kRowsUninterrupted = 64;
 constexpr std::size_t kLockedBeforeOverlap = 1024;
 constexpr std::uint32_t kBatchesAhead = 12;
-constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
+constexpr std::size_t kOwnRowsTogether = 256;
+constexpr std::size_t kShadowedRowsMin = 16;  // fewer are not worth remembering
+constexpr int kStartsMax = 8;                 // of a scan whose first rows change their order before they are locked
 }  // namespace
 
 void RowSource::Queue::push(Bytes image) {
@@ -35,8 +37,11 @@ void RowSource::Queue::clear() {
 }
 
 void RowSource::nothing() {
-  committed_ = locks() || locking_.newest || locking_.alone ? x_.newest() : x_.committed();
+  committed_ = reads_newest() ? x_.newest() : x_.committed();
   pieces_.reset();
+  own_ = {};
+  merge_.reset();
+  shadowed_.reset();
   at_end_ = true;
   scan_over_ = true;
   counting_ = false;
@@ -125,9 +130,17 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
   if (Failure f = x_.flush_for_locks()) return f;
   Result<bool> exists = x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait);
   store::KeyBuffer buffer;
-  if (exists && *exists) x_.note_lock(table_, table_.shape().key_of(one_, buffer), one_, locking_);
-  if (exists && !*exists && locking_.wait == client::Wait::wait) x_.note_lock(hidden, index_key.view(), {}, locking_);
-  return exists;
+  if (!exists) return exists;
+  const bool locks_index = locking_.wait == client::Wait::wait;
+  if (!*exists) {
+    if (locks_index) x_.note_lock(hidden, index_key.view(), {}, locking_);
+    return false;
+  }
+  const Bytes row_key = table_.shape().key_of(one_, buffer);
+  x_.note_lock(table_, row_key, one_, locking_);
+  ProvisionalLocks* provisional = locking_.provisional ? x_.provisional_locks() : nullptr;
+  if (provisional != nullptr && locks_index) provisional->add(table_, row_key, hidden, index_key.view(), locking_.lock);
+  return true;
 }
 
 Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values, Fetched fetched) {
@@ -231,12 +244,16 @@ Failure RowSource::given(const std::vector<std::string>& images, client::ScanOpt
 Failure RowSource::scan_fetched(const client::ScanOptions& options, Bytes fetched) {
   const bool has_own = x_.changed(table_.id()) != nullptr, descends = options.range && options.range->descending;
   own_keys_ = {};
-  own_.clear();
   nothing();
   if (Failure f = has_own || descends ? set_options(options, true) : Failure{}) return f;
-  if (has_own) set_own_aside();
+  if (has_own) open_own_rows();
   if (!has_own && !descends) return ready_.borrow(fetched), next();
-  SortedRows rows = std::exchange(own_, {});
+  SortedRows rows;
+  for (; !own_.at_end(); own_.next()) {
+    if (rows.size() == kOwnRowsTogether && !locks()) return scan(options, true);  // that merges only what is read
+    const OwnRows::Row& row = own_.row();
+    if (row && matches(*row)) rows.emplace_back(own_.sort_key(), *row);
+  }
   store::KeyBuffer key;
   store::SortBuffer buffer;
   for (Reader r(fetched); r.left() > 0;) {
@@ -292,8 +309,8 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   const bool has_level = x_.reads_moments() || x_.options().lock_wait;
   if (locks() && has_level) options_.columns.clear();  // no later read brings the whole row
   if (locks() && x_.locks_ranges() && locking_.wait != client::Wait::skip) {
-    pieces_.emplace(x_, table_, options_, locking_.to_end || !sorted_ ? nullptr : order_);
-    set_own_aside();
+    pieces_.emplace(x_, table_, skip_shadowed_prefix(), locking_.to_end || !sorted_ ? nullptr : order_);
+    open_own_rows();
     piece_ = 0;
     if (Failure f = scan_next_piece()) return f;
     return next();
@@ -321,7 +338,9 @@ Failure RowSource::scan_next_piece() {
 
 // A transaction that this scan waits for may add rows to it. So it waits for all first, and then reads again.
 Failure RowSource::lock_all_first() {
-  RowSource first(x_, table_, {.lock = locking_.lock, .batch = kLockedTogether, .reads_all = true});
+  RowSource first(
+      x_, table_,
+      {.lock = locking_.lock, .batch = kLockedTogether, .reads_all = true, .provisional = locking_.provisional});
   store::KeyBuffer buffer;
   Failure f = first.scan(options_);
   for (; !f && !first.at_end(); f = first.next())
@@ -337,11 +356,12 @@ bool RowSource::has_locked(std::span<const Bytes> keys) const {
 Failure RowSource::start_scan() {
   piece_ = locked_ = granted_ = 0;
   if (locks() && locking_.reads_all) options_.parallel = std::max(options_.parallel, kBatchesAhead);
-  auto s = committed_.scan(table_, options_);
+  const bool is_repeatable = x_.locks_ranges() && !reads_newest();
+  auto s = is_repeatable ? committed_.scan(table_, skip_shadowed_prefix()) : committed_.scan(table_, options_);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
   scan_over_ = false;
-  set_own_aside();
+  open_own_rows();
   return {};
 }
 
@@ -366,7 +386,7 @@ Failure RowSource::next() {
       return exists.failure();
     }
     at_end_ = true;
-    if (scanned_.empty() && scan_over_) return {};
+    if (scanned_.empty() && scan_over_ && !merge_) return {};
     if (Failure f = scanned_.empty() ? more() : lock_some()) return f;
   }
 }
@@ -386,11 +406,14 @@ Result<bool> RowSource::bring_up_to_date() {
 
 Failure RowSource::more() {
   scanned_.clear();
+  if (merge_) {
+    merge_own_rows();
+    return {};
+  }
   if (Failure f = !scan_ ? scan_next_piece() : Failure{}) return f;
   const bool hurries = options_.range && options_.range->wanted != 0;  // it waits only for its first row
   piece_ = !options_.range || hurries ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
   Bytes image;
-  store::KeyBuffer buffer;
   for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks_rows() || rows < lock_batch() || scanned_.empty());
        rows++) {
     if (rows % kRowsUninterrupted == 0 && x_.interrupted()) return {Error::cancelled, "interrupted"};
@@ -400,15 +423,16 @@ Failure RowSource::more() {
     if (!*more) {
       scan_over_ = !pieces_ || pieces_->at_end();
       scan_.reset();
-      add_own_before(scan_over_ ? Bytes() : pieces_->reached());
+      merge_.emplace().until = scan_over_ ? Bytes() : pieces_->reached();
+      merge_own_rows();
       break;
     }
-    if (!own_keys_.empty() && own_keys_.contains(table_.shape(), table_.shape().key_of(image, buffer))) continue;
-    if (sorted_ && !own_.empty()) {
-      store::SortBuffer sort_buffer;
-      add_own_before(order_->sort_key(image, sort_buffer));
+    if (own_keys_.empty()) {
+      scanned_.push(image);
+      continue;
     }
-    scanned_.push(image);
+    take_committed(image);
+    if (!merge_own_rows()) break;
   }
   return {};
 }
@@ -499,30 +523,96 @@ bool RowSource::matches(Bytes image) {
          store::SortPlace{r.last, r.behind_last}.follows(place);
 }
 
-void RowSource::set_own_aside() {
-  own_.clear();
+// ---- own rows
+
+void RowSource::open_own_rows() {
+  own_ = {};
   own_keys_ = {};
   OwnRows* changed = x_.changed(table_.id());
   if (changed == nullptr) return;
   own_keys_ = changed->keys();
-  if (const auto& r = options_.range) {
-    own_ = changed->between(*order_, {r->first, r->behind_first}, {r->last, r->behind_last});
-    std::erase_if(own_, [&](const auto& row) { return !matches(row.second); });
-  } else {
-    store::KeyBuffer buffer;
-    for (const OwnRows::Row& row : changed->all()) {
-      if (row && matches(*row)) own_.emplace_back(table_.shape().identity(table_.shape().key_of(*row, buffer)), *row);
-    }
-    std::sort(own_.begin(), own_.end());
-  }
-  if (!sorted_ || !options_.range->descending) std::reverse(own_.begin(), own_.end());
+  const client::RangeOptions range = options_.range.value_or(client::RangeOptions{});
+  own_ = changed->scan(order_, {range.first, range.behind_first}, {range.last, range.behind_last},
+                       sorted_ && range.descending);
+  own_batch_ = range.wanted != 0 ? range.wanted : kOwnRowsTogether;
 }
 
-void RowSource::add_own_before(Bytes sort_key) {
-  while (!own_.empty() && (sort_key.empty() || (Bytes(own_.back().first) < sort_key) != options_.range->descending)) {
-    scanned_.push(own_.back().second);
-    own_.pop_back();
+// Adds a row from the data nodes to scanned_, unless the transaction has changed it. Own rows may have to go first.
+void RowSource::take_committed(Bytes image) {
+  NDB_CHECK(!merge_);
+  store::KeyBuffer key;
+  const bool is_shadowed = own_keys_.contains(table_.shape(), table_.shape().key_of(image, key));
+  if (!is_shadowed) shadowed_.reset();
+  if (shadowed_) extend_shadowed_prefix(image);
+  if (sorted_ && !own_.at_end()) {
+    store::SortBuffer buffer;
+    const Bytes sort_key = order_->sort_key(image, buffer);
+    if (has_own_until(sort_key)) merge_.emplace().until = sort_key;
   }
+  if (is_shadowed) return;
+  if (merge_) {
+    merge_->committed = image;
+  } else {
+    scanned_.push(image);
+  }
+}
+
+bool RowSource::has_own_until(Bytes sort_key) const {
+  if (own_.at_end()) return false;
+  if (sort_key.empty()) return true;
+  return options_.range->descending ? own_.sort_key() >= sort_key : own_.sort_key() <= sort_key;
+}
+
+// Adds the own rows that are due to scanned_. False: more are due, but the owner may have enough.
+bool RowSource::merge_own_rows() {
+  if (!merge_) return true;
+  if (locks_rows()) own_batch_ = std::max(own_batch_, next_lock_batch());
+  for (std::size_t rows = 0; has_own_until(merge_->until); rows++) {
+    if (rows == own_batch_) {
+      own_batch_ *= 2;
+      return false;
+    }
+    const OwnRows::Row& row = own_.row();
+    if (row && matches(*row)) scanned_.push(*row);
+    own_.next();
+  }
+  if (!merge_->committed.empty()) scanned_.push(merge_->committed);
+  merge_.reset();
+  return true;
+}
+
+// The options for the data nodes. A transaction that takes row after row from a queue would otherwise fetch all that it
+// has deleted, each time. REQUIRES: a snapshot or a range lock keeps the scanned rows until the transaction ends.
+client::ScanOptions RowSource::skip_shadowed_prefix() {
+  NDB_CHECK(x_.locks_ranges());
+  client::ScanOptions options = options_;
+  OwnRows* changed = x_.changed(table_.id());
+  if (changed == nullptr || !options.range) return options;
+  client::RangeOptions& range = *options.range;
+  Writer scan;
+  scan.u64(range.index);
+  scan.put(locking_.lock);
+  for (const bool flag : {range.behind_first, range.behind_last, range.descending}) scan.put(flag);
+  for (const std::string* bytes : {&range.first, &range.last, &options.filter}) scan.bytes32(*bytes);
+  shadowed_ = ShadowedPrefix{changed->shadowed_prefixes(), std::string(scan.view()), locking_.lock};
+  const auto prefix = shadowed_->known->find(shadowed_->scan);
+  if (prefix == shadowed_->known->end()) return options;
+  shadowed_->rows = kShadowedRowsMin;
+  if (range.descending) {
+    range.last = prefix->second;
+    range.behind_last = false;
+  } else {
+    range.first = prefix->second;
+    range.behind_first = true;
+  }
+  return options;
+}
+
+void RowSource::extend_shadowed_prefix(Bytes image) {
+  if (locking_.lock != shadowed_->lock) return shadowed_.reset();
+  if (++shadowed_->rows < kShadowedRowsMin) return;
+  store::SortBuffer buffer;
+  (*shadowed_->known)[shadowed_->scan] = order_->sort_key(image, buffer);
 }
 
 }  // namespace ndb::handler

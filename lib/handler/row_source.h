@@ -3,7 +3,8 @@
 //
 // At a level that locks ranges, a locking scan locks its range and then reads it. Otherwise, and with SKIP LOCKED, it
 // first reads rows without locks, and then locks them and looks at them again. So it returns a row as it is now, and
-// only if that still matches. A row that has stopped matching in between stays locked.
+// only if that still matches. A row that has stopped matching in between stays locked, unless its lock is
+// provisional.
 #pragma once
 #include <unordered_set>
 
@@ -76,6 +77,16 @@ class RowSource {
     std::size_t at_ = 0;
   };
   using SortedRows = std::vector<std::pair<std::string, std::string>>;  // sort key and image
+  struct Merge {                                                        // own rows are due
+    std::string until;      // their last sort key; empty = all that are left
+    std::string committed;  // the image that follows them, if any
+  };
+  struct ShadowedPrefix {  // the transaction has changed all committed rows of the scan so far
+    std::shared_ptr<OwnRows::ShadowedPrefixes> known;
+    std::string scan;  // its key in there
+    client::Lock lock = client::Lock::none;
+    std::size_t rows = 0;
+  };
 
   Failure found(const Result<bool>& found);
   Failure set_options(client::ScanOptions options, bool sorted);
@@ -83,6 +94,7 @@ class RowSource {
   Failure scan_next_piece();
   Failure lock_all_first();
   bool has_locked(std::span<const Bytes> keys) const;
+  bool reads_newest() const { return locks() || locking_.newest || locking_.alone; }
   bool locks_rows() const { return locks() && !pieces_; }
   Result<bool> read_alone(const std::function<Result<bool>()>& settled, const std::function<Result<bool>()>& in_moment);
   Result<bool> take_one(Bytes fetched);
@@ -98,9 +110,13 @@ class RowSource {
   Failure lock_some();
   Failure lock_ahead();
   bool matches(Bytes image);
-  void set_own_aside();
+  void open_own_rows();
+  client::ScanOptions skip_shadowed_prefix();
+  void extend_shadowed_prefix(Bytes image);
   Result<bool> bring_up_to_date();
-  void add_own_before(Bytes sort_key);  // nothing = all that are left
+  void take_committed(Bytes image);
+  bool has_own_until(Bytes sort_key) const;
+  bool merge_own_rows();
 
   Transaction& x_;
   const client::Table& table_;
@@ -112,7 +128,10 @@ class RowSource {
   // The rows that the transaction had changed when the scan began. They come from here, and all others from the data
   // nodes, so each comes once, whatever the program changes or commits while its cursor is open.
   OwnRows::Keys own_keys_;
-  SortedRows own_;  // the next one last
+  OwnRows::Cursor own_;
+  std::optional<Merge> merge_;
+  std::size_t own_batch_ = 0;  // so many own rows are merged at once
+  std::optional<ShadowedPrefix> shadowed_;
   std::optional<RangePieces> pieces_;
   std::unordered_set<std::string> locked_first_;  // identities; lock_all_first()
   std::optional<client::Scan> scan_;

@@ -40,6 +40,7 @@ void Transaction::check_foreign_keys(bool on) {
 }
 
 Failure Transaction::commit(bool durable) {
+  provisional_.reset();
   Failure f = active() ? judge_numbers(client_->commit(durable)) : Failure{};
   if (f.error == Error::txn_aborted && !has_marks())
     f.text = f.sentence() + " or by ROLLBACK TO; " + std::string(error_info(Error::no_marks).sentence);

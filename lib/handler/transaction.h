@@ -23,6 +23,7 @@
 #include "handler/held_rows.h"
 #include "handler/locking.h"
 #include "handler/own_rows.h"
+#include "handler/provisional_locks.h"
 
 namespace ndb::handler {
 
@@ -119,6 +120,7 @@ class Transaction {
   void forget_changes() { changed_.clear(); }
 
   // ---- locks
+  // From meta::kLevelWithLockOrder on, a call holds no lock behind the one that it waits for, or that is refused.
   Result<bool> may_lock(const client::Table& table);  // whether this client has the right to lock rows exclusively
   // Locks rows in one round trip. `each` gets the place and the present image of those
   // that still exist and are not skipped, in order.
@@ -148,7 +150,7 @@ class Transaction {
                                                  Locking locking);
   Result<bool> await_locks(const LockedRows& rows);
   Failure lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range, Locking locking);
-  // In one round trip, without waiting. False: that one is not locked, or only in part.
+  // In one round trip, without waiting. False: that one is not locked, and its owner has to wait for it alone.
   Result<std::vector<bool>> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
                                             client::Lock lock);
   // The WriteBuffer logs these, in order to take them again after a failure.
@@ -166,6 +168,12 @@ class Transaction {
   void rely_on_absence(const client::Table& table, Bytes key);
   bool relies_on_absence(const client::Table& table, Bytes key) const;
 
+  // ---- unlocking; it does nothing below meta::kLevelWithUnlock
+  Failure unlock(std::span<const Key> keys);  // cancels one lock() of each; a row that is written stays locked
+  void track_provisional_locks();             // for the statement that begins, unless the transaction locks_ranges()
+  ProvisionalLocks* provisional_locks() { return provisional_.get(); }  // null: they are not tracked
+  Failure unlock_unused_rows();  // at the end of that statement. REQUIRES: its writes are flushed or deferred
+
  private:
   struct Position {
     Mark mark = 0;
@@ -177,6 +185,7 @@ class Transaction {
   Failure collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking);
   Failure lock_together(std::span<const Key> keys, Locking locking,
                         const std::function<void(std::size_t, Bytes)>& each);
+  bool can_unlock() const;
   Failure name_anchor(const Key& first);
   void report(const client::Table& table, TakenLock taken);
   void note(const client::Table& table, Bytes key, Bytes image);  // no image: the row is removed
@@ -190,7 +199,8 @@ class Transaction {
   std::vector<TableId> undoable_;  // the table of each change since the first mark
   std::unique_ptr<client::Rules> rules_;
   HeldRows held_;
-  std::size_t changes_when_held_ = 0;  // in undoable_; the held rows of hidden tables may show these
+  std::unique_ptr<ProvisionalLocks> provisional_;  // it outlasts end(), because a replay takes the same locks again
+  std::size_t changes_when_held_ = 0;              // in undoable_; the held rows of hidden tables may show these
   std::shared_ptr<const client::Table> reported_table_;
   std::vector<Position> marks_;
   Mark last_mark_ = 0;

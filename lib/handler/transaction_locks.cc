@@ -94,17 +94,25 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
     if (Failure f = client_->add(op, *key.table, key.bytes, {}, flags)) return f;
   }
   std::size_t results = 0;
-  bool busy = false;
-  Failure f = client_->execute([&](Error e, Bytes image) {
+  bool refused = false;
+  std::vector<Key> behind_refusal;  // the owner may go on to wait for the refused key, and must not hold these then
+  const bool keeps_order = locking.wait == client::Wait::refuse && can_unlock();
+  const Failure failure = client_->execute([&](Error e, Bytes image) {
     const std::size_t i = results++ - earlier;
-    busy = busy || e == Error::lock_timeout;
-    if (i >= keys.size() || (e != Error::ok && e != Error::no_such_row)) return;
+    if (i >= keys.size()) return;
+    if (e == Error::lock_timeout && locking.wait == client::Wait::refuse) refused = true;
+    if (e != Error::ok && e != Error::no_such_row) return;
+    if (refused && keeps_order) {
+      if (e == Error::ok || (flags & wire::kAbsent) != 0) behind_refusal.push_back(keys[i]);
+      return;
+    }
     locking.lock = keys[i].lock;
     note_lock(*keys[i].table, keys[i].bytes, image, locking);
     each(i, image);
   });
-  if (!f && busy && locking.wait == client::Wait::refuse) f = {Error::row_locked, {}};
-  return f;
+  if (failure || !refused) return failure;
+  if (Failure f = unlock(behind_refusal)) return f;
+  return {Error::row_locked, {}};
 }
 
 Result<std::shared_ptr<Transaction::LockedRows>> Transaction::lock_ahead(const client::Table& table,
@@ -140,7 +148,7 @@ Result<std::vector<bool>> Transaction::try_lock_ranges(const client::Table& tabl
                                                        client::Lock lock) {
   begin();
   if (Failure f = flush_for_locks()) return f;
-  const auto checksums = client_->try_lock_ranges(table, ranges, lock);
+  const auto checksums = client_->lock_ranges_until_conflict(table, ranges, lock);
   if (!checksums) return checksums.failure();
   std::vector<bool> locked;
   for (const std::optional<std::uint64_t>& checksum : *checksums) {
@@ -159,6 +167,7 @@ void Transaction::hold(const client::Table& table, Bytes key, client::Lock lock,
 void Transaction::note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking) {
   if (image.empty() && !locking.absent_keys && (!locks_ranges() || locking.wait == client::Wait::skip)) return;
   if (locking.recalls) hold(table, key, locking.lock, image);
+  if (locking.provisional && provisional_ != nullptr) provisional_->add(table, key, table, key, locking.lock);
   if (has_buffer() && own(table.id(), key) == nullptr)
     report(table, {{}, locking.lock, std::string(key), {}, block_hash(image)});
 }
@@ -189,6 +198,42 @@ void Transaction::rely_on_absence(const client::Table& table, Bytes key) {
 
 bool Transaction::relies_on_absence(const client::Table& table, Bytes key) const {
   return !absent_.empty() && absent_.contains({table.id(), table.shape().identity(key)});
+}
+
+// ---- unlocking
+
+bool Transaction::can_unlock() const { return cluster_->catalog()->feature_level >= meta::kLevelWithUnlock; }
+
+// Deferred writes travel ahead in the same request, so their rows stay locked.
+Failure Transaction::unlock(std::span<const Key> keys) {
+  constexpr std::size_t kUnlockedTogether = 4096;
+  if (keys.empty() || !can_unlock()) return {};
+  NDB_CHECK(active());
+  std::size_t added = 0;
+  for (const Key& key : keys) {
+    held_.forget(*key.table, key.bytes);
+    const wire::Op op = key.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
+    if (Failure f = client_->add(op, *key.table, key.bytes, {}, wire::kUnlock)) return f;
+    if (++added % kUnlockedTogether != 0) continue;
+    if (Failure f = client_->execute()) return f;
+  }
+  return client_->execute();
+}
+
+void Transaction::track_provisional_locks() {
+  provisional_.reset();
+  if (!locks_ranges() && can_unlock()) provisional_ = std::make_unique<ProvisionalLocks>();
+}
+
+Failure Transaction::unlock_unused_rows() {
+  const std::unique_ptr<ProvisionalLocks> locks = std::move(provisional_);
+  if (locks == nullptr || !open()) return {};
+  std::vector<Key> keys;
+  for (const ProvisionalLocks::Grant* grant : locks->unused()) {
+    if (own(grant->table->id(), grant->key) == nullptr) keys.push_back({grant->table, grant->key, grant->lock});
+  }
+  const Failure failure = unlock(keys);
+  return open() ? Failure{} : failure;  // a lock that stays does not fail the statement
 }
 
 }  // namespace ndb::handler

@@ -68,6 +68,7 @@ Failure WriteBuffer::fail(Failure failure) {
 void WriteBuffer::begin_statement(bool autocommit) {
   NDB_CHECK(state_ == State::empty);
   needs_savepoint_ = !autocommit;
+  if (!autocommit) x_.track_provisional_locks();
   if (!x_.active() && !x_.has_snapshot()) log_.start();
 }
 
@@ -82,12 +83,13 @@ Failure WriteBuffer::end_statement() {
     if (Failure failure = flush()) return failure;
   }
   forget_statement();
-  return {};
+  return x_.unlock_unused_rows();
 }
 
 void WriteBuffer::roll_back_statement() {
   if (statement_savepoint_ != 0 && x_.open()) x_.roll_back(statement_savepoint_);
   forget_statement();
+  (void)x_.unlock_unused_rows();  // the caller asks whether the transaction has failed
 }
 
 void WriteBuffer::forget_statement() {
@@ -144,6 +146,7 @@ Failure WriteBuffer::commit_part(bool durable) {
 void WriteBuffer::end_transaction() {
   x_.end();
   forget_statement();
+  (void)x_.unlock_unused_rows();  // only forgets them
 }
 
 Result<WriteBuffer::Savepoint> WriteBuffer::set_savepoint() {
