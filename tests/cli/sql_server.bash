@@ -22,7 +22,17 @@ start_sql_server() {
   return 1
 }
 
+# install_system_tables DIRECTORY: for routines, events and accounts. Start that server with --skip-grant-tables=0.
+install_system_tables() {
+  local server
+  server=$(dirname "$(command -v ndb-sql)")/mariadb/server/usr
+  mkdir -p "$1"
+  "$server/bin/mariadb-install-db" --no-defaults --basedir="$server" --datadir="$1" --tmpdir="$1" --force --skip-test-db \
+    --auth-root-authentication-method=normal --skip-name-resolve --skip-innodb --default-storage-engine=Aria --debug-no-sync >/dev/null
+}
+
 # through_mariadb [OPTION..]: the client, with rows as lines of tab-separated fields.
 through_mariadb() {
-  mariadb --no-defaults --socket="$SQL_SOCKET" --default-character-set=utf8mb4 --batch --skip-column-names --binary-as-hex "$@"
+  mariadb --no-defaults --socket="$SQL_SOCKET" --user=root --default-character-set=utf8mb4 \
+    --batch --skip-column-names --binary-as-hex "$@"
 }

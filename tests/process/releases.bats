@@ -3,6 +3,7 @@
 load ../cli/cluster
 load ../cli/sql_server
 
+setup_file() { install_system_tables "$BATS_FILE_TMPDIR/sql"; }
 teardown() { stop_cluster; }
 has() { ndb-sql --format=csv -e 'SELECT * FROM parent p JOIN child c ON c.parent = p.id ORDER BY p.id' | cmp - "$DIR/$1.csv"; }
 # Every row is there, in both replicas, and still after the upgrade is completed and all rows have moved.
@@ -16,7 +17,8 @@ has_its_history() {
 refused_with() { [[ $(through_mariadb shop -e "$2" 2>&1) == *"ERROR $1 "* ]]; }
 # MariaDB gives the release's answers. The tables (tests/release/kept) keep their rules, and take writes and alterations.
 serves_mariadb() {
-  start_sql_server "$DIR/sql"
+  cp -r "$BATS_FILE_TMPDIR/sql" "$DIR"
+  start_sql_server "$DIR/sql" --skip-grant-tables=0
   through_mariadb <"$DIR/mariadb.sql" | diff - "$DIR/mariadb.tsv"
   through_mariadb shop -e "UPDATE types SET id = id + 10; UPDATE types SET id = id - 10;
     UPDATE letters SET line = REVERSE(line) WHERE id < 9; UPDATE letters SET line = REVERSE(line) WHERE id < 9;
@@ -36,6 +38,20 @@ serves_mariadb() {
 1 1 4.50 1.5 none
 5 新\ 新\ 新\ 新\ 裏 印
 ROWS
+  if grep -q 'USE press' "$DIR/mariadb.sql"; then uses_shared_objects; fi
+}
+as_editor() { through_mariadb --user=editor --password=kept press "$@" 2>&1; }
+# The account has its rights and no others, the sequences go on, and writes find the entries that the release has indexed.
+uses_shared_objects() {
+  [ "$(as_editor -e "CALL publish('scoop'); SELECT headline FROM headlines ORDER BY id DESC LIMIT 1")" = 'SCOOP¡' ]
+  [[ $(as_editor -e 'DELETE FROM articles') == *'ERROR 1142 '* ]]
+  [[ $(as_editor --password=wrong -e 'DO 1') == *'ERROR 1045 '* ]]
+  [ "$(through_mariadb press -e "SELECT note, NEXTVAL(countdown), NEXTVAL(countdown) FROM notes;
+    UPDATE articles SET author = 'new', body = 'scoop' WHERE title = 'report7'; DELETE FROM articles WHERE author <> 'new';
+    SELECT title FROM articles WHERE MATCH (title, body) AGAINST ('needle tea');
+    SELECT title FROM articles WHERE MATCH (title, body) AGAINST ('scoop') ORDER BY id;
+    SELECT issue FROM articles FORCE INDEX (by_author) WHERE author = 'NEW' ORDER BY id;
+    DROP USER editor@localhost; DROP DATABASE press" | xargs)" = 'scoop 1 3 report7 scoop 2 9' ]
 }
 # Before the level is raised there is no copy, but what the release altered rightly must still work.
 alters_before_upgrade() {
@@ -77,7 +93,7 @@ releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
     for files in ndb_?_fs; do start_node "${files//[^0-9]/}"; done
     ndb-mgm wait --timeout=60
     grep -E 'recovered epoch [0-9]+: [1-9][0-9]* rows of checkpoint [0-9]+, [1-9]' node?.log
-    if [ -e mariadb.sql ]; then alters_before_upgrade; fi
+    if [[ $release == */1.1.* ]]; then alters_before_upgrade; fi
     if [ -e history.sql ]; then has_its_history; fi
     if [ -e late.csv ]; then
       has late
@@ -85,7 +101,7 @@ releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
       [[ $status -eq 1 && $output == *unique* ]]
     fi
     if [ -e mariadb.sql ]; then serves_mariadb; fi
-    if [ -e mariadb.sql ]; then indexes_after_upgrade; fi
+    if [[ $release == */1.1.* ]]; then indexes_after_upgrade; fi
     cd / && stop_cluster
   done
 }

@@ -30,10 +30,42 @@ void put_record(Writer& out, char kind, const T& value) {
   out.bytes32(w.view());
 }
 
+// Gives a new table a full-text index, a global one, or both.
+void add_indexes([[maybe_unused]] Prng& prng, [[maybe_unused]] meta::Table* t) {
+#if __has_include("meta/word_table.h")
+  const auto column = static_cast<std::uint16_t>(t->columns.size());
+  t->columns.push_back({.name = "title", .type = meta::Type::varchar});
+  set_collation(&t->columns.back(), meta::Collation::utf8mb4_bin, 20);
+  if (prng.chance(0.7)) t->fulltext.push_back({"words", {column}});
+  if (prng.chance(0.3)) return;
+  t->ordered.push_back({"by_title", {{column}}});
+  t->ordered.back().global = true;
+#endif
+}
+
+// What a short log would hardly reach by chance: the newest level, a data file that drains, a named lock.
+void steer([[maybe_unused]] Prng& prng, [[maybe_unused]] const meta::Catalog& c,
+           [[maybe_unused]] meta::CommandBody* body) {
+#if __has_include("meta/table_locks.h")
+  using enum meta::ChangeDiskObjects::Change;
+  if (c.feature_level < meta::kNewestLevel) {
+    *body = meta::RaiseLevel{meta::kNewestLevel};
+  } else if (prng.chance(0.3)) {
+    *body = meta::LockTables{prng.between(1, 1000), prng.between(1, 2), {{"name", meta::TableLockMode::named}}};
+  } else if (!c.disk.spaces().empty()) {
+    const auto change = c.disk.has_file("spare") ? drop_datafile : add_datafile;
+    *body = meta::ChangeDiskObjects{change, c.disk.spaces().front().name, "spare", 1 << 24};
+  }
+#endif
+}
+
 // A third of the logs stay at feature level 1.
 meta::Command draw(Prng& prng, const meta::Catalog& c, bool raises_level) {
   meta::Command command = simtest::random_command(prng, c);
   if (c.generation != 0 && prng.chance(0.4)) command.body = simtest::rare_command(prng, c);
+  if (raises_level && prng.chance(0.02)) steer(prng, c, &command.body);
+  if (auto* create = std::get_if<meta::CreateTable>(&command.body); create != nullptr && prng.chance(0.25))
+    add_indexes(prng, &create->table);
   simtest::name_lock(c, &command);
   if (!raises_level && std::string_view(name_of(command.body)) == "raise feature level")
     command.body = meta::SetSingleUser{};
