@@ -2,7 +2,10 @@
 # mariadb/ beside the programs then holds it, its configuration, and a link to the server that it fits.
 set(NDB_MARIADB ${CMAKE_SOURCE_DIR}/build/mariadb CACHE PATH "what scripts/mariadb has fetched")
 file(GLOB_RECURSE engine_sources CONFIGURE_DEPENDS mariadb/*.cc)
-if(NOT engine_sources OR NOT EXISTS ${NDB_MARIADB}/version OR NDB_SANITIZE OR CMAKE_CROSSCOMPILING)
+if(NOT engine_sources OR NOT EXISTS ${NDB_MARIADB}/version OR CMAKE_CROSSCOMPILING)
+  return()
+endif()
+if(NDB_SANITIZE AND NOT NDB_SANITIZE STREQUAL "address")  # scripts/sanitize preloads only this runtime into the server
   return()
 endif()
 file(REAL_PATH ${NDB_MARIADB} server)  # names the version, so another one is compiled anew

@@ -6,16 +6,22 @@ say() { printf '== %s\n' "$*" >&2; }
 # shellcheck source=scripts/install.sh
 . scripts/install.sh
 
-# build PRESET [TARGET..]: configures once, builds.
-build() {
-  local preset=$1 begin=$SECONDS
-  shift
-  say "building ($preset)"
-  cmake --preset "$preset" >"build-$preset.log" 2>&1 || { cat "build-$preset.log" >&2; rm -f "build-$preset.log"; return 1; }
-  rm -f "build-$preset.log"
-  cmake --build --preset "$preset" --parallel "$(nproc)" -- ${1:+"$@"} >&2
+# configure PRESET: prints nothing unless it fails.
+configure() {
+  local output
+  output=$(cmake --preset "$1" 2>&1) || { echo "$output" >&2 && return 1; }
+}
+
+# compile PRESET [TARGET..]
+compile() {
+  local begin=$SECONDS
+  say "building ($1)"
+  cmake --build --preset "$1" --parallel "$(nproc)" -- "${@:2}" >&2 || return
   say "built in $((SECONDS - begin)) s"
 }
+
+# build PRESET [TARGET..]
+build() { configure "$1" && compile "$@"; }
 
 # build_revision REVISION TARGET..: builds an earlier commit under build/previous, once, and prints the folder of its programs.
 build_revision() {

@@ -1,3 +1,5 @@
+include(needs.cmake)
+
 find_package(Catch2 3 QUIET)
 if(NOT Catch2_FOUND)
   add_library(test_main STATIC test_main.cc)  # it costs 12 s, so it is compiled once
@@ -42,6 +44,9 @@ endfunction()
 function(ndb_background_test name)
   add_test(NAME ${name} COMMAND nice -n 5 ${ARGN})
   set_tests_properties(${name} PROPERTIES TIMEOUT 3600)
+  if("${ARGN}" MATCHES "TARGET_FILE:([^>]+)")
+    ndb_test_needs(${name} ${CMAKE_MATCH_1})
+  endif()
 endfunction()
 
 # tests/unit/<folder>_<what>_test.cc become one program per folder: unit_<folder>.
@@ -71,6 +76,8 @@ foreach(folder IN LISTS unit_folders)
   target_compile_definitions(unit_${folder} PRIVATE $<$<CONFIG:Release>:CATCH_CONFIG_FAST_COMPILE>)
   if(folder STREQUAL "disk")
     target_link_libraries(unit_disk PRIVATE ndb_engine ndb_control)  # stores are tested with what writes to them
+  elseif(folder STREQUAL "handler")
+    target_link_libraries(unit_handler PRIVATE sim_runs)  # its data nodes are simulated
   elseif(folder STREQUAL "engine")
     target_link_libraries(unit_engine PRIVATE ndb_sim)  # for its data files
   endif()
@@ -78,11 +85,12 @@ foreach(folder IN LISTS unit_folders)
     target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures
   endif()
   add_test(NAME unit_${folder} COMMAND unit_${folder} ${not_emulated})
-  set_tests_properties(unit_${folder} PROPERTIES TIMEOUT 1800 PROCESSORS 3)
+  set_tests_properties(unit_${folder} PROPERTIES TIMEOUT 1800 PROCESSORS 3 LABELS quick)
+  ndb_test_needs(unit_${folder} unit_${folder})
 endforeach()
 
 # What workloads, scenarios and counts of instructions have in common.
-set(shared_sources sim/backups.cc sim/cluster_run.cc sim/follower.cc sim/keeper.cc sim/replica_changer.cc sim/verdict.cc)
+set(shared_sources sim/backups.cc sim/cluster_run.cc sim/follower.cc sim/front_end.cc sim/keeper.cc sim/replica_changer.cc sim/verdict.cc)
 add_library(sim_runs STATIC ${shared_sources})
 target_include_directories(sim_runs PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(sim_runs PUBLIC ndb_sim)
@@ -113,6 +121,7 @@ ndb_compile_together(ndb-count)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12"
    AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   ndb_background_test(instructions ${CMAKE_SOURCE_DIR}/scripts/instructions --bin ${CMAKE_BINARY_DIR})
+  ndb_test_needs(instructions ndb-count)
 endif()
 
 # tests/growth: the messages of a look-up in a small and a large cluster, for scripts/bench.
@@ -153,6 +162,7 @@ function(ndb_shell_test name file tags)
   if(needs_engine)
     set_tests_properties(${name} PROPERTIES LABELS mariadb)
   endif()
+  ndb_shell_test_needs(${name} ${file})
   if(tags STREQUAL "long")
     set_tests_properties(${name} PROPERTIES TIMEOUT 14400)
   endif()
@@ -179,6 +189,7 @@ if(BATS)
       ndb_shell_test(${d}_${n}_long ${f} long)
     endif()
   endforeach()
+  set_property(TEST cli_engine_sql APPEND PROPERTY LABELS quick)
 endif()
 
 # The rules of the tree, a test each (scripts/check --only RULE).
@@ -189,7 +200,8 @@ if(Python3_FOUND)
   endforeach()
   ndb_background_test(check_headers_long ${CMAKE_SOURCE_DIR}/scripts/check --only headers)
   ndb_background_test(check_analyser_long ${CMAKE_SOURCE_DIR}/scripts/lint --analyse)
-  set_tests_properties(check_lint check_analyser_long PROPERTIES LABELS mariadb)
+  set_tests_properties(check_lint check_analyser_long PROPERTIES LABELS mariadb SKIP_REGULAR_EXPRESSION "lint: skipped")
+  ndb_test_needs(check_tools tools)
   set_tests_properties(check_lint scenarios PROPERTIES COST 100)  # the longest of their kind must not start last
 endif()
 
@@ -213,6 +225,8 @@ if(TARGET ndb-sim)
     math(EXPR next "${twice} + 1")
     math(EXPR last "${twice} + ${once} + 1")
     set(run $<TARGET_FILE:ndb-sim> --workload ${workload})
+    ndb_background_test(sim_${workload}_quick ${run} --first-seed 1 --seeds 1)
+    set_property(TEST sim_${workload}_quick APPEND PROPERTY LABELS quick)
     ndb_background_test(sim_${workload}_repeats ${run} --first-seed 1 --seeds ${twice} --check-hash)
     ndb_background_test(sim_${workload} ${run} --first-seed ${next} --seeds ${once})
     math(EXPR twice "(${seeds} + 9) / 10")
