@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "config/parameters.h"
 
@@ -106,7 +107,7 @@ Result<Statement> about_nodes(const Words& w) {
   }
   if (is(verb, "HOSTNAME") && rest.size() == 1) {
     return Statement{Kind::refused,
-                     {"a host is part of the configuration: 'ndb-config set HostName=" + rest[0] +
+                     {"a host is part of the configuration: 'ndb-config set HostName=" + shell_word(rest[0]) +
                       " --nodes=" + nodes[0] + "' changes it"}};
   }
   return bad(verb);

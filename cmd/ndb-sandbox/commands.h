@@ -37,6 +37,5 @@ class SandboxCommand : public Command {
 void declare_shape(Options& o, sandbox::Shape* shape, std::uint64_t* sql_servers);
 // The variables that lead programs to a sandbox.
 std::vector<std::pair<std::string, std::string>> variables_of(const sandbox::Sandbox& box, const std::string& address);
-std::string shell_word(const std::string& text);  // quoted if it needs that
 
 }  // namespace ndb::cli

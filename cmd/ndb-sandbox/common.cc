@@ -63,12 +63,4 @@ std::vector<std::pair<std::string, std::string>> variables_of(const sandbox::San
   return variables;
 }
 
-std::string shell_word(const std::string& text) {
-  const auto plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._-:+@,", c) != nullptr; };
-  if (!text.empty() && std::ranges::all_of(text, plain)) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 }  // namespace ndb::cli

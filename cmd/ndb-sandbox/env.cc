@@ -1,9 +1,18 @@
 #include "base/text.h"
+#include "base/shell_word.h"
 #include "commands.h"
 #include "text/json.h"
 
 namespace ndb::cli {
 namespace {
+
+// In single quotes if it needs any, which readers of environment files understand as well as every shell.
+std::string exported(const std::string& value) {
+  if (shell_word(value) == value) return value;
+  std::string quoted = "'";
+  for (const char c : value) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
 
 struct Env final : SandboxCommand {
   void declare(Options& o) override { declare_directory(o); }
@@ -15,7 +24,7 @@ struct Env final : SandboxCommand {
     j.object().member("format_version", 1).member("changed", false).name("variables").object();
     for (const auto& [name, value] : variables_of(box, *address)) {
       j.member(name, value);
-      if (!tool.json()) print_line(fmt::format("export {}={}", name, shell_word(value)));
+      if (!tool.json()) print_line(fmt::format("export {}={}", name, exported(value)));
     }
     if (tool.json()) print_line(j.end_object().end_object().text());
     return kExitDone;

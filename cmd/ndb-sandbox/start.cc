@@ -1,4 +1,5 @@
 // start and add: both start servers, and say what to try next.
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "commands.h"
 #include "text/json.h"

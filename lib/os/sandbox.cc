@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <initializer_list>
 
+#include "base/shell_word.h"
 #include "base/text.h"
 
 namespace ndb::os {
@@ -50,8 +51,8 @@ std::string sandbox_advice(const std::string& path, int error, const std::string
   const bool hidden = below({"/home", "/root", "/run/user"});
   if (!hidden && (error != EROFS || !below({"/usr", "/etc", "/boot", "/efi"}))) return otherwise;
   return fmt::format("the systemd unit {}; run 'systemctl edit {}' and add {}={} under [Service]",
-                     hidden ? "hides it" : "makes it read-only", unit, hidden ? "BindPaths" : "ReadWritePaths",
-                     (hidden ? p.whole : p.existing).string());
+                     hidden ? "hides it" : "makes it read-only", shell_word(unit),
+                     hidden ? "BindPaths" : "ReadWritePaths", shell_word((hidden ? p.whole : p.existing).string()));
 }
 
 }  // namespace ndb::os

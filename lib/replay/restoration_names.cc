@@ -3,6 +3,7 @@
 
 #include "admin/schema.h"
 #include "admin/status.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "replay/restoration.h"
 
@@ -58,8 +59,8 @@ bool takes_whole(const Options& o, const BackupNames& databases, const std::stri
 
 Failure would_share_name(const std::string& first, const std::string& second, const std::string& name) {
   return {Error::bad_definition, fmt::format("tables '{0}' and '{1}' would both be called '{2}': give one of them "
-                                             "another name with --rename={1}:NAME",
-                                             first, second, name)};
+                                             "another name with --rename={3}:NAME",
+                                             first, second, name, shell_word(second))};
 }
 
 }  // namespace
@@ -131,7 +132,7 @@ Failure Restoration::drop_databases_if_unknown() {
     if (to.short_name.empty()) {
       return {Error::illegal_change, fmt::format("table '{}' needs a database: run 'ndb-mgm upgrade' first, or use "
                                                  "--rewrite-database={},main",
-                                                 restored_[id].from, to.database)};
+                                                 restored_[id].from, shell_word(to.database))};
     }
     to = {{}, to.short_name};
   }

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "meta/names.h"
+#include "sql/ddl/column_type.h"
 #include "sql/ddl/definition.h"
 #include "sql/table_references.h"
 
@@ -176,8 +177,8 @@ Failure NameResolver::resolve_lone_index(const TableReference& index) {
   }
   if (tables.size() > 1) {
     return {Error::bad_definition,
-            fmt::format("tables '{0}' and '{1}' have an index '{2}': write DROP INDEX {2} ON one of them", tables[0],
-                        tables[1], index.name)};
+            fmt::format("tables '{0}' and '{1}' have an index '{2}': write DROP INDEX {3} ON one of them", tables[0],
+                        tables[1], index.name, quoted(index.name))};
   }
   nothing_to_do_ = resolved_.missed = tables.empty();
   if (tables.empty())

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "meta/listed.h"
 #include "view/activity_findings.h"
@@ -74,7 +75,7 @@ class Collector {
       if (g.lacks_copy_of.empty()) continue;
       add(Severity::info, 0,
           fmt::format("node group {} has no copy of the fully replicated table '{}'", g.id, g.lacks_copy_of),
-          fmt::format("'ndb-reorg start --table={}' makes one", g.lacks_copy_of));
+          fmt::format("'ndb-reorg start --table={}' makes one", shell_word(g.lacks_copy_of)));
     }
   }
 

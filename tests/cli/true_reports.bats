@@ -156,3 +156,19 @@ lone_server_ends_with() {
   [[ $status -ne 0 && $output == *'would lose its last member'* ]]
   ndb-mgm wait --timeout=60
 }
+
+@test "a suggested command can be pasted, whatever the names in it" {
+  REPLICAS=1 start_mgmd 1 2:free
+  start_node 1
+  start_node 2
+  ndb-mgm wait --timeout=60
+  cd "$DIR"
+  name="it's, \$(touch ran) *;é"
+  ndb-sql -e "CREATE TABLE \"$name\" (a INT PRIMARY KEY, b INT, KEY \"by b\" (b)) COMMENT='NDB_TABLE=FULLY_REPLICATED=1';
+    CREATE TABLE other (a INT PRIMARY KEY, b INT, KEY \"by b\" (b))"
+  ndb-sql -e "$(ndb-sql -e 'DROP INDEX "by b"' 2>&1 | grep -o 'DROP INDEX .* ON') other"
+  ndb-nodegroup create --nodes=2
+  bash -c "$(ndb-mgm why | sed -nE "s/.*'(ndb-reorg start .*)' makes one/\1/p") --wait"
+  [[ $(ndb-mgm why) != *'no copy'* && ! -e ran ]]
+  [[ $(ndb-mgm -e '1 HOSTNAME a&b' 2>&1) == *'HostName=a\&b '* ]]
+}

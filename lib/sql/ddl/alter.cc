@@ -153,8 +153,8 @@ Failure AlterParser::remove_index(TokenReader& w) {
     if (!how || !*how) return how ? cannot("write DROP INDEX name, or DROP INDEX name ON table") : how.failure();
   }
   if (tables.size() > 1)
-    return cannot(fmt::format("tables '{0}' and '{1}' have an index '{2}': write DROP INDEX {2} ON one of them",
-                              tables[0], tables[1], name));
+    return cannot(fmt::format("tables '{0}' and '{1}' have an index '{2}': write DROP INDEX {3} ON one of them",
+                              tables[0], tables[1], name, quoted(name)));
   if (tables.empty()) return if_needed ? Failure{} : Failure{Error::no_such_index, "no such index: " + name};
   if (Failure f = open(tables[0])) return f;
   command(drop_index).name = name;
