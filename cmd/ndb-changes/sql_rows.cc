@@ -45,7 +45,8 @@ Failure SqlRows::print(const feed::Batch& batch) {
     if (t.purpose == meta::Purpose::side) keep_part(c);
     if (t.owner != 0) continue;
     store::KeyBuffer buffer;
-    tables[t.id].try_emplace(std::string(c.key(buffer)), Row{&c, &c}).first->second.last = &c;
+    const Bytes key = c.key(buffer);
+    tables[t.id].try_emplace(c.table->shape.identity(key), Row{&c, &c, std::string(key)}).first->second.last = &c;
   }
   facts_.clear();
   for (const auto& [id, rows] : tables) {
@@ -72,8 +73,8 @@ void SqlRows::keep_part(const feed::Change& c) {
 
 Failure SqlRows::print_table(const feed::Table& table, const Rows& rows) {
   const meta::Table& t = *table.definition;
-  for (const auto& [key, row] : rows) {
-    if (Failure f = remove(table, key, row)) return f;
+  for (const auto& [identity, row] : rows) {
+    if (Failure f = remove(table, row)) return f;
   }
   Clauses names = t.names(shown_columns(t));
   for (std::string& name : names) name = schema::quoted_name(name);
@@ -85,9 +86,9 @@ Failure SqlRows::print_table(const feed::Table& table, const Rows& rows) {
     out_.flush_if_large();
     variables_ = 0;
   };
-  for (const auto& [key, row] : rows) {
+  for (const auto& [identity, row] : rows) {
     if (row.last->after.empty()) continue;
-    const Result<std::string> values = tuple(table, key, row.last->after);
+    const Result<std::string> values = tuple(table, row.key, row.last->after);
     if (!values) return values.failure();
     statement += (statement.empty() ? head : ",") + *values;
     if (statement.size() > kStatementBytes || variables_ != 0) finish();
@@ -97,11 +98,11 @@ Failure SqlRows::print_table(const feed::Table& table, const Rows& rows) {
 }
 
 // Without a primary key, a row is known by all its values, and an update removes the old one.
-Failure SqlRows::remove(const feed::Table& table, Bytes key, const Row& row) {
+Failure SqlRows::remove(const feed::Table& table, const Row& row) {
   const meta::Table& t = *table.definition;
   if (t.hidden_key() < 0) {
     if (row.last->after.empty())
-      out_.put(fmt::format("DELETE FROM {} WHERE {};\n", sql_name(t), key_condition(table, key)));
+      out_.put(fmt::format("DELETE FROM {} WHERE {};\n", sql_name(t), key_condition(table, row.key)));
     return {};
   }
   if (row.first->operation == feed::Operation::insert || is_sequence(t)) return {};

@@ -22,12 +22,13 @@ class SqlRows {
  private:
   struct Row {
     const feed::Change *first, *last;
+    std::string key;  // in any of its spellings
   };
-  using Rows = std::map<std::string, Row>;  // by key
+  using Rows = std::map<std::string, Row>;  // by the identity of the key
 
   void keep_part(const feed::Change& c);
   Failure print_table(const feed::Table& table, const Rows& rows);
-  Failure remove(const feed::Table& table, Bytes key, const Row& row);
+  Failure remove(const feed::Table& table, const Row& row);
   std::string key_condition(const feed::Table& table, Bytes key);
   Result<std::string> tuple(const feed::Table& table, Bytes key, Bytes image);
   std::string literal(const meta::Table& t, std::uint16_t column, const store::Value& value);

@@ -65,6 +65,14 @@ is_equal() { diff -a <(dump "$(socket_of 1)" "$@") <(dump "$MARIADB_DIR/socket" 
   [ "$(maria -e "SELECT nextval($DB.s) > 3")" = 1 ]
 }
 
+@test "all spellings of a key are one row" {
+  on 1 "CREATE TABLE t (name VARCHAR(9) PRIMARY KEY, n INT) CHARSET utf8mb4;
+        INSERT INTO t VALUES ('ash', 1), ('fir', 1), ('élm', 1), ('oak ', 1);
+        UPDATE t SET name = UPPER(TRIM(name)), n = 2; DELETE FROM t WHERE name = 'fir'; REPLACE INTO t VALUES ('elm', 3)"
+  catch_up
+  is_equal
+}
+
 @test "changes of definitions arrive, even if each statement of the script runs twice" {
   on 1 "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (id INT PRIMARY KEY, a INT, b VARCHAR(5), c INT, KEY ac (a, c));
         INSERT INTO p VALUES (1), (2); INSERT INTO t VALUES (1, 1, 'x', 1), (2, 2, 'y', 2);
