@@ -1,6 +1,7 @@
 // ndb-apply: applies the output of ndb-changes to another cluster.
 #include "base/text.h"
 #include "cli/dispatch.h"
+#include "cli/out_of_memory.h"
 #include "os/files.h"
 #include "replay/apply_status.h"
 #include "replay/pipeline.h"
@@ -130,6 +131,7 @@ struct Apply final : cli::Command {
 }  // namespace ndb::apply
 
 int main(int argc, char** argv) {
+  ndb::cli::report_lack_of_memory("ndb-apply");
   using namespace ndb;
   static constexpr cli::Subcommand kTable[] = {{"", "", cli::make_command<apply::Apply>}};
   return cli::tool_main("ndb-apply", "apply the output of ndb-changes to another cluster", kTable, argc, argv);

@@ -242,9 +242,16 @@ struct Password final : cli::Command {
   }
   int run(Tool& tool) override {
     std::string old_one, new_one;
-    if (!std::getline(std::cin, old_one) || !std::getline(std::cin, new_one))
-      return tool.usage("standard input needs two lines: the old password and the new one");
-    for (std::string* line : {&old_one, &new_one}) *line = line->substr(0, line->find('\r'));  // as servers read them
+    for (std::string* password : {&old_one, &new_one}) {
+      constexpr std::size_t kLineBytesMax = 4096;
+      char line[kLineBytesMax + 1];
+      if (!std::cin.getline(line, sizeof line)) {
+        if (std::cin.eof()) return tool.usage("standard input needs two lines: the old password and the new one");
+        return tool.usage(fmt::format("a password has at most {} bytes", kLineBytesMax));
+      }
+      const Bytes text(line, static_cast<std::size_t>(std::cin.gcount()) - (std::cin.eof() ? 0 : 1));
+      *password = text.substr(0, text.find('\r'));  // as servers read it
+    }
     return say(tool, os::FileKey::change_password(directory, old_one, new_one),
                "changed the password; earlier backups keep the old one");
   }

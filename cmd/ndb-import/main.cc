@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "admin/connect.h"
+#include "cli/out_of_memory.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "admin/status.h"
@@ -269,6 +270,7 @@ int run(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  ndb::cli::report_lack_of_memory("ndb-import");
   cli::begin_output(argc, argv);
   return cli::end_output("ndb-import", run(argc, argv));
 }

@@ -11,14 +11,16 @@ namespace ndb::cli {
 namespace {
 
 constexpr std::size_t kStatementBytesMax = 65'536;
+constexpr std::size_t kLineBytesMax = std::size_t{16} << 20;  // a longer line may never end, so the session does
 
-// Nothing at the end of the input. A longer line is cut one byte behind the limit.
+// Nothing at the end of the input. A line is cut one byte behind kLineBytesMax.
 std::optional<std::string> next_line() {
   std::string line;
   int c = std::getchar();
   if (c == EOF) return std::nullopt;
   for (; c != EOF && c != '\n'; c = std::getchar()) {
-    if (line.size() <= kStatementBytesMax) line += static_cast<char>(c);
+    line += static_cast<char>(c);
+    if (line.size() > kLineBytesMax) break;
   }
   return line;
 }
@@ -46,8 +48,10 @@ class Session {
  private:
   // False: the session ends.
   bool take(const std::string& line) {
-    if (line.size() > kStatementBytesMax)
-      return note(tool_->usage(fmt::format("a statement has at most {} bytes", kStatementBytesMax)));
+    if (line.size() > kStatementBytesMax) {
+      note(tool_->usage(fmt::format("a statement has at most {} bytes", kStatementBytesMax)));
+      return line.size() <= kLineBytesMax;
+    }
     std::string_view text = trim(line);
     while (text.ends_with(';')) text = trim(text.substr(0, text.size() - 1));
     if (text.empty() || text[0] == '#') return true;

@@ -1,4 +1,4 @@
-// `ndb-node --check-files` and `--dump`: show the contents of a node's files. Both only read.
+// `ndb-node --check-files`: judges a node's files. It only reads.
 #include <iostream>
 
 #include "base/text.h"
@@ -10,14 +10,11 @@
 #include "program.h"
 #include "engine/checkpoint.h"
 #include "engine/recover.h"
-#include "cli/server_command.h"
 #include "os/file_key.h"
 
 namespace ndb::node_program {
 
 namespace {
-
-constexpr std::size_t kFileBytesMax = std::size_t{16} << 30;
 
 // Recovery that discards what it reads.
 struct Nobody : store::RecoverySink {
@@ -140,40 +137,6 @@ int check_files(const Options& o) {
   bool good = true;
   for (NodeId id : ids) good = check_node(data_dir, id) && good;
   return good ? 0 : 1;
-}
-
-int dump_file(const std::string& path) {
-  if (os::is_directory(path)) return complain("'" + path + "' is a directory: name one of its files");
-  auto bytes = os::read_file(path, kFileBytesMax);
-  if (!bytes.ok()) return complain(bytes.failure());
-  if (bytes->starts_with("SQLite format 3")) {
-    auto state = os::read_log_file_as_is(path);
-    if (!state.ok()) return complain(state.failure());
-    std::cout << os::dump_log(*state);
-    return 0;
-  }
-  const std::string name = path.substr(path.rfind('/') + 1);
-  if (name == "lock" || name.ends_with(".lock") || name.ends_with(".pid")) {
-    if (Failure f = os::check_unlocked(path)) {
-      std::cout << f.sentence() << "\n";
-      return f.error == Error::in_use ? 0 : 1;
-    }
-    std::cout << "'" << path << "' is not locked; the last process was " << bytes->substr(0, bytes->find('\n')) << "\n";
-    return 0;
-  }
-  const std::string whole_path = cli::real_path(path);
-  const auto key = os::FileKey::of(os::parent_of(os::parent_of(whole_path)));
-  if (!key) return complain(key.failure());
-  if (*key) {
-    (*key)->decrypt(whole_path, 0, bytes->data(), bytes->size());
-    bytes->erase(os::FileKey::plain_size(bytes->size()));
-  }
-  const std::string text = store::dump_store_file(*bytes);
-  if (text.empty()) {
-    return complain("'" + path + "' is not a file of a data node: neither redo, checkpoint, metadata nor lock");
-  }
-  std::cout << text;
-  return text.find("damaged: ") == std::string::npos ? 0 : 1;
 }
 
 }  // namespace ndb::node_program

@@ -3,6 +3,7 @@
 
 #include "cli/exit.h"
 #include "cli/ndb_names.h"
+#include "cli/out_of_memory.h"
 #include "cli/version.h"
 #include "cli/words.h"
 #include "program.h"
@@ -60,6 +61,7 @@ int do_as_told(int argc, char** argv) {
     return complain(cli::usage_sentence(e.what()) + "; see 'ndb-node --help'", 2);
   }
   if (Failure f = o.security.begin()) return complain(f);
+  if (!o.dump.empty() || o.check_files) cli::report_lack_of_memory("ndb-node");
   if (!o.dump.empty()) return dump_file(o.dump);
   return o.check_files ? check_files(o) : run(o, argc, argv);
 }

@@ -68,7 +68,7 @@ int complain(const std::string& sentence, int status = 1);
 
 int run(const Options& o, int argc, char** argv);  // run.cc: the data node itself
 int check_files(const Options& o);                 // files.cc: --check-files
-int dump_file(const std::string& path);            // files.cc: --dump
+int dump_file(const std::string& path);            // dump.cc: --dump
 
 // "<data directory>/ndb_3_fs"
 std::string file_system_of(const std::string& data_dir, NodeId id);

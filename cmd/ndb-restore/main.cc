@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/dispatch.h"
 #include "cli/ndb_names.h"
+#include "cli/out_of_memory.h"
 #include "cli/progress.h"
 #include "cli/passphrase.h"
 #include "replay/cluster_backup.h"
@@ -290,6 +291,7 @@ struct Restore final : cli::Command {
 }  // namespace ndb::restore
 
 int main(int argc, char** argv) {
+  ndb::cli::report_lack_of_memory("ndb-restore");
   using namespace ndb;
   static constexpr cli::Subcommand kTable[] = {
       {"", "restore a backup, also a native one of MySQL NDB Cluster", cli::make_command<restore::Restore>}};

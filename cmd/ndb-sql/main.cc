@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "admin/connect.h"
+#include "cli/out_of_memory.h"
 #include "cli/signals.h"
 #include "cli/security_options.h"
 #include "cli/ndb_names.h"
@@ -130,6 +131,7 @@ int run(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  ndb::cli::report_lack_of_memory("ndb-sql");
   cli::begin_output(argc, argv);
   return cli::end_output("ndb-sql", run(argc, argv));
 }

@@ -1,7 +1,7 @@
 // `ndb-traffic run`: records the existing rows, then generates traffic until it is told to stop.
 #include <algorithm>
 #include <chrono>
-#include <fstream>
+#include <sstream>
 #include <memory>
 #include <thread>
 
@@ -200,7 +200,8 @@ struct Run final : cli::Command {
 
   void read_marks(Shared& s) {
     if (marks_file.empty()) return;
-    std::ifstream in(marks_file);
+    constexpr std::size_t kMarksBytesMax = std::size_t{16} << 20;
+    std::istringstream in(*os::read_file(marks_file, kMarksBytesMax));
     std::string line;
     std::size_t n = 0;
     while (std::getline(in, line) && !in.eof()) {  // a last line without its end is still being written

@@ -1,4 +1,6 @@
 // Checkpoints as text, and the check of everything that a worker's disk holds.
+#include "engine/checkpoint_dump.h"
+
 #include "base/text.h"
 #include "engine/checkpoint.h"
 
@@ -7,20 +9,20 @@ namespace {
 
 class OneFile : public DiskReader {
  public:
-  explicit OneFile(Bytes file) : file_(file) {}
+  explicit OneFile(const DumpedFile& file) : file_(file) {}
   Inventory list() override { return {}; }
   Result<Bytes> read_redo(std::uint64_t, std::size_t) override { return Bytes(); }
   Result<Bytes> read_checkpoint(std::uint64_t, std::uint64_t offset, std::size_t max) override {
-    return offset < file_.size() ? file_.substr(static_cast<std::size_t>(offset), max) : Bytes();
+    return offset < file_.bytes ? file_.read(offset, max) : Bytes();
   }
-  Result<std::uint64_t> checkpoint_bytes(std::uint64_t) override { return std::uint64_t{file_.size()}; }
+  Result<std::uint64_t> checkpoint_bytes(std::uint64_t) override { return std::uint64_t{file_.bytes}; }
   std::string redo_place(std::uint64_t) const override { return {}; }
   std::string checkpoint_place(std::uint64_t, std::uint64_t offset) const override {
     return fmt::format("offset {}", offset);
   }
 
  private:
-  Bytes file_;
+  const DumpedFile& file_;
 };
 
 std::string name(const FragmentRef& ref) { return fmt::format("table {} fragment {}", ref.table, ref.fragment); }
@@ -68,16 +70,20 @@ std::string dump_checkpoint(DiskReader& disk, std::uint64_t id, bool rows) {
   }
 }
 
-std::string dump_checkpoint_file(Bytes file, bool rows) {
+static std::string dump_checkpoint_file(const DumpedFile& file, bool rows) {
   constexpr std::size_t kIdAt = 8 + 16 + 16;  // in the head chunk
-  if (file.size() < kIdAt + 8) return "damaged: the file ends in its head\n";
+  if (file.head.size() < kIdAt + 8) return "damaged: the file ends in its head\n";
   OneFile one(file);
-  return dump_checkpoint(one, load<std::uint64_t>(file.data() + kIdAt), rows);
+  return dump_checkpoint(one, load<std::uint64_t>(file.head.data() + kIdAt), rows);
 }
 
-std::string dump_store_file(Bytes file) {
-  if (file.starts_with(RedoFileHeader::kMagic)) return dump_redo_file(file);
-  if (file.starts_with("NDBCKPT1")) return dump_checkpoint_file(file);
+std::string dump_checkpoint_file(Bytes file, bool rows) { return dump_checkpoint_file(DumpedFile::of(file), rows); }
+
+std::string dump_store_file(Bytes file) { return dump_store_file(DumpedFile::of(file)); }
+
+std::string dump_store_file(const DumpedFile& file) {
+  if (file.head.starts_with(RedoFileHeader::kMagic)) return dump_redo_file(file);
+  if (file.head.starts_with("NDBCKPT1")) return dump_checkpoint_file(file, false);
   return {};
 }
 

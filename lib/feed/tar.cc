@@ -90,13 +90,15 @@ std::string tar_header(const TarMember& member, std::int64_t time_s) {
   return block;
 }
 
+bool is_tar_header(Bytes block) { return octal(block.substr(kSum, kType - kSum)) == header_sum(block); }
+
 Result<std::vector<TarMember>> list_tar(PartSource& tar) {
   std::vector<TarMember> files;
   Extension extension;
   for (std::uint64_t at = 0; at + kTarBlock <= tar.size();) {
     const auto block = tar.read(at, kTarBlock);
     if (!block) return block.failure();
-    if (octal(block->substr(kSum, kType - kSum)) != header_sum(*block)) break;
+    if (!is_tar_header(*block)) break;
     const char type = (*block)[kType];
     const bool extends = type == kPax || type == kGlobalPax || type == kLongName || type == kLongLink;
     TarMember member{name_in(*block), size_in(*block), at + kTarBlock};

@@ -20,5 +20,6 @@ std::string tar_header(const TarMember& member, std::int64_t time_s);  // REQUIR
 inline constexpr std::size_t kTarExtensionBytesMax = std::size_t{1} << 20;  // of a pax header or a GNU long name
 // The regular files of a tar file in the format v7, ustar, GNU or pax, up to the first block that is no header.
 Result<std::vector<TarMember>> list_tar(PartSource& tar);
+bool is_tar_header(Bytes block);  // REQUIRES: kTarBlock bytes
 
 }  // namespace ndb::feed

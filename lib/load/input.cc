@@ -21,6 +21,13 @@ bool holds_bytes(Bytes text, Bytes part) {
   return ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr;
 }
 
+// A reader begins an unfinished record anew. A long one is therefore offered only when it has doubled, or when the
+// input pauses.
+bool is_worth_offering(const TextSource& source, std::size_t offered, std::size_t held, std::size_t held_max) {
+  if (source.ended() || offered < kPieceBytes) return true;
+  return held >= std::min(2 * offered, held_max) || source.pauses(kSamplePauseMs);
+}
+
 }  // namespace
 
 Input::Input(int fd, std::string name, const FileOptions& o, std::function<Failure()> before_read)
@@ -36,7 +43,10 @@ Failure Input::read() {
             fmt::format("'{}': the record on line {} does not end within {} MiB", name_, line, kRecordBytesMax >> 20)};
   }
   if (!options_.rejects) return source_.read(&buffer_);
-  if (Failure f = source_.read(&rejects_text_)) return f;
+  const std::size_t offered = rejects_text_.size();
+  do {
+    if (Failure f = source_.read(&rejects_text_)) return f;
+  } while (!is_worth_offering(source_, offered, rejects_text_.size(), 2 * kRecordBytesMax));
   const Failure f = rejects_.restore(&rejects_text_, source_.ended(), options_.line_end.value_or("\n"), &buffer_);
   return f ? Failure{f.error, fmt::format("'{}': {}", name_, f.sentence())} : f;
 }
@@ -50,7 +60,7 @@ Failure Input::skip_lines(std::uint64_t lines, Bytes line_end) {
     } else if (source_.ended()) {
       begin_ = buffer_.size();
       break;
-    } else if (Failure f = read()) {
+    } else if (Failure f = read_more()) {
       return f;
     }
   }
@@ -119,14 +129,11 @@ Result<Input::State> Input::next(Record* r) {
   }
 }
 
-// The reader begins an unfinished record anew. A long one is therefore offered only when it has doubled, or when the
-// input pauses.
 Failure Input::read_more() {
   const std::size_t offered = unread().size();
   while (true) {
     if (Failure f = read()) return f;
-    const bool grown = buffer_.size() >= std::min(2 * offered, kRecordBytesMax);
-    if (source_.ended() || offered < kPieceBytes || grown || source_.pauses(kSamplePauseMs)) return {};
+    if (is_worth_offering(source_, offered, buffer_.size(), kRecordBytesMax)) return {};
   }
 }
 

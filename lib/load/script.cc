@@ -34,19 +34,30 @@ Script::Script(int fd, std::string name, const std::string& encoding)
 
 Failure Script::refusal(Bytes why) const { return {Error::bad_message, fmt::format("{}:{}: {}", name_, line_, why)}; }
 
+// 0: it is not known yet. An earlier call has looked at the first `seen` bytes.
+char Script::detect_line_end(std::size_t seen) const {
+  if (buffer_.find('\n', seen) != std::string::npos) return '\n';
+  if (!source_.ended() && buffer_.size() < kPieceBytes) return 0;
+  const std::size_t from = seen < kPieceBytes ? 0 : seen - 1;
+  return buffer_.find('\r', from) < buffer_.size() - 1 ? '\r' : '\0';
+}
+
 // *end is npos if the last line has no end.
 Failure Script::find_line(std::size_t held, std::size_t* end) {
   for (std::size_t seen = begin_;;) {
-    if (line_end_ == 0 && buffer_.find('\n', seen) != std::string::npos) line_end_ = '\n';
-    if (line_end_ == 0 && (source_.ended() || buffer_.size() >= kPieceBytes) && buffer_.find('\r') < buffer_.size() - 1)
-      line_end_ = '\r';
-    *end = line_end_ == 0 ? std::string::npos : buffer_.find(line_end_, line_end_ == '\r' ? begin_ : seen);
+    if (line_end_ == 0) {
+      line_end_ = detect_line_end(seen);
+      seen = begin_;
+    }
+    *end = line_end_ == 0 ? std::string::npos : buffer_.find(line_end_, seen);
     if (held + std::min(*end, buffer_.size()) - begin_ > kStatementBytesMax)
       return refusal(fmt::format("the statement exceeds the limit of {} MiB", kStatementBytesMax >> 20));
     if (*end != std::string::npos || source_.ended()) return {};
     buffer_.erase(0, begin_);
     begin_ = 0;
     seen = buffer_.size();
+    // Doubling up to the limit would take three times the limit.
+    if (seen > kStatementBytesMax / 8) buffer_.reserve(kStatementBytesMax + 4 * kPieceBytes);
     if (Failure f = source_.read(&buffer_)) return f;
   }
 }

@@ -19,6 +19,7 @@ class Script {
   std::string take_warning() { return std::exchange(warning_, {}); }  // about the last line; empty: none
 
  private:
+  char detect_line_end(std::size_t seen) const;
   Failure find_line(std::size_t held, std::size_t* end);
   Failure check(Bytes line);
   Failure check_for_dump(Bytes line);

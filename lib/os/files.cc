@@ -57,18 +57,23 @@ Failure os_failure(std::string_view what, std::string_view subject, int error) {
 Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
   Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return os_failure("open", path, errno);
+  const auto too_large = [&] {
+    Failure f = os_failure("read", path, EFBIG);
+    f.text += "; the limit is " + std::to_string(bytes_max) + " bytes";
+    return f;
+  };
   std::string content;
+  if (struct stat s{}; ::fstat(fd.get(), &s) == 0 && S_ISREG(s.st_mode)) {
+    if (static_cast<std::size_t>(s.st_size) > bytes_max) return too_large();
+    content.reserve(static_cast<std::size_t>(s.st_size));
+  }
   char buffer[65536];
   while (true) {
     ssize_t n = ::read(fd.get(), buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return os_failure("read", path, errno);
     if (n == 0) return content;
-    if (content.size() + static_cast<std::size_t>(n) > bytes_max) {
-      Failure f = os_failure("read", path, EFBIG);
-      f.text += "; the limit is " + std::to_string(bytes_max) + " bytes";
-      return f;
-    }
+    if (content.size() + static_cast<std::size_t>(n) > bytes_max) return too_large();
     content.append(buffer, static_cast<std::size_t>(n));
   }
 }

@@ -51,15 +51,20 @@ Failure find_in_tar(const std::string& path, std::vector<FilePart>* parts) {
   return {Error::no_such_backup, tar->name() + " is neither a directory nor the output of 'ndb-mgm backup fetch'"};
 }
 
+// Of input that is no tar archive, only the beginning.
 Result<os::Fd> copy_standard_input() {
   const char* chosen = std::getenv("TMPDIR");
   std::string path = std::string(chosen != nullptr ? chosen : "/var/tmp") + "/ndb-restore.XXXXXX",
               buffer(1u << 20, '\0');
   os::Fd file(::mkostemp(path.data(), O_CLOEXEC));
   if (!file || ::unlink(path.c_str()) != 0) return os::os_failure("create", path, errno);
+  std::string head;
   while (const ssize_t n = TEMP_FAILURE_RETRY(::read(STDIN_FILENO, buffer.data(), buffer.size()))) {
     if (n < 0) return os::os_failure("read", "standard input", errno);
-    if (Failure f = os::write_all(file.get(), {buffer.data(), static_cast<std::size_t>(n)}, path)) return f;
+    const Bytes piece(buffer.data(), static_cast<std::size_t>(n));
+    if (Failure f = os::write_all(file.get(), piece, path)) return f;
+    head += piece.substr(0, feed::kTarBlock - head.size());
+    if (head.size() == feed::kTarBlock && !feed::is_tar_header(head)) break;
   }
   return file;
 }

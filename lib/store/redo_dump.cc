@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "base/text.h"
+#include "store/dumped_file.h"
 #include "store/redo.h"
 #include "store/redo_file.h"
 
@@ -11,10 +12,14 @@ namespace {
 // One file of a ring as a log of its own.
 class OneFile : public DiskReader {
  public:
-  OneFile(Bytes file, std::uint64_t first) : file_(file.substr(RedoLayout::kHeaderBytes)), first_(first) {}
-  Inventory list() override { return {first_, first_ + file_.size()}; }
+  OneFile(const DumpedFile& file, const RedoFileHeader& h)
+      : file_(file),
+        first_(h.first),
+        end_(h.first + std::min(file.bytes, h.layout.file_bytes) - RedoLayout::kHeaderBytes) {}
+  Inventory list() override { return {first_, end_}; }
   Result<Bytes> read_redo(std::uint64_t position, std::size_t max) override {
-    return file_.substr(static_cast<std::size_t>(position - first_), max);
+    if (position >= end_) return Bytes();
+    return file_.read(position - first_ + RedoLayout::kHeaderBytes, std::min<std::uint64_t>(max, end_ - position));
   }
   Result<Bytes> read_checkpoint(std::uint64_t, std::uint64_t, std::size_t) override { return Bytes(); }
   Result<std::uint64_t> checkpoint_bytes(std::uint64_t) override { return std::uint64_t{0}; }
@@ -24,8 +29,8 @@ class OneFile : public DiskReader {
   std::string checkpoint_place(std::uint64_t, std::uint64_t) const override { return {}; }
 
  private:
-  Bytes file_;
-  std::uint64_t first_;
+  const DumpedFile& file_;
+  std::uint64_t first_, end_;
 };
 
 void dump_entry(const RedoEntry& e, std::string* out) {
@@ -46,7 +51,7 @@ std::string dump_redo(DiskReader& disk, std::uint64_t from) {
   if (from < inventory.redo_begin) from = inventory.redo_begin;
   if (from > inventory.redo_end) from = inventory.redo_end;
   RedoReader reader(disk, inventory, from);
-  if (!reader.resync()) return out + "no blocks\n";
+  if (!reader.resync()) return reader.failure() ? "damaged: " + reader.failure().sentence() + "\n" : "no blocks\n";
   RedoBlock b;
   RedoReader::State state;
   while ((state = reader.next(&b)) == RedoReader::State::block) {
@@ -68,16 +73,18 @@ std::string dump_redo(DiskReader& disk, std::uint64_t from) {
   return out + "\n";
 }
 
-std::string dump_redo_file(Bytes file) {
+std::string dump_redo_file(Bytes file) { return dump_redo_file(DumpedFile::of(file)); }
+
+std::string dump_redo_file(const DumpedFile& file) {
   RedoFileHeader h;
-  if (std::string wrong = RedoFileHeader::decode(file, &h); !wrong.empty()) return "damaged: " + wrong + "\n";
+  if (std::string wrong = RedoFileHeader::decode(file.head, &h); !wrong.empty()) return "damaged: " + wrong + "\n";
   std::string out =
       fmt::format("redo file {} of {}, {} bytes, cluster {} node {} worker {} of {}", h.number, h.layout.files,
                   h.layout.file_bytes, h.identity.cluster, h.identity.node, h.identity.worker, h.identity.workers);
   if (!h.entered) return out + ", empty\n";
   out += fmt::format(", first position {}\n", h.first);
-  if (file.size() < RedoLayout::kHeaderBytes) return out + "damaged: the file ends in its header\n";
-  OneFile one(file.substr(0, h.layout.file_bytes), h.first);
+  if (file.bytes < RedoLayout::kHeaderBytes) return out + "damaged: the file ends in its header\n";
+  OneFile one(file, h);
   return out + dump_redo(one);
 }
 

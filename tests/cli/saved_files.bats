@@ -80,8 +80,34 @@ assert len(cells) == 16 and not any(cell[0] in "=+-@" for cell in cells), cells'
   [[ $status -eq 1 && $output == *'does not end within 64 MiB'* ]]
   run ndb-import -t t < <(head -c 100000 /dev/zero | tr '\0' ,)
   [[ $status -eq 1 && $output == *'limit of 16384 fields'* ]]
-  run ndb-sql < <(head -c 140000000 /dev/zero | tr '\0' x)
-  [[ $status -eq 1 && $output == *'limit of 128 MiB'* ]]
+}
+
+# refuses_within MIB WORDS COMMAND..: with so much memory, it ends with one line that has these words.
+refuses_within() {
+  local cap=(prlimit --data=$(($1 << 20)) --fsize=$((64 << 20)))
+  if is_sanitized; then cap=(); fi
+  run timeout 120 "${cap[@]}" "${@:3}"
+  echo "${*:3}: $status $output"
+  [[ $status == [12] && ${#lines[@]} -eq 1 && $output == *"$2"* ]]
+}
+is_sanitized() { grep -qE '__[at]san_init' "$BIN/ndb-sql"; } # it then reserves terabytes
+endless_line() { tr '\0' x </dev/zero 3>&-; }
+
+@test "a line without an end is refused under a cap on memory" {
+  refuses_within 250 'limit of 128 MiB' ndb-sql < <(endless_line)
+  refuses_within 250 'at most 65536 bytes' ndb-mgm < <(endless_line)
+  refuses_within 100 'at most 4096 bytes' ndb-cert password . < <(endless_line)
+  TMPDIR=. refuses_within 100 'neither a directory nor' ndb-restore - < <(endless_line)
+  refuses_within 100 'not a file of a data node' ndb-node --dump /dev/stdin < <(endless_line)
+  is_sanitized || refuses_within 100 'out of memory' ndb-sql < <(endless_line)
+}
+
+@test "an oversized file is refused under a cap on memory" {
+  for head in 'text:not a file of a data node' NDBREDO1:damaged NDBCKPT1:damaged 'SQLite format 3:the limit is'; do
+    printf %s "${head%:*}" >huge
+    truncate -s 20G huge
+    refuses_within 100 "${head#*:}" ndb-node --dump huge
+  done
 }
 
 @test "scripts: UTF-16, CR, gzip and named encodings are read; text that is not UTF-8 draws a warning" {
