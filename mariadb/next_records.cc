@@ -14,7 +14,7 @@ std::string position_in(TABLE& table) {
 // A table function passes for an internal table, too, but computes its rows as it goes.
 bool stores_intermediate_result(const TABLE& table) {
   if (table.s->tmp_table != INTERNAL_TMP_TABLE) return false;
-  return table.file->ht == heap_hton || table.file->ht == maria_hton;
+  return table.file->ht->db_type == DB_TYPE_HEAP || table.file->ht->db_type == DB_TYPE_ARIA;
 }
 
 // A table in memory cannot note its position, so the scan returns there from the start.
