@@ -142,7 +142,9 @@ Trial Detector::find_separator(const Layout& usual) const {
     if (!layout.syntax.skip_blanks && std::pair(t.named, t.fitting) > std::pair(best.named, best.fitting)) best = t;
   };
   if (usual.syntax.separator.size() != 1 || o_.dialect == Dialect::ndb) return best;
-  const bool settled = best.begins_well || (best.named == 0 && best.fitting > best.misfits);
+  const bool expects_names = o_.fields.header && o_.fields.columns.empty();
+  const bool only_rows_tell = best.named == 0 && !expects_names;
+  const bool settled = best.begins_well || (only_rows_tell && best.fitting > best.misfits);
   const bool fixed = settled || o_.separator || o_.format == InputFormat::tsv;
   const std::size_t first_cr = sample_.text.find('\r');
   const bool may_be_cr = !settled && !o_.line_end && first_cr != Bytes::npos && first_cr + 1 < sample_.text.find('\n');

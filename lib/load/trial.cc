@@ -14,6 +14,14 @@ std::size_t filled_fields(const Record& r) {
       r.fields, [](const TextField& f) { return f.kind == TextField::Kind::null || !trim(f.text).empty(); }));
 }
 
+// Whether --rename counts more fields than the header has.
+bool lacks_renamed_field(const FieldOptions& o, const Record& header) {
+  return std::ranges::any_of(o.renamed, [&](const auto& pair) {
+    std::int64_t number = 0;
+    return parse_number(pair.first, &number) && number > std::ssize(header.fields);
+  });
+}
+
 class Tester {
  public:
   Tester(const meta::Table& table, const FileOptions& options)
@@ -31,6 +39,7 @@ class Tester {
   const meta::Table& table_;
   const FileOptions& options_;
   FieldMap map_;
+  bool misreads_header_ = false;  // its fields have no columns, so any text would seem to fit
 };
 
 // With the right options, at least.
@@ -44,7 +53,7 @@ bool Tester::value_fits(const meta::Column& c, Bytes text) const {
 }
 
 bool Tester::fits(const Record& r) const {
-  if (r.fields.size() < map_.columns.size()) return false;
+  if (misreads_header_ || r.fields.size() < map_.columns.size()) return false;
   for (std::size_t i = 0; i < r.fields.size(); i++) {
     if (i >= map_.columns.size()) {
       if (!r.fields[i].text.empty()) return false;
@@ -91,7 +100,9 @@ bool Tester::take_header(const Record& r, Trial* t) {
   t->named = map.named;
   t->index = map.index;
   t->begins_well = map.is_header();
-  if (o.columns.empty()) map_ = std::move(map);
+  if (!o.columns.empty()) return true;
+  if (map.named == 0) misreads_header_ = !map.problem.empty() || lacks_renamed_field(o, r);
+  map_ = std::move(map);
   return true;
 }
 

@@ -224,3 +224,20 @@ TEST_CASE("a text is decoded alike in pieces of any size") {
   CHECK(text == "aあ\n");
   CHECK_THAT(outcome_of(Bytes("\xff\xfe\n\0\0\xd8", 6)).said, Catch::Contains("line 2 is not valid UTF-16LE"));
 }
+
+TEST_CASE("options about the fields leave the detection of the layout on") {
+  const std::string separator = GENERATE(",", ";", "\t", "|"), line_end = GENERATE("\n", "\r\n", "\r");
+  const auto [header, fields] = GENERATE(table<std::string, loading::FieldOptions>({
+      {"b{0}a", {.header = true}},
+      {"Report{1}b{0}a", {.header = true}},
+      {"p{0}q", {.header = true, .columns = {"b", "a"}}},
+      {"p{0}q", {.header = true, .renamed = {{"p", "b"}, {"q", "a"}}}},
+      {"p{0}q", {.header = true, .renamed = {{"1", "b"}, {"2", "a"}}}},
+      {"p{0}a", {.header = true, .renamed = {{"1", "b"}}}},
+      {"p{0}a", {.renamed = {{"1", "b"}}}},
+  }));
+  const std::string text = fmt::format(fmt::runtime(header + "{1}x{0}1{1}y{0}2{1}"), separator, line_end);
+  const FileOutcome out = outcome_of(text, "f.csv", {.fields = fields});
+  CAPTURE(text, out.said);
+  CHECK(out.rows == "1|x|- 2|y|- ");
+}
