@@ -110,6 +110,19 @@ TEST_CASE("the recorded logs of every release replay to their catalogs, from the
   CHECK(releases >= 2);
 }
 
+TEST_CASE("the logs of release 1.2.0 have full-text and global indexes") {
+  std::size_t fulltext = 0, global = 0;
+  for (const RecordedLog& recorded : recorded_logs(kReleases / "1.2.0.logs.xz")) {
+    const meta::Catalog& last = recorded.catalogs.rbegin()->second;
+    for (const auto& [id, outline] : last.tables.outlines()) {
+      fulltext += last.table(id)->fulltext.size();
+      global += last.table(id)->global_indexes();
+    }
+  }
+  CHECK(fulltext > 0);
+  CHECK(global > 0);
+}
+
 TEST_CASE("the logs of version 0.1 need their marks, and are refused when they pass for those of a later release") {
   int misread = 0;
   for (RecordedLog& recorded : recorded_logs(kReleases / "0.1.0.logs.xz")) {
