@@ -14,11 +14,6 @@ namespace ndb::txn {
 namespace {
 constexpr std::size_t kColdKeysAtOnce = 256;  // whose rows may have to be read
 
-// A table that an alteration is still filling lacks rows.
-bool is_complete(const meta::Catalog& c, const meta::Table& t) {
-  return t.owner == 0 || (c.table(t.owner) != nullptr && std::ranges::count(c.table(t.owner)->hidden(), t.id) != 0);
-}
-
 const meta::BucketMap& read_places(const meta::Distribution& d) {
   return meta::past_commit_point(d.phase) && !d.next.empty() ? d.next : d.map;
 }
@@ -177,7 +172,7 @@ Result<Snapshots::Moment> Snapshots::moment_of(const Name& name, TableId table) 
   }
   const meta::Table* then = moment.table = moment.catalog->table(table);
   const TableState* now = replicas_.table(table);
-  const bool same = then != nullptr && is_complete(*moment.catalog, *then) && now != nullptr &&
+  const bool same = then != nullptr && complete_.includes(*then, *moment.catalog, moment.epoch) && now != nullptr &&
                     now->closed == Error::ok &&
                     (moment.is_kept || read_places(then->distribution) == read_places(now->table->distribution));
   if (same) return moment;

@@ -21,6 +21,7 @@
 #include <memory>
 
 #include "txn/clients.h"
+#include "txn/complete_tables.h"
 #include "txn/context.h"
 #include "txn/coordinator.h"
 #include "txn/holds.h"
@@ -66,6 +67,7 @@ class Snapshots {
   }
   Time wake() const { return keeper_.wake(); }
   void link_changed() { keeper_.disturb(); }  // between nodes
+  void catalog_changed() { complete_.catalog_changed(); }
   void view_changed();
   void client_down(env::LinkId link);
   void expire();  // those whose clients hang between the two calls
@@ -136,6 +138,7 @@ class Snapshots {
   Coordinator& coordinator_;
   Holds holds_{context_, replicas_};
   Keeper keeper_{context_};
+  CompleteTables complete_{context_};
   std::map<Name, Held> all_;
   std::multimap<Epoch, Settling> settling_;  // calls to fix that wait for their answers
   Writer result_;                            // scratch

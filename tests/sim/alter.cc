@@ -4,14 +4,15 @@
 //   * hidden tables have exactly the rows that follow from their table (I9), and no job finds a wrong copy
 //   * a table with a foreign key has no orphan, and one with a check no row that violates it
 //   * a statement changes a definition in one step, whenever its requester dies, and old rows get new defaults (I19)
+//   * a snapshot shows all rows of a rebuilt table or a new index, or fails (I15)
 #include "alteration.h"
 #include "client/table_rules.h"
 #include "detours.h"
 #include "management.h"
 #include "schema/change.h"
-#include "snapshot_reader.h"
 #include "sql/ddl/alter.h"
 #include "sql/ddl/definition.h"
+#include "staying_rows.h"
 
 namespace ndb::simtest {
 namespace altering {
@@ -27,6 +28,7 @@ struct Model {
   std::int64_t newest_parent = 0;
   std::uint64_t acked = 0;
   std::map<TableId, meta::Definition> keyed{};  // for each version of "t": the last one so far with a primary key
+  StayingRows staying{};
 };
 
 meta::Definition last_keyed(Model& model, const meta::Table& t) {
@@ -93,6 +95,7 @@ class User : public sim::Actor {
     table_ = m.catalog()->tables.at(m.catalog()->table("t")->id);
     const bool refers = !table_->foreign.empty() || table_->alteration.target || prng_.chance(0.02);
     if (rows_ != 0) {
+      if (op_ == wire::Op::remove) model_.staying.may_go(row_);
       const std::string name = fmt::format("{}{:<{}}", prng_.chance(0.5) ? 'R' : 'r', row_, 1 + draw(12));
       add(model_, m, h, op_, "t",
           {Value::of_int(row_), Value::of_int(value_), Value::of_int(row_ % 3), refers ? parent : Value(),
@@ -119,6 +122,7 @@ class User : public sim::Actor {
     } else if (op_ != wire::Op::read && r.state == wire::TxnState::committed) {
       model_.acked++;
       may_be() = {value_};
+      if (value_ != kAbsent) model_.staying.written(row_);
     } else if (e == Error::no_such_row) {
       expect(kAbsent);
     } else if (e == Error::indexes_not_kept || e == Error::bad_row_image) {
@@ -369,7 +373,7 @@ Verdict run_alter(std::uint64_t seed) {
         kClientLimit));
   }
   Management management(run, Management::Kind::drain, {"t", "p"});
-  SnapshotReader snapshots(run, {});
+  SnapshotReader snapshots(run, model.staying.law());
   Requester requester(run);
   management.begin();
   requester.next();

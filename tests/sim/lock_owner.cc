@@ -62,6 +62,12 @@ void LockOwner::advance(client::ClientMachine& m) {
       return read(m);
     case Stage::holding:
       return now_ < until_ || keeps_lock_ ? void() : enter(Stage::reading_again);
+    case Stage::writing_interim_row:
+      if (answer_ && now_ >= until_) *answer_ == Error::ok ? rewrite(m, wire::Op::remove) : unlock();
+      return;
+    case Stage::removing_interim_row:
+      if (answer_ == Error::ok && surely_holds(run_, id_)) has_rewritten();
+      return answer_ ? unlock() : void();
     case Stage::creating_copy:
       if (answer_) *answer_ == Error::ok ? enter(Stage::finding_copy, now_ + 3 * kSecond) : unlock();
       return;
@@ -81,7 +87,10 @@ void LockOwner::lock(client::ClientMachine& m) {
   locked_ = *chosen;
   id_ = prng_.next() | 1;
   run_.world.remark(fmt::format("lock {} on {} in mode {}", hex(id_), locked_.name, static_cast<int>(locked_.mode)));
-  request_.emplace(id_, std::vector{locked_});
+  std::vector tables{locked_};
+  rewrites_ = locked_.mode == meta::TableLockMode::write && chooses_rewrite();
+  if (rewrites_) tables.push_back({locked_.name, meta::TableLockMode::alter});
+  request_.emplace(id_, std::move(tables));
   enter(Stage::locking, within_ms(prng_.chance(0.1) ? 10 : 6000));
 }
 
@@ -122,7 +131,21 @@ void LockOwner::read(client::ClientMachine& m) {
     return enter(Stage::holding, within_ms(prng_.chance(0.5) ? 20 : 400));
   }
   if (has_lasted && scan_.rows != rows_) run_.world.fail("the rows have changed under lock " + hex(id_));
+  if (rewrites_) return rewrite(m, wire::Op::write);
   locked_.mode == meta::TableLockMode::alter ? create_copy() : unlock();
+}
+
+void LockOwner::rewrite(client::ClientMachine& m, wire::Op op) {
+  if (m.catalog()->table(table_->id) == nullptr) return unlock();
+  const bool writes = op == wire::Op::write;
+  if (writes) interim_row_ = interim_row(*table_);
+  const store::RowShape shape = *store::RowShape::make(*table_);
+  store::KeyBuffer buffer;
+  const Bytes key = shape.key_of(interim_row_, buffer);
+  const client::Handle h = m.open();
+  m.add(h, op, table_->id, shape.hash(key), key, writes ? Bytes(interim_row_) : Bytes());
+  m.send(h, writes ? wire::kCommit : wire::kCommit | wire::kDurable);
+  enter(writes ? Stage::writing_interim_row : Stage::removing_interim_row, within_ms(300));
 }
 
 // The comment tells it from the copy of a later lock.

@@ -1,5 +1,6 @@
 // A client that locks one table after the other and reads it twice. Under TableLockMode::alter it then fills a copy,
 // and has the table exchanged for it, as an SQL server does. It does not look whether it still has its lock.
+// Instead of a copy, it may rewrite the table in place: one transaction writes an interim row, and another removes it.
 //
 // Laws: the two readings agree if the lock has lasted; the answer to an exchange says what has become of the table.
 #pragma once
@@ -42,6 +43,9 @@ class LockOwner : public sim::Actor {
   virtual std::optional<meta::LockedTable> choose(const meta::Catalog& c) = 0;
   virtual meta::Table redefine(const meta::Table& old) = 0;
   virtual std::string convert(const meta::Table& old, const meta::Table& copy, Bytes image) = 0;
+  virtual bool chooses_rewrite() { return false; }
+  virtual std::string interim_row(const meta::Table&) { return {}; }
+  virtual void has_rewritten() {}  // under a lock that has lasted
   virtual void granted(meta::TableLockId) {}
   virtual void has_read(const meta::Table&, const std::set<std::string>& /*rows*/) {}  // under a lock that has lasted
 
@@ -56,6 +60,8 @@ class LockOwner : public sim::Actor {
     reading,
     holding,
     reading_again,
+    writing_interim_row,
+    removing_interim_row,
     creating_copy,
     finding_copy,
     filling_copy,
@@ -68,6 +74,7 @@ class LockOwner : public sim::Actor {
   void await_lock(client::ClientMachine& m);
   void find_table(client::ClientMachine& m);
   void read(client::ClientMachine& m);
+  void rewrite(client::ClientMachine& m, wire::Op op);
   void create_copy();
   void find_copy(client::ClientMachine& m);
   void fill_copy(client::ClientMachine& m);
@@ -86,7 +93,8 @@ class LockOwner : public sim::Actor {
   TableScan scan_;
   std::set<std::string> rows_;   // that the copy still lacks
   std::optional<Error> answer_;  // to the last order or write
-  bool keeps_lock_ = false;
+  std::string interim_row_;
+  bool keeps_lock_ = false, rewrites_ = false;
   std::uint64_t exchanges_ = 0;
 };
 

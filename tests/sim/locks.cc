@@ -2,6 +2,7 @@
 // it by copies (lock_owner.h). Owners are killed and frozen, tables are moved, and nodes die. Laws (I19):
 //   * while a granted lock lasts, no other client commits a write; in the mode `write`, none reads
 //   * every read, by a client, by an owner and in the end, finds the rows as they were acknowledged
+//   * a snapshot shows all rows of a copy or fails, and shows no interim row of a rewrite that succeeds (I15)
 //   * in the end, no lock, seal or copy is left
 //   * the lock of a healthy owner outlasts the restart of a data node
 #include <deque>
@@ -11,6 +12,7 @@
 #include "management.h"
 #include "meta/apply_rules.h"
 #include "sql/ddl/definition.h"
+#include "staying_rows.h"
 
 namespace ndb::simtest {
 namespace table_locks {
@@ -47,8 +49,19 @@ struct Model {
   std::map<meta::TableLockId, std::size_t> grants{};  // each with the number of earlier ones
   std::int64_t last_value = 0;
   std::uint64_t acked = 0;
+  StayingRows staying{};
+  std::set<std::int64_t> rewritten{};  // the interim rows of the rewrites that have succeeded; their ids are negative
 
+  SnapshotReader::Law law_of_snapshots() {
+    SnapshotReader::Law law = staying.law();
+    law.incomplete = [this, missing = law.incomplete](const store::RowShape& shape, const SnapshotReader::Rows& found) {
+      const auto is_interim = [&](Bytes image) { return rewritten.contains(shape.get(image, 0).i); };
+      return std::ranges::any_of(found, is_interim) ? "a rewrite is half done" : missing(shape, found);
+    };
+    return law;
+  }
   void expect(std::int64_t id, std::int64_t found) {
+    if (id < 0 && !rewritten.contains(id)) return;
     if (found != rows[id].acked && !rows[id].in_doubt.contains(found))
       run.world.fail(fmt::format("row {} has {}, not {}", id, found, rows[id].acked));
   }
@@ -127,6 +140,7 @@ class TableUser : public sim::Actor {
     const Bytes key = shape.key_of(image, buffer);
     m.add(handle_, op_, table_->id, shape.hash(key), key, op_ == wire::Op::write ? Bytes(image) : Bytes());
     if (op_ == wire::Op::read) return;
+    if (op_ == wire::Op::remove) model_.staying.may_go(row_);
     writes_.emplace_back(row_, value);
     model_.rows[row_].in_doubt.insert(value);
   }
@@ -136,6 +150,7 @@ class TableUser : public sim::Actor {
       Model::Row& row = model_.rows[id];
       if (state != wire::TxnState::unknown) row.in_doubt.erase(row.in_doubt.find(value));
       if (state == wire::TxnState::committed) row.acked = value, model_.acked++;
+      if (row.acked != kNoRow && !row.in_doubt.contains(kNoRow)) model_.staying.written(id);
     }
     m.release(std::exchange(handle_, client::kNoHandle));
   }
@@ -177,10 +192,17 @@ class Owner : public LockOwner {
     const auto [id, value] = row_in(old, image);
     return image_of(copy, id, value);
   }
+  bool chooses_rewrite() override { return prng_.chance(0.7); }
+  std::string interim_row(const meta::Table& t) override {
+    interim_id_ = -++model_.last_value;
+    return image_of(t, interim_id_, model_.last_value);
+  }
+  void has_rewritten() override { model_.rewritten.insert(interim_id_); }
   void granted(meta::TableLockId id) override { model_.grants.emplace(id, model_.grants.size()); }
   void has_read(const meta::Table& t, const std::set<std::string>& rows) override { model_.expect_all(t, rows); }
 
   Model& model_;
+  std::int64_t interim_id_ = 0;
 };
 
 // Kills or freezes an owner now and then, until it is quiet.
@@ -282,6 +304,7 @@ Verdict run_locks(std::uint64_t seed) {
     run.world.start(run.cluster.add_client(users.emplace_back(model, i * 1000, rows), kClientLimit));
   }
   run.world.run_for(300 * kMillisecond);
+  SnapshotReader snapshots(run, model.law_of_snapshots());
   std::deque<table_locks::Owner> owners;
   for (int i = 0; i < 2; i++) {
     table_locks::Owner& owner = owners.emplace_back(model);
@@ -302,8 +325,9 @@ Verdict run_locks(std::uint64_t seed) {
            std::ranges::none_of(owners, &LockOwner::busy);
   });
   if (!run.world.failed()) table_locks::check_end(model, exchanges());
-  return run.verdict(
-      fmt::format("{} acknowledged, {} locks granted, {} exchanges", model.acked, model.grants.size(), exchanges()));
+  snapshots.finish();
+  return run.verdict(fmt::format("{} acknowledged, {} locks granted, {} exchanges; {}", model.acked,
+                                 model.grants.size(), exchanges(), snapshots.note()));
 }
 
 }  // namespace ndb::simtest

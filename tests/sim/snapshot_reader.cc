@@ -54,7 +54,12 @@ void SnapshotReader::advance(client::ClientMachine& m) {
     if (m.snapshots().opening(snapshot_)) return;
     if (const Failure& f = m.snapshots().failure(snapshot_)) return end(m, f.error);
     if (law_.opened) law_.opened();
-    plan(m);
+    catalog_ = m.catalog();
+    looks_left_ = 0;
+    if (!law_.broken && prng_.chance(0.5)) looks_left_ = prng_.below(60);
+    await_change(m);
+  } else if (!rules_) {
+    await_change(m);
   } else if (!scan_ && !read_) {
     start(readings_.front(), m);
   } else if (const std::optional<Error> e = collect(readings_.front(), m)) {
@@ -64,6 +69,12 @@ void SnapshotReader::advance(client::ClientMachine& m) {
     readings_.pop_front();
     readings_.empty() ? end(m, Error::ok) : start(readings_.front(), m);
   }
+}
+
+void SnapshotReader::await_change(client::ClientMachine& m) {
+  if (looks_left_ == 0 || !same_definition(*catalog_->table("t"), *m.catalog()->table("t"))) return plan(m);
+  looks_left_--;
+  m.refresh();
 }
 
 void SnapshotReader::end(client::ClientMachine& m, Error e) {
@@ -175,6 +186,7 @@ std::string SnapshotReader::broken(const Reading& r) {
       }
     }
     plan_equalities(r.found);
+    if (law_.incomplete) return law_.incomplete(rules_->shape, found);
     return law_.broken ? law_.broken(found) : "";
   }
   Rows expected = expected_[r.table];

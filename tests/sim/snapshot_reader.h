@@ -1,4 +1,5 @@
 // A client that opens one snapshot after the other beside a workload, and reads table `t` slowly in each, in every way.
+// Some snapshots wait for a change of `t`, and then read the table and the indexes that have its name now.
 // Laws (I15):
 //   * a scan, a filtered scan, a count, ranges of the ordered indexes and reads by key all show the same rows
 //   * unique indexes and copies, scanned and read by key, hold exactly what follows from those rows
@@ -22,7 +23,8 @@ class SnapshotReader : public sim::Actor {
   using Rows = std::multiset<std::string>;  // images
   struct Law {
     std::function<void()> opening{}, opened{};
-    std::function<std::string(const Rows&)> broken{};  // empty, or what is wrong with them
+    std::function<std::string(const Rows&)> broken{};                              // empty, or what is wrong with them
+    std::function<std::string(const store::RowShape&, const Rows&)> incomplete{};  // the same, if `t` changes its shape
   };
 
   SnapshotReader(ClusterRun& run, Law law, std::uint64_t number = 0);  // starts its process
@@ -45,6 +47,7 @@ class SnapshotReader : public sim::Actor {
   };
 
   void advance(client::ClientMachine& m);
+  void await_change(client::ClientMachine& m);
   void plan(const client::ClientMachine& m);
   void plan_range(const meta::OrderedIndex& index, Bytes like = {});  // with a row: an equality with its values
   void plan_equalities(const std::vector<std::string>& rows);
@@ -58,6 +61,7 @@ class SnapshotReader : public sim::Actor {
   Prng prng_;
   sim::ProcessId process_ = 0;
   Time next_ = 0;
+  std::uint64_t looks_left_ = 0;  // for a change of the table, before it is read
   client::SnapshotId snapshot_ = 0;
   std::shared_ptr<const meta::Catalog> catalog_;  // null until it is open
   std::optional<client::TableRules> rules_;
