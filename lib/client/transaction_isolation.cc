@@ -1,5 +1,4 @@
 // What a Transaction does for its level of isolation: reads in a snapshot, range locks, and long waits for locks.
-#include "base/probe.h"
 #include "client/core.h"
 #include "client/snapshot.h"
 #include "wire/range_lock.h"
@@ -43,7 +42,6 @@ class RangeRequest {
 
 // Locks the first rows of a range by their keys, in the order of the range.
 Failure lock_rows_in_order(Transaction& x, Cluster& cluster, const Table& t, const RangeOptions& range, Lock lock) {
-  NDB_PROBE("client.range_locks_rows_in_order");
   ScanOptions options{.range = range};
   options.uses_directory = false;
   Result<Scan> scan = cluster.scan(t, std::move(options));

@@ -105,6 +105,19 @@ begin_waiting() {
   says "COMMIT; SELECT v FROM t WHERE k <= 30" "0;2;0"
 }
 
+@test "a statement that runs again after a deadlock inherits what its first run did" {
+  on 1 'CREATE TABLE notes (id INT AUTO_INCREMENT PRIMARY KEY, n INT, r DOUBLE)'
+  note="SET rand_seed1 = 3, rand_seed2 = 4, insert_id = 700; UPDATE t SET v = v + 1 WHERE k > 970;
+        INSERT INTO notes (n, r) SELECT row_count(), rand() FROM seq_1_to_2 WHERE (SELECT v FROM t WHERE k = seq * 10) >= 0;
+        DELETE FROM notes ORDER BY id RETURNING *"
+  undisturbed=$(on 2 "$note" | tr '\t' ' ' | paste -sd ';')
+  says "BEGIN; UPDATE t SET u = -u WHERE k BETWEEN 20 AND 500" ""
+  begin_waiting 2 "$note"
+  says "UPDATE t SET v = 2 WHERE k = 10; COMMIT" ""
+  outcome
+  [[ $OUTCOME == "$undisturbed" && $OUTCOME == '700 3 '* ]]
+}
+
 @test "a cycle of nine transactions on two servers has one victim" {
   cat >cycle.py <<'END'
 import sys, threading, pymysql
@@ -214,4 +227,54 @@ END
   kill_server ndb_2
   says "$check" "ERROR 1297 *have restarted*"
   says "COMMIT; SELECT sum(v) FROM t" 50900
+}
+
+# in_order LEVEL FIRST BATCH LATER: the batch waits for the first statement's row, and holds none of the later ones'.
+in_order() {
+  local level="SET TRANSACTION ISOLATION LEVEL $1; BEGIN"
+  says "$level; $2" ""
+  begin_waiting 2 "$level; UPDATE t SET body = '' WHERE k = 10; $3; ROLLBACK"
+  says "$4; ROLLBACK" ""
+  outcome
+  [[ $OUTCOME != *ERROR* ]] || { echo "$1: $3: $OUTCOME" && false; }
+}
+
+@test "a batch waits for its locks in the order of the statement" {
+  on 1 "CREATE TABLE child (k INT PRIMARY KEY, u INT UNIQUE, parent INT, FOREIGN KEY (parent) REFERENCES t (k));
+        CREATE TABLE list (k INT PRIMARY KEY); INSERT INTO list SELECT 10 * seq FROM seq_25_to_32"
+  old=$(seq -s, 250 10 320)
+  new=$(seq -s, -f '(%g)' 251 258)
+  for level in "READ COMMITTED" "REPEATABLE READ"; do
+    for batch in "SELECT k FROM t WHERE k IN ($old) FOR UPDATE" "SELECT k FROM t FORCE INDEX (u) WHERE u IN ($old) FOR UPDATE" \
+      "SELECT k FROM t FORCE INDEX (v) WHERE v IN ($old) FOR UPDATE" "DELETE FROM t WHERE k BETWEEN 250 AND 320" \
+      "SELECT t.v FROM list STRAIGHT_JOIN t USING (k) FOR UPDATE" "INSERT INTO child SELECT k, k, k FROM list" \
+      "INSERT INTO t (k) VALUES (${old//,/),(}) ON DUPLICATE KEY UPDATE v = 0"; do
+      in_order "$level" "UPDATE t SET body = '' WHERE k = 250" "$batch" "$(seq -s';' -f 'DELETE FROM t WHERE k = %g' 260 10 320)"
+    done
+  done
+  later=$(seq -s';' -f 'INSERT INTO t (k) VALUES (%g)' 252 258)
+  in_order "$level" "$(row 251)" "INSERT INTO t (k) VALUES $new" "$later"
+  in_order "$level" "$(row 251)" "INSERT IGNORE INTO t (k) VALUES $new, (260)" "$later; DELETE FROM t WHERE k = 260"
+  in_order "$level" "INSERT INTO child VALUES (1, 250, NULL)" "INSERT INTO child SELECT k, k, NULL FROM list" \
+    "INSERT INTO child SELECT seq, 10 * seq, NULL FROM seq_26_to_32"
+}
+
+locked_rows() { comm -23 <(seq 10 10 1000 | sort) <(on 2 "SELECT k FROM t FOR UPDATE SKIP LOCKED" | sort) | sort -n | xargs; }
+
+@test "READ COMMITTED unlocks the rows that a statement has not used, and no others" {
+  on 1 "CREATE TABLE child (parent INT, FOREIGN KEY (parent) REFERENCES t (k))"
+  for shortcuts in DEFAULT OFF; do
+    says "SET ndb_shortcuts = $shortcuts; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN" ""
+    says "SELECT k FROM t WHERE k = 10 FOR UPDATE; INSERT INTO child VALUES (20); UPDATE t SET v = 0 WHERE k = 30" 10
+    says "UPDATE t SET v = v WHERE concat(k) = '40'; DELETE FROM t WHERE concat(k) = '50'" ""
+    says "SELECT k FROM t WHERE u IN (60, 500, 510) AND concat(k) = '60' LOCK IN SHARE MODE" 60
+    says "SELECT k FROM t WHERE concat(k) IN ('70', '1000') ORDER BY -v FOR UPDATE" "1000;70"
+    says "SELECT k FROM t WHERE concat(k) = '800' ORDER BY k LIMIT 1 FOR UPDATE" 800
+    says "UPDATE t SET u = 10 WHERE concat(k) = '80'" "ERROR 1062 *"
+    [ "$(locked_rows)" = "10 20 30 40 50 60 70 80 800 1000" ]
+    on 2 "SET innodb_lock_wait_timeout = 10; UPDATE t SET body = '$shortcuts' WHERE u = 500"
+    says "SELECT body FROM t WHERE k = 500 FOR UPDATE" "$shortcuts"
+    waits "DELETE FROM t WHERE k = 500"
+    says ROLLBACK ""
+  done
 }
