@@ -18,6 +18,19 @@ std::vector<store::Value> values_in(const store::RowShape& shape, Bytes image,
   return values;
 }
 
+// Whether two keys are equal, but not in their bytes: 'abc' and 'ABC'.
+bool is_respelled(const std::optional<RowName>& before, const std::optional<RowName>& now) {
+  if (!before || !now) return false;
+  return *before == *now && before->key != now->key;
+}
+
+// As in InnoDB, a new spelling of the parent's key is an update. It leaves no orphan, though, and the standard's
+// NO ACTION asks for no more. In MariaDB's tables, NO ACTION means RESTRICT.
+bool minds_spelling(const Reference& ref, const meta::Table& child) {
+  if (ref.pending) return false;
+  return ref.key->on_update != meta::Action::no_action || !child.server_image.empty();
+}
+
 }  // namespace
 
 // Where many rows may have the values, the child shares the lock of one. True also while rows have to be read.
@@ -57,50 +70,79 @@ Failure WritePlan::check_parent(const Reference& ref, const TableRules& child, B
                                             child.table.name, ref.key->parent)};
 }
 
-Failure WritePlan::cascade() {
-  std::vector<std::tuple<const Reference*, RowName, RowName>> referring;  // key, child, what it referred to
-  const auto refers = [&](const Reference& ref, const Row& child, const RowName& target) {
-    // If the request has changed it again at its new place, check_parent() judges it there.
-    if (!child.moved.empty() && row(child.rules->name_of(child.moved)).now != child.moved) return false;
-    return ref.target(child.rules->shape, child.before, ref.key->columns) == target &&
-           ref.target(child.rules->shape, child.successor(), ref.key->columns) == target;
+bool WritePlan::refers(const Reference& ref, const Row& child, const RowName& target) {
+  // If the request has changed it again at its new place, check_parent() judges it there.
+  if (!child.moved.empty() && row(child.rules->name_of(child.moved)).now != child.moved) return false;
+  return ref.target(child.rules->shape, child.before, ref.key->columns) == target &&
+         ref.target(child.rules->shape, child.successor(), ref.key->columns) == target;
+}
+
+// False: some children have yet to be found or read.
+Result<bool> WritePlan::follow_key(const Reference& ref, const Row& parent, std::vector<RowName>* changed) {
+  const auto is_respelled_by_owner = [&](const Row& child) {
+    return is_respelled(ref.target(child.rules->shape, child.before, ref.key->columns),
+                        ref.target(child.rules->shape, child.requested, ref.key->columns));
   };
-  std::set<std::tuple<const Reference*, RowName, bool>> followed;  // each action once, so that a cycle of keys ends
-  std::vector<RowName> changed;
-  for (const auto& [name, r] : rows_) {
-    if (!r.rules->children.empty()) changed.push_back(name);
+  const auto target = ref.target(parent.rules->shape, parent.before, ref.parent_columns);
+  if (!target) return true;
+  const auto next = ref.target(parent.rules->shape, parent.successor(), ref.parent_columns);
+  const bool respelled = is_respelled(target, next) && minds_spelling(ref, rules_->of(ref.child).table);
+  if (target == next && !respelled) return true;
+  const std::string spelling = respelled ? next->key : "";
+  const bool keeps_children = respelled && ref.key->on_update == meta::Action::cascade;
+  if (ref.keyed != 0 && read(*target, wire::Op::read_exclusive) == nullptr) return false;
+  const Search* children = search_children(ref, parent);
+  if (children == nullptr) return open_searches_.empty();
+  bool has_all = true;
+  for (const RowName& child : children->found) {
+    if (!load(child)) {
+      has_all = false;
+      continue;
+    }
+    if (!refers(ref, rows_.at(child), *target)) continue;
+    if (respelled && is_respelled_by_owner(rows_.at(child))) continue;
+    if (!cascade_.followed.emplace(&ref, child, parent.successor().empty(), spelling).second) continue;
+    if (!keeps_children) cascade_.referring.emplace_back(&ref, child, *target);
+    if (Failure f = act(ref, parent, child, changed)) return f;
   }
-  std::set<RowName> ended;
-  for (const Requested& op : requested_) {
-    if (op.head.kind == wire::Op::remove && (op.head.flags & kFinalRemove) != 0 && rows_.contains(op.name()))
-      ended.insert(op.name());
-  }
+  return has_all;
+}
+
+// Leaves those in cascade_.parents that wait for rows or searches.
+Failure WritePlan::follow_parents() {
+  std::vector<RowName> changed = std::exchange(cascade_.parents, {});
   for (std::size_t i = 0; i < changed.size(); i++) {
     Row parent = rows_.at(changed[i]);
-    if (ended.contains(changed[i])) parent.now.clear();
+    if (cascade_.ended.contains(changed[i])) parent.now.clear();
+    bool waits = false;
     for (const Reference& ref : parent.rules->children) {
-      const auto target = ref.target(parent.rules->shape, parent.before, ref.parent_columns);
-      if (!target || target == ref.target(parent.rules->shape, parent.successor(), ref.parent_columns)) continue;
-      const bool is_locked = ref.keyed == 0 || read(*target, wire::Op::read_exclusive) != nullptr;
-      const Search* children = is_locked ? search_children(ref, parent) : nullptr;
-      if (children == nullptr) continue;
-      for (const RowName& child : children->found) {
-        if (!load(child) || !refers(ref, rows_.at(child), *target)) continue;
-        if (!followed.emplace(&ref, child, parent.successor().empty()).second) continue;
-        referring.emplace_back(&ref, child, *target);
-        if (Failure f = act(ref, parent, child, &changed)) return f;
-      }
+      const Result<bool> is_done = follow_key(ref, parent, &changed);
+      if (!is_done) return is_done.failure();
+      waits = waits || !*is_done;
     }
+    if (waits) cascade_.parents.push_back(changed[i]);
   }
+  return {};
+}
+
+Failure WritePlan::cascade() {
+  for (const auto& [name, r] : rows_) {
+    if (!r.rules->children.empty()) cascade_.parents.push_back(name);
+  }
+  for (const Requested& op : requested_) {
+    if (op.head.kind == wire::Op::remove && (op.head.flags & kFinalRemove) != 0 && rows_.contains(op.name()))
+      cascade_.ended.insert(op.name());
+  }
+  if (Failure f = follow_parents()) return f;
   if (!wanted_.empty() || !open_searches_.empty()) return {};
-  for (const auto& [ref, name, target] : referring) {
+  for (const auto& [ref, name, target] : cascade_.referring) {
     const Row& child = rows_.at(name);
     if (!refers(*ref, child, target)) continue;
     return {Error::row_referenced,
             fmt::format("foreign key '{}': row {} of table '{}' refers to the row", ref->key->name,
                         child.rules->key_text(name.key), child.rules->table.name)};
   }
-  for (const RowName& name : ended) {  // a row in its place is a new one
+  for (const RowName& name : cascade_.ended) {  // a row in its place is a new one
     const Row& r = row(name);
     for (const Reference& ref : r.rules->parents) {
       if (Failure f = check_parent(ref, *r.rules, {}, r.now)) return f;

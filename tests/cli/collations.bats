@@ -36,6 +36,17 @@ times() { echo "replace(hex(zeroblob($2)), '00', '$1')"; } # TEXT N: an expressi
   gives 'SELECT (SELECT count(*) FROM users), count(*) FROM posts' '1,0'
 }
 
+@test "a parent's new spelling is an update for all actions but NO ACTION" {
+  name='VARCHAR(9) CHARSET utf8mb4'
+  sql "CREATE TABLE town (name $name PRIMARY KEY, twin $name REFERENCES town ON UPDATE CASCADE);
+    CREATE TABLE trip (a $name PRIMARY KEY REFERENCES town ON UPDATE CASCADE, b $name REFERENCES town ON UPDATE SET NULL,
+      c $name REFERENCES town, d $name REFERENCES town ON UPDATE RESTRICT);
+    INSERT INTO town VALUES ('malmo', 'lund'), ('lund', 'malmo'); INSERT INTO trip VALUES ('malmo', 'malmo', 'malmo', 'lund')"
+  gives "BEGIN; UPDATE town SET name = 'Malmö ' WHERE name = 'malmo'; SELECT a, b IS NULL, c FROM trip; COMMIT" 'Malmö ,1,malmo'
+  refused "UPDATE town SET name = 'Lund' WHERE name = 'lund'" 'refers to the row'
+  gives 'DELETE FROM trip; UPDATE town SET name = upper(trim(name)); SELECT * FROM town ORDER BY 1' 'LUND,MALMö|MALMö,LUND'
+}
+
 @test "queries follow the collation, with an index or without" {
   /usr/bin/python3 "$BATS_TEST_DIRNAME/collated_queries.py" 1
 }
