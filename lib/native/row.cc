@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "store/collator.h"
+
 namespace ndb::native {
 
 namespace {
@@ -251,13 +253,27 @@ bool stored_of_log(const Column& c, Bytes value, StoredValue* out) {
   return Values(value).take(c, &out->emplace());
 }
 
+// None: the column holds bytes, or the cluster has only a similar collation.
+static meta::Collation exact_collation_of(const Column& c) {
+  if (c.collation() == 0) return meta::Collation::none;
+  const auto found = meta::collation_numbered(c.collation());
+  if (!found || !found->warning.empty()) return meta::Collation::none;
+  return found->collation;
+}
+
+void append_key_part(const Column& c, Bytes stored, std::string* key) {
+  const meta::Collation collation = exact_collation_of(c);
+  if (std::string text; collation != meta::Collation::none && text_of(c, stored, &text))
+    return store::Collator::of(collation).append_key(text, key);
+  const auto n = static_cast<std::uint32_t>(stored.size());
+  key->append(reinterpret_cast<const char*>(&n), sizeof n);
+  key->append(stored);
+}
+
 std::string key_of(const Table& t, const StoredRow& row) {
   std::string key;
   for (std::size_t i = 0; i < t.columns.size(); i++) {
-    if (!t.columns[i].key || !row[i]) continue;
-    const auto n = static_cast<std::uint32_t>(row[i]->size());
-    key.append(reinterpret_cast<const char*>(&n), sizeof n);
-    key.append(*row[i]);
+    if (t.columns[i].key && row[i]) append_key_part(t.columns[i], *row[i], &key);
   }
   return key;
 }

@@ -15,7 +15,9 @@ using StoredRow = std::vector<StoredValue>;      // by column
 bool split_row(const Table& t, Bytes row, StoredRow* out);
 // A value of the .log file, which has its length bytes in front.
 bool stored_of_log(const Column& c, Bytes value, StoredValue* out);
-// The values of the primary key, each with its length: what names a row.
+// Appends the value of a key column. All spellings give the same bytes, if the cluster has the column's collation.
+void append_key_part(const Column& c, Bytes stored, std::string* key);
+// The parts of the primary key: what names a row.
 std::string key_of(const Table& t, const StoredRow& row);
 
 // The length of a long value, and its first bytes, which are in the row; the rest are parts in another table.

@@ -70,10 +70,7 @@ Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
     if (!row[i]) continue;
     if (c.name == kPartNumber && row[i]->size() >= 4) number = load<std::uint32_t>(row[i]->data());
     if (c.name == kPartData) data = &*row[i];
-    if (!c.key || c.name.starts_with("NDB$")) continue;
-    const auto n = static_cast<std::uint32_t>(row[i]->size());
-    key.append(reinterpret_cast<const char*>(&n), sizeof n);
-    key.append(*row[i]);
+    if (c.key && !c.name.starts_with("NDB$")) native::append_key_part(c, *row[i], &key);
   }
   if (data != nullptr) parts_[parts.parts_of][{key, parts.parts_column}][number] = *data;
   return {};
