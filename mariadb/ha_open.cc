@@ -7,6 +7,7 @@
 #include "shortcuts.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
+#include "table_rewrite.h"
 
 #include <sql_parse.h>
 
@@ -127,6 +128,7 @@ THR_LOCK_DATA** ha_ndb::store_lock(THD*, THR_LOCK_DATA** to, thr_lock_type type)
 int ha_ndb::external_lock(THD* thd, int type) {
   if (type == F_UNLCK) {
     if (reader_) reader_->close_cursor();
+    stop_filling(*table);
     locked_file_.unlock(*table_share);
     if (Session* session = Session::existing(thd)) session->unlock_tables_if_done();
     return 0;
@@ -134,6 +136,7 @@ int ha_ndb::external_lock(THD* thd, int type) {
   if (const int error = start_stmt(thd, lock_.type)) return error;
   if (const Failure failure = Session::of(thd).lock_tables_if_asked()) return report_change(thd, failure);
   if (type != F_WRLCK) return 0;
+  if (const Failure failure = begin_to_fill(*table, definition())) return report_change(thd, failure);
   const Failure failure = locked_file_.lock(thd, *table_share, binding_->known());
   return failure ? report(thd, failure) : 0;
 }

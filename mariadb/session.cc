@@ -133,6 +133,7 @@ void Session::unlock_tables_if_done() {
 }
 
 std::uint64_t Session::table_lock() const {
+  if (rewrite_lock_ != nullptr) return rewrite_lock_->id();
   return copy_ != nullptr ? copy_->lock().id() : locked_tables_ != nullptr ? locked_tables_->id() : 0;
 }
 
@@ -173,6 +174,7 @@ int Session::fail(const Failure& cause) {
 
 void Session::end_statement() {
   if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
+  bounds_ = {};
   in_statement_ = false;
 }
 
@@ -185,16 +187,33 @@ void Session::end_transaction() {
   end_statement();
 }
 
+Failure Session::check_bounds() {
+  if (bounds_.empty()) return {};
+  if (Failure failure = buffer_.flush()) return failure;
+  return bounds_.check(*cluster_->catalog());
+}
+
+Failure Session::commit_writes(bool ends_transaction) {
+  if (Failure failure = check_bounds()) return failure;
+  if (!ends_transaction) return buffer_.end_statement();
+  if (bounds_.empty()) return buffer_.commit(settings::durable(thd_));
+  return buffer_.attempt([&] {
+    if (Failure failure = check_bounds()) return failure;  // a replay may have waited for DROP PARTITION
+    return x_.commit(settings::durable(thd_));
+  });
+}
+
 int Session::prepare() {
   NDB_CHECK(!late_error_.is_pending());
-  const Failure failure = buffer_.prepare();
+  Failure failure = buffer_.prepare();
+  if (!failure) failure = check_bounds();
   return failure ? fail(failure) : 0;
 }
 
 int Session::commit(bool all) {
   NDB_CHECK(!late_error_.is_pending());
   const bool ends = all || !in_transaction();
-  if (const Failure failure = ends ? buffer_.commit(settings::durable(thd_)) : buffer_.end_statement()) {
+  if (const Failure failure = commit_writes(ends)) {
     const bool is_refused_row = !all && buffer_.culprit() && StatementTraits::of(thd_).commits_one_row;
     fail(failure);
     roll_back(all);

@@ -8,6 +8,7 @@
 #include "handler/write_buffer.h"
 #include "held_answer.h"
 #include "late_error.h"
+#include "tested_bounds.h"
 
 namespace ndb::mariadb {
 
@@ -40,6 +41,9 @@ class Session {
   void unlock_tables_if_done();        // MariaDB has unlocked a table
   std::uint64_t table_lock() const;    // under which it changes definitions; 0 = none
   std::unique_ptr<TableCopy>& copy() { return copy_; }
+  std::unique_ptr<HeldLock>& rewrite_lock() { return rewrite_lock_; }  // table_rewrite.h
+  TestedBounds& bounds() { return bounds_; }                           // of the statement
+  Failure check_bounds();
   std::map<std::string, std::unique_ptr<HeldLock>>& named_locks() { return named_locks_; }
 
   std::uint64_t count_row() { return ++rows_read_; }
@@ -63,6 +67,7 @@ class Session {
   Failure connect();
   void choose_isolation();
   void blame_culprit();
+  Failure commit_writes(bool ends_transaction);
   void end_statement();
   void end_transaction();
 
@@ -76,10 +81,11 @@ class Session {
   handler::WriteBuffer buffer_;
   std::vector<TableWriter*> writers_;
   std::vector<TableId> used_;
-  std::unique_ptr<HeldLock> locked_tables_;
+  std::unique_ptr<HeldLock> locked_tables_, rewrite_lock_;
   std::map<std::string, std::unique_ptr<HeldLock>> named_locks_;
   query_id_t locking_query_ = 0;
   std::unique_ptr<TableCopy> copy_;
+  TestedBounds bounds_;
   Failure snapshot_failure_;  // the next statement gets it
   bool in_statement_ = false;
   bool has_failed_statement_ = false;

@@ -75,7 +75,7 @@ meta::TableLockId lock_in_the_way(const meta::Catalog& catalog, const std::strin
 }  // namespace
 
 HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder)
-    : cluster_(std::move(cluster)), is_named_(holder.has_value()) {
+    : cluster_(std::move(cluster)), ends_everywhere_(holder.has_value()) {
   static std::atomic<std::uint32_t> taken{std::random_device()()};  // a session's ids must not repeat
   const auto connection = holder.value_or(current_thd == nullptr ? 0 : current_thd->thread_id);
   id_ = std::max<meta::TableLockId>(meta::TableLockId{++taken} << 32 | connection, 1);
@@ -92,7 +92,7 @@ HeldLock::~HeldLock() {
       if (abandoned_locks.size() > kAbandonedLocksKept) abandoned_locks.pop_front();
     }
     if (is_refused_ || !connections().in_contact() || unlock_soon(*cluster_, id_)) return;
-    is_named_ ? await_everywhere(false) : void(dictionary().refresh(os::monotonic_now()));
+    ends_everywhere_ ? await_everywhere(false) : void(dictionary().refresh(os::monotonic_now()));
   });
 }
 

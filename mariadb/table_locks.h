@@ -21,14 +21,15 @@ class HeldLock {
   HeldLock& operator=(const HeldLock&) = delete;
 
   meta::TableLockId id() const { return id_; }
-  Failure check() const;  // it has not ended, as far as the dictionary knows
+  Failure check() const;                              // it has not ended, as far as the dictionary knows
+  void end_everywhere() { ends_everywhere_ = true; }  // the destructor then waits until all workers know
 
  private:
   HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder);
   void await_everywhere(bool is_held) const;
 
   const std::shared_ptr<client::Cluster> cluster_;
-  const bool is_named_;
+  bool ends_everywhere_;
   meta::TableLockId id_ = 0;
   bool is_refused_ = false;
 };

@@ -127,7 +127,10 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
   for (Field** f = altered.field; *f != nullptr; f++) {
     if (view_of((*f)->field_name) != c->name) continue;
     const auto value = (*f)->vcol_info == nullptr && !c->auto_increment ? value_for_old_rows(**f, *c) : unsupported("");
-    if (!value) return needs_copy_of_rows(fmt::format("only a copy can fill column '{}'", c->name));
+    if (!value) {
+      computes_column_ = !c->auto_increment;
+      return needs_copy_of_rows(fmt::format("only a copy can fill column '{}'", c->name));
+    }
     meta::Column filled = *c;
     filled.default_value = *value;
     filled.now_by_default = false;

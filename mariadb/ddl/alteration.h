@@ -24,6 +24,7 @@ class Alteration {
   const std::string& obstacle() const { return obstacle_; }
   const meta::TableChange& change() const { return change_; }  // this and the next REQUIRE: there is no obstacle
   schema::Cost cost() const { return schema::cost_of(old_, change_); }
+  bool computes_column() const { return computes_column_; }  // the obstacle is the expression of a new one
   // Where there is no copy (without_copy.h), these two take the place of most obstacles.
   bool takes_rows() const { return takes_rows_; }
   const std::vector<meta::ForeignKey>& postponed_keys() const { return postponed_keys_; }
@@ -46,7 +47,7 @@ class Alteration {
   std::uint64_t next_number_ = 0;
   meta::TableChange change_;
   std::string obstacle_;
-  bool takes_rows_ = true;
+  bool takes_rows_ = true, computes_column_ = false;
   std::vector<meta::ForeignKey> postponed_keys_;
 };
 

@@ -6,7 +6,9 @@
 #include "ha_ndb.h"
 #include "local_tables.h"
 #include "online_change.h"
+#include "online_clauses.h"
 #include "partition_move.h"
+#include "partition_removal.h"
 #include "partitions.h"
 #include "schema_client.h"
 #include "statement_hooks.h"
@@ -54,14 +56,7 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   alteration.plan_online(
       *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));
   if (const std::string reason = planned->online.reason_for_copy(*info); !reason.empty()) {
-    if (TableCopy::is_possible() || !alteration.obstacle().empty() || info->ignore) {
-      info->unsupported_reason = thd->strdup(reason.c_str());
-      if (info->alter_info->requested_lock != Alter_info::ALTER_TABLE_LOCK_NONE ||
-          info->alter_info->algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_DEFAULT)
-        return HA_ALTER_INPLACE_NOT_SUPPORTED;
-      info->report_unsupported_error("LOCK=NONE", "LOCK=SHARED");  // the server's own error may lack the reason
-      return HA_ALTER_ERROR;
-    }
+    if (!planned->online.must_replace_copy(*info)) return ask_for_copy(thd, *info, alteration, reason);
     planned->online.replace_copy();
     return HA_ALTER_INPLACE_COPY_NO_LOCK;
   }
@@ -103,15 +98,18 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
                         table_share->table_name.str);
   }
   const bool drops = (thd->lex->alter_info.partition_flags & ALTER_PARTITION_DROP) != 0;
-  const bool concerns_rows = drops || !keeps_all_rows(thd->lex->alter_info, altered.part_info);
+  const bool tests_rows = !drops && !keeps_all_rows(thd->lex->alter_info, altered.part_info);
+  // Deleting the rows of a parent would run the actions of its foreign keys.
+  const bool needs_copy = tests_rows || (drops && !definition().children.empty());
   if (altered.s->db_type() == ht && changes_only_partitions_or_order(altered, thd) &&
-      !(concerns_rows && TableCopy::is_possible())) {
+      !(needs_copy && TableCopy::is_possible())) {
     alteration.plan_online(altered, TableName::of(definition()));
     if (alteration.obstacle().empty()) {
-      if (concerns_rows) planned.online.replace_copy();
+      if (tests_rows || (drops && !TableCopy::is_possible())) planned.online.replace_copy();
       if (drops) {
         const auto dropped = named_partitions(statement, *table);
-        if (Failure f = dropped ? remove_rows_of(*dropped) : Failure{Error::bad_definition, {}}) return f;
+        if (!dropped) return {Error::bad_definition, {}};
+        if (Failure f = empty_partitions(*table, definition(), *dropped)) return f;
       }
       thd_progress_init(thd, 1);
       Failure failure = planned.online.carry_out();
@@ -138,10 +136,9 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
 
 bool ha_ndb::leaves_cluster() const {
   const LEX& statement = *ha_thd()->lex;
-  return statement.sql_command == SQLCOM_ALTER_TABLE &&
-         (statement.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0 && statement.create_info.db_type != nullptr &&
-         !is_ours(statement.create_info.db_type) && !is_engine_substituted(ha_thd()) &&
-         statement.query_tables != nullptr && statement.query_tables->table == table;
+  const handlerton* engine = engine_after_alteration(ha_thd());
+  if (engine == nullptr || is_ours(engine)) return false;
+  return statement.query_tables != nullptr && statement.query_tables->table == table;
 }
 
 // As InnoDB does, the engine keeps a table that foreign keys connect with others.

@@ -2,12 +2,10 @@
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
-#include "meta/apply_rules.h"
 #include "partition_move.h"
+#include "partition_removal.h"
 #include "partitions.h"
-#include "row_conversion.h"
 #include "statement_hooks.h"
-#include "table_copy.h"
 #include "table_rows.h"
 
 namespace ndb::mariadb {
@@ -28,28 +26,6 @@ struct NextErrorMuted final : Internal_error_handler {
 
 }  // namespace
 
-// The other rows go into a copy, so that a failure changes nothing.
-Failure ha_ndb::remove_rows_of(const std::vector<bool>& partitions) {
-  if (!definition().children.empty()) return unsupported("emptying partitions of a table that foreign keys refer to");
-  const Strictness quiet(ha_thd(), Strictness::silent);
-  const auto goes = [&] {
-    compute_generated_columns(*table);
-    const std::optional<std::size_t> partition = partition_of(*table);
-    return partition && partitions[*partition];
-  };
-  TableRows rows(*table, TableName::of(definition()));
-  if (!TableCopy::is_possible()) return rows.remove(goes);
-  const auto copy = TableCopy::begin(*table, definition());
-  if (!copy) return copy.failure();
-  meta::Table result = meta::rules::as_defined(definition());
-  if (table->found_next_number_field != nullptr && info(HA_STATUS_AUTO) == 0)
-    result.first_number = stats.auto_increment_value;
-  Failure failure = (*copy)->create(std::move(result), definition().foreign.size());
-  if (!failure) failure = rows.copy_to((*copy)->name(), goes);
-  if (!failure) failure = (*copy)->exchange(TableName::of(definition()));
-  return failure ? failure : bind();
-}
-
 // MariaDB would refuse to truncate, rebuild or exchange a partition that is not a table of its own.
 // It asks this first, and takes the statement as done if the answer is yes. After an error, it gives up anyway.
 bool ha_ndb::check_if_updates_are_ignored(const char*) const {
@@ -69,7 +45,7 @@ bool ha_ndb::truncate_partitions(const Alter_info& statement) {
   if (!named) return false;
   if (std::ranges::count(*named, false) == 0) {
     if (truncate() != 0) return false;
-  } else if (const Failure failure = remove_rows_of(*named)) {
+  } else if (const Failure failure = empty_partitions(*table, definition(), *named)) {
     report_change(thd, failure);
     return false;
   }

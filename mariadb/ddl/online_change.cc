@@ -5,9 +5,11 @@
 #include "auto_increment.h"
 #include "conversions.h"
 #include "duplicates.h"
+#include "online_clauses.h"
 #include "row_conversion.h"
 #include "schema/change.h"
 #include "schema_client.h"
+#include "table_copy.h"
 #include "table_rows.h"
 #include "without_copy.h"
 
@@ -44,6 +46,15 @@ std::string with_new_names(Virtual_column_info& expression, const Alter_info& st
     at += was.size();
   }
   return text;
+}
+
+// DEFAULT(column) in a generated column changes its value with that default.
+bool may_change_generated_values(const TABLE& form, const Alter_info& statement) {
+  if ((statement.flags & (ALTER_CHANGE_COLUMN | ALTER_CHANGE_COLUMN_DEFAULT)) == 0) return false;
+  for (Field** field = form.vfield; field != nullptr && *field != nullptr; field++) {
+    if (expression_of(*(*field)->vcol_info).find("default(") != std::string::npos) return true;
+  }
+  return false;
 }
 
 bool has_zero_month_or_day(Field& field) {
@@ -111,8 +122,7 @@ bool OnlineChange::lowers_counter() const {
 std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   THD* thd = old_.in_use;
   // Whoever insists on an online change gets an error for a value that does not fit, whatever the sql_mode.
-  const bool insists = statement_.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE ||
-                       statement_.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_INPLACE;
+  const bool insists = insists_on_online(thd, statement_);
   Field** next = altered_.field;
   for (const Create_field& given : items_of(statement_.create_list)) {
     const Field& field = **next++;
@@ -120,6 +130,7 @@ std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
     if (std::string reason = reason_in_column(*given.field, field, insists || thd->is_strict_mode()); !reason.empty())
       return reason;
   }
+  if (may_change_generated_values(altered_, statement_)) return "only a copy can compute a column from a new default";
   const bool tests_checks = (thd->variables.option_bits & OPTION_NO_CHECK_CONSTRAINT_CHECKS) == 0;
   if ((info.handler_flags & ALTER_ADD_PERIOD) != 0 ||
       (tests_checks && ((statement_.flags & ALTER_ADD_CHECK_CONSTRAINT) != 0 || adds_check_that_rows_may_fail())))
@@ -128,6 +139,35 @@ std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   if (!alteration_.obstacle().empty()) return alteration_.obstacle();
   if (info.ignore && alteration_.cost() != schema::Cost::instant) return "only a copy can leave rows out";
   return !insists && lowers_counter() ? "only a copy can lower the AUTO_INCREMENT counter" : "";
+}
+
+// MariaDB's copy refuses to rename or convert such a column.
+bool OnlineChange::changes_column_of_foreign_key() const {
+  List<FOREIGN_KEY_INFO> own, of_children;
+  old_.file->get_foreign_key_list(old_.in_use, &own);
+  old_.file->get_parent_foreign_key_list(old_.in_use, &of_children);
+  const auto changes = [&](const LEX_CSTRING& name) {
+    for (Create_field given : items_of(statement_.create_list)) {
+      if (given.field == nullptr || !same_identifier(given.field->field_name.str, name.str)) continue;
+      given.flags &= ~uint{AUTO_INCREMENT_FLAG};
+      return !same_identifier(given.field_name.str, name.str) || !given.field->is_equal(given);
+    }
+    return false;
+  };
+  for (const FOREIGN_KEY_INFO& key : items_of(own)) {
+    if (std::ranges::any_of(items_of(key.foreign_fields), changes)) return true;
+  }
+  return std::ranges::any_of(items_of(of_children), [&](const FOREIGN_KEY_INFO& key) {
+    return std::ranges::any_of(items_of(key.referenced_fields), changes);
+  });
+}
+
+bool OnlineChange::must_replace_copy(const Alter_inplace_info& info) const {
+  if (!alteration_.obstacle().empty() || info.ignore) return false;
+  if (!TableCopy::is_possible()) return true;
+  if (!insists_on_online(old_.in_use, statement_) || !changes_column_of_foreign_key()) return false;
+  // The rows that others write meanwhile could break a new rule.
+  return (info.handler_flags & (ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD)) == 0 && !adds_check_that_rows_may_fail();
 }
 
 // The cluster sorts such dates before all others, so an index cannot have them.

@@ -14,13 +14,15 @@ class OnlineChange {
 
   // Why only MariaDB's copy gives the right result. Empty: the cluster does, too.
   std::string reason_for_copy(const Alter_inplace_info& info);
-  void replace_copy() { replaces_copy_ = true; }  // in spite of such a reason (without_copy.h)
-  Failure carry_out();                            // the session may have the error already
+  bool must_replace_copy(const Alter_inplace_info& info) const;  // MariaDB cannot copy, but the cluster may succeed
+  void replace_copy() { replaces_copy_ = true; }                 // in spite of such a reason (without_copy.h)
+  Failure carry_out();                                           // the session may have the error already
 
  private:
   std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
   bool adds_check_that_rows_may_fail() const;
   bool is_used_by_rule(const Field& field) const;
+  bool changes_column_of_foreign_key() const;
   bool lowers_counter() const;
   Failure check_indexed_dates() const;
   void report_misfit() const;

@@ -112,15 +112,6 @@ Result<TableName> PartitionMove::reserve_new_name() {
   return name;
 }
 
-// Those of this server.
-Failure PartitionMove::await_readers(TABLE& table) {
-  if (thd_->locked_tables_mode != LTM_NONE) return {};
-  const auto timeout = static_cast<double>(thd_->variables.lock_wait_timeout);
-  return {
-      thd_->mdl_context.upgrade_shared_lock(table.mdl_ticket, MDL_EXCLUSIVE, timeout) ? Error::row_locked : Error::ok,
-      {}};
-}
-
 // ---- rows
 
 // InnoDB has a counter in each partition. Here the side with the highest number takes the table's.

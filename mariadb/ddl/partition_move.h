@@ -34,7 +34,6 @@ class PartitionMove {
   Failure lock(const TableName& other, meta::TableLockMode mode);
   Result<meta::Table> lock_existing(TABLE& other, meta::TableLockMode mode);
   Result<TableName> reserve_new_name();
-  Failure await_readers(TABLE& table);
   Result<Counters> split_counter(std::size_t partition);
   Failure copy_partition(std::size_t partition, meta::Table definition);
 

@@ -23,6 +23,15 @@ Failure check_is_no_copy(const TableName& name) {
   return unsupported(fmt::format("names that end in '{}'", meta::kCopySuffix));
 }
 
+Failure await_readers(TABLE& table) {
+  THD* thd = table.in_use;
+  if (thd->locked_tables_mode != LTM_NONE) return {};
+  const auto timeout = static_cast<double>(thd->variables.lock_wait_timeout);
+  return {
+      thd->mdl_context.upgrade_shared_lock(table.mdl_ticket, MDL_EXCLUSIVE, timeout) ? Error::row_locked : Error::ok,
+      {}};
+}
+
 TableCopy* TableCopy::of(THD* thd) {
   Session* session = thd != nullptr ? Session::existing(thd) : nullptr;
   return session != nullptr ? session->copy().get() : nullptr;

@@ -20,6 +20,7 @@ namespace ndb::mariadb {
 Failure copy_needs_upgrade();
 meta::Table named_as_copy(meta::Table t);
 Failure check_is_no_copy(const TableName& name);  // of a new table
+Failure await_readers(TABLE& table);              // of this server; new ones wait until the statement ends
 
 class TableCopy {
  public:

@@ -8,6 +8,7 @@
 namespace ndb::mariadb {
 namespace {
 constexpr std::size_t kRemovedTogether = 64;
+constexpr std::size_t kKeysInRequest = 512;
 constexpr std::size_t kCopiedBytesTogether = std::size_t{256} << 10;
 
 std::size_t blob_bytes_of(const TABLE& form) {
@@ -82,21 +83,55 @@ Failure TableRows::read(const Visit& visit, Order order) {
   return repeat([&] { return scan(visit, std::exchange(order, Order::any)); });
 }
 
-Failure TableRows::remove_batch(const std::vector<std::string>& keys, const std::function<bool()>& goes) {
+Failure TableRows::remove_batch(std::span<const std::string> keys, const std::function<bool()>& goes, bool durable) {
   handler::Transaction x;
   x.attach(*cluster_);
   x.begin();
   handler::Table writes(x, binding_->table());
-  std::vector<std::pair<Bytes, std::string>> locked;
-  const auto keep = [&](std::size_t place, Bytes image) { locked.emplace_back(keys[place], image); };
-  if (Failure f =
-          x.lock(binding_->table(), std::vector<Bytes>(keys.begin(), keys.end()), {client::Lock::exclusive}, keep))
-    return f;
-  for (const auto& [key, image] : locked) {
-    if (Failure f = binding_->decode(image, {form_.record[0], true}, x)) return f;
-    if (Failure f = goes() ? writes.remove(key, {.collects = true}) : Failure{}) return f;
+  for (std::size_t first = 0; first < keys.size(); first += kKeysInRequest) {
+    if (reader_.interrupted()) return {Error::cancelled, {}};
+    const auto some = keys.subspan(first, std::min(kKeysInRequest, keys.size() - first));
+    std::vector<std::pair<Bytes, std::string>> locked;
+    const auto keep = [&](std::size_t place, Bytes image) { locked.emplace_back(some[place], image); };
+    if (Failure f =
+            x.lock(binding_->table(), std::vector<Bytes>(some.begin(), some.end()), {client::Lock::exclusive}, keep))
+      return f;
+    for (const auto& [key, image] : locked) {
+      if (Failure f = binding_->decode(image, {form_.record[0], true}, x)) return f;
+      if (!goes()) continue;
+      if (Failure f = writes.remove(key, {.collects = true})) return f;
+    }
   }
-  return x.commit(false);
+  return x.commit(durable);
+}
+
+Result<std::vector<std::string>> TableRows::keys_of(const std::function<bool()>& goes) {
+  std::vector<std::string> keys;
+  const Failure failure = read([&](std::uint64_t number) {
+    if (number == 1) keys.clear();
+    if (goes()) keys.push_back(key_);
+    return true;
+  });
+  if (failure) return failure;
+  return keys;
+}
+
+Failure TableRows::remove_at_once(std::span<const std::string> keys, const std::function<bool()>& goes) {
+  return repeat([&] {
+    Failure failure = remove_batch(keys, goes, true);
+    if (failure.error == Error::memory_full || failure.error == Error::too_many_open)
+      failure.error = Error::txn_too_large;
+    return failure;
+  });
+}
+
+Failure TableRows::remove_in_parts(std::span<const std::string> keys, const std::function<bool()>& goes) {
+  while (!keys.empty()) {
+    const auto part = keys.first(std::min(kRemovedTogether, keys.size()));
+    keys = keys.subspan(part.size());
+    if (Failure f = repeat([&] { return remove_batch(part, goes, keys.empty()); })) return f;
+  }
+  return {};
 }
 
 Failure TableRows::remove(const std::function<bool()>& goes) {
@@ -106,7 +141,7 @@ Failure TableRows::remove(const std::function<bool()>& goes) {
     const std::vector<std::string> batch = std::exchange(keys, {});
     if (batch.empty() || !remove_batch(batch, goes)) return {};
     for (const std::string& key : batch) {
-      if (Failure f = repeat([&] { return remove_batch({key}, goes); })) return f;
+      if (Failure f = repeat([&] { return remove_batch({&key, 1}, goes); })) return f;
     }
     return {};
   };

@@ -20,9 +20,13 @@ class TableRows {
 
   Bytes image() const { return image_; }  // of the row that is being visited
 
-  // In the next two, `goes` judges the record.
+  // In the following, `goes` judges the record.
   // Rows are judged again under a lock, and committed in small batches, so a failure leaves the earlier ones removed.
   Failure remove(const std::function<bool()>& goes);
+  Result<std::vector<std::string>> keys_of(const std::function<bool()>& goes);
+  // These two take the result of keys_of(), and wait for the disks. txn_too_large: nothing is removed.
+  Failure remove_at_once(std::span<const std::string> keys, const std::function<bool()>& goes);
+  Failure remove_in_parts(std::span<const std::string> keys, const std::function<bool()>& goes);
   // Writes the other rows to an empty table with the same definition. REQUIRES: nobody else writes to either.
   Failure copy_to(const TableName& copy, const std::function<bool()>& goes);
 
@@ -31,7 +35,7 @@ class TableRows {
   Failure repeat(const std::function<Failure()>& work);
   Failure scan(const Visit& visit, Order order);
   Result<bool> decode(Bytes image);
-  Failure remove_batch(const std::vector<std::string>& keys, const std::function<bool()>& goes);
+  Failure remove_batch(std::span<const std::string> keys, const std::function<bool()>& goes, bool durable = false);
 
   TABLE& form_;
   const TableName name_;

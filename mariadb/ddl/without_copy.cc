@@ -76,12 +76,15 @@ Failure test_rows_instead_of_copy(TABLE& old, TABLE& altered, const Alter_info& 
     if (!thd->is_error() && check_partition(altered) != 0)
       altered.part_info->print_no_partition_found(&altered, MYF(0));
     if (thd->is_error()) return Failure{Error::check_violation, {}};
-    return test && test->agrees(rows.image()) ? Result<bool>(true) : copy_needs_upgrade();
+    if (test && test->agrees(rows.image())) return true;
+    if (!TableCopy::is_possible()) return copy_needs_upgrade();
+    return unsupported("this conversion beside a change of a foreign key's column");
   };
   if (Failure f = rows.read(visit, TableRows::Order::primary)) return f;
   const Abort_on_warning_instant_set goes_on(thd, false);
-  push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
-               "NDB has not tested the rows that others write during this statement; that needs 'ndb-mgm upgrade'");
+  std::string warning = "NDB has not tested the rows that others write during this statement";
+  if (!TableCopy::is_possible()) warning += "; that needs 'ndb-mgm upgrade'";
+  push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR, warning.c_str());
   return {};
 }
 

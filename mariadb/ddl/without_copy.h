@@ -1,5 +1,5 @@
-// Below feature level 10 MariaDB cannot copy a table. The cluster then makes the change online if that gives the
-// copy's result for the rows that the table has, since release 1.1 has accepted such changes.
+// MariaDB cannot copy a table below feature level 10, or if a column of a foreign key changes. The cluster then makes
+// the change online if that gives the copy's result for the table's rows, since release 1.1 has accepted such changes.
 #pragma once
 #include "server.h"
 

@@ -176,11 +176,8 @@ class Worker:
             return INSTANT
         if answer.error in REFUSALS and re.search("Try ALGORITHM=(INPLACE|NOCOPY)", answer.message):
             return ONLINE
-        answer = self.table.alter(probe, ", ALGORITHM=INPLACE")
-        # Whoever insists on an online change gets that of a strict sql_mode.
-        is_lax = not re.search(f"{STRICT}|TRADITIONAL", case.context)
-        if answer.error not in REFUSALS and not (is_lax and self.path_of(replace(case, context=CONTEXTS[0])) == ONLINE):
-            self.report(replace(probe[0], target=f"{case.target}, ALGORITHM=INPLACE"), f"{answer}, not a refusal")
+        if answer.error not in REFUSALS:
+            self.report(replace(probe[0], target=f"{case.target}, ALGORITHM=INSTANT"), f"{answer}, not a refusal")
         return COPY
 
     def plan(self, source, targets):

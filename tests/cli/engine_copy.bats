@@ -42,10 +42,22 @@ END
   has_no_copy
 }
 
-@test "a change that needs the copy is refused online, with the reason" {
-  on 1 "CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL)"
-  fails 1 "ALTER TABLE t MODIFY at DATETIME, LOCK = NONE" 1846 "only a copy can convert column 'at'"
-  fails 1 "ALTER TABLE t ADD CHECK (id > 0), ALGORITHM = INPLACE" 1846 "new CHECK"
+@test "LOCK=NONE and ALGORITHM=INPLACE give a warning for the copies that release 1.1 made online, and refuse the others" {
+  on 1 "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1);
+        CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, f FLOAT, d DECIMAL(4,1), s TEXT, e ENUM('a', 'b'), p INT);
+        INSERT INTO t VALUES (1, NULL, 1.5, 2.5, '7', 'b', 1)"
+  clauses=('LOCK = NONE' 'ALGORITHM = INPLACE' 'ALGORITHM = INPLACE, LOCK = NONE')
+  turn=0
+  for change in 'MODIFY at DATETIME' 'MODIFY f DOUBLE' 'ADD CHECK (id > 0)' 'MODIFY id BIGINT' 'MODIFY d DECIMAL(4,1) UNSIGNED' \
+    'MODIFY s INT' "MODIFY e ENUM('b')" 'ADD n SERIAL' 'DROP at, ADD FOREIGN KEY (p) REFERENCES p (id)'; do
+    [[ $(on 1 "ALTER TABLE t $change, ${clauses[turn++ % 3]}" --show-warnings) == *'1846'*'writers wait: only a copy'* ]]
+  done
+  on 1 "ALTER ONLINE TABLE p MODIFY id INT AUTO_INCREMENT"
+  [[ $(on 1 "ALTER TABLE t CHANGE p parent INT, MODIFY f FLOAT, LOCK = NONE" --show-warnings) == *'has not tested'* ]]
+  gives 2 "SELECT id, f, d, s, e, parent, n FROM t" "1 1.5 2.5 7 b 1 1"
+  fails 1 "ALTER TABLE t ADD CHECK (id > 1), LOCK = NONE" 4025
+  fails 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE" 1846 "only a copy can fill column 'twice'"
+  fails 1 "ALTER TABLE t ADD CHECK (id < 9), ALGORITHM = NOCOPY" 1846 "new CHECK"
 }
 
 @test "foreign keys to and from a table survive its copy" {

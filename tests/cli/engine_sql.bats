@@ -66,7 +66,7 @@ SQL
             FROM seq_1_to_98303 GROUP BY n) d"
     gives 2 "SELECT sum(length(s)) > 60000, min(hex(s) = hex(bytes)) FROM $set" '1 1'
   done
-  fails 1 'ALTER TABLE sjis CONVERT TO CHARSET utf8mb4, LOCK = NONE' 1846 "column 's'"
+  fails 1 'ALTER TABLE sjis CONVERT TO CHARSET utf8mb4, ALGORITHM = NOCOPY' 1846 "column 's'"
   gives 1 "UPDATE sjis SET s = 'あ'; ALTER TABLE sjis CONVERT TO CHARSET utf8mb4; SELECT DISTINCT s FROM sjis" 'あ'
 }
 

@@ -1,0 +1,47 @@
+#include "table_rewrite.h"
+
+#include "session.h"
+#include "statement_hooks.h"
+#include "table_copy.h"
+
+namespace ndb::mariadb {
+namespace {
+
+bool is_filled_by_statement(const TABLE& table) {
+  THD* thd = table.in_use;
+  if (thd == nullptr || thd->lex->sql_command != SQLCOM_CREATE_TABLE) return false;
+  if (thd->lex->first_select_lex()->item_list.is_empty()) return false;
+  return thd->mdl_context.is_lock_owner(MDL_key::TABLE, table.s->db.str, table.s->table_name.str, MDL_EXCLUSIVE);
+}
+
+}  // namespace
+
+Failure begin_rewrite(THD* thd, const meta::Table& t) {
+  Session& session = Session::of(thd);
+  NDB_CHECK(session.copy() == nullptr);
+  const auto cluster = session.connection();
+  if (!cluster) return cluster.failure();
+  auto lock =
+      HeldLock::take(thd, *cluster, {{t.name, meta::TableLockMode::alter}, {t.name, meta::TableLockMode::write}});
+  if (!lock) return lock.failure();
+  (*lock)->end_everywhere();  // a worker that is behind would refuse the session's next snapshot
+  session.rewrite_lock() = std::move(*lock);
+  after_statement(thd, [thd] { Session::of(thd).rewrite_lock().reset(); });
+  return {};
+}
+
+Failure begin_to_fill(const TABLE& table, const meta::Table& t) {
+  if (!is_filled_by_statement(table) || !TableCopy::is_possible()) return {};
+  if (Session::of(table.in_use).rewrite_lock() != nullptr) return {};
+  const Failure failure = begin_rewrite(table.in_use, t);
+  return failure.error == Error::no_write_right ? Failure{} : failure;  // the SELECT may have no rows
+}
+
+// After an error MariaDB drops the table, which the cluster would refuse under a lock that is lost.
+void stop_filling(const TABLE& table) {
+  if (!is_filled_by_statement(table)) return;
+  std::unique_ptr<HeldLock>& lock = Session::of(table.in_use).rewrite_lock();
+  if (lock != nullptr && lock->check()) lock.reset();
+}
+
+}  // namespace ndb::mariadb

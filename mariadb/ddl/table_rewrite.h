@@ -1,0 +1,17 @@
+// A statement that fills or empties a table in place: CREATE TABLE .. SELECT, DROP PARTITION or TRUNCATE PARTITION.
+// Until its end, other clients wait. Snapshots from before its end cannot read the table (txn/complete_tables.h).
+#pragma once
+#include "server.h"
+
+#include "meta/table.h"
+
+namespace ndb::mariadb {
+
+// REQUIRES: the session has the table's exclusive metadata lock, and no TableCopy.
+Failure begin_rewrite(THD* thd, const meta::Table& t);
+
+// MariaDB has locked or unlocked a table. These act only if it is the new one of a CREATE TABLE .. SELECT.
+Failure begin_to_fill(const TABLE& table, const meta::Table& t);
+void stop_filling(const TABLE& table);
+
+}  // namespace ndb::mariadb
