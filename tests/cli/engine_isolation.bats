@@ -278,3 +278,13 @@ locked_rows() { comm -23 <(seq 10 10 1000 | sort) <(on 2 "SELECT k FROM t FOR UP
     says ROLLBACK ""
   done
 }
+
+@test "reading the first row does not fetch all that the transaction has changed" {
+  on 1 "CREATE TABLE queue (k INT PRIMARY KEY, n INT); INSERT INTO queue SELECT seq, 0 FROM seq_1_to_3000"
+  reads=$(printf 'SELECT MIN(k) FROM queue; %.0s' {1..50})
+  usual=$(trips "BEGIN; $reads ROLLBACK")
+  for change in "UPDATE queue SET n = 1" "DELETE FROM queue WHERE k < 2990"; do
+    taken=$(($(trips "BEGIN; $change; $reads ROLLBACK") - $(trips "BEGIN; $change; ROLLBACK")))
+    ((taken <= 2 * usual)) || { echo "$change: $taken round trips instead of $usual" && false; }
+  done
+}

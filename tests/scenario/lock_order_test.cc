@@ -37,14 +37,14 @@ struct Stock : TwoApplications {
     std::string image;
     return static_cast<bool>(begin().read(table, {{Value::of_uint(k)}}, &image, lock, client::Wait::refuse));
   }
-  // A letter for each of the keys 0 to 11: locked eXclusively, Shared, or not at all.
+  // A letter for each of the keys 0 to 11: W is an exclusive lock, r a shared one.
   std::string locks() {
     std::string letters;
     for (std::uint64_t k = 0; k < 12; k++) {
       if (can_lock(k, Lock::exclusive)) {
         letters += '.';
       } else {
-        letters += can_lock(k, Lock::shared) ? 'S' : 'X';
+        letters += can_lock(k, Lock::shared) ? 'r' : 'W';
       }
     }
     return letters;
@@ -68,12 +68,12 @@ TEST_CASE("lock order: a request holds nothing new behind the lock that it waits
     }
   }
   REQUIRE_FALSE(x.send_ahead());
-  CHECK(w.locks() == "XXX....XSSX.");
+  CHECK(w.locks() == "WWW....WrrW.");
   first.abort();
-  CHECK(w.locks() == "XXXXXXXXSSX.");
+  CHECK(w.locks() == "WWWWWWWWrrW.");
   second.abort();
   REQUIRE_FALSE(x.await());
-  CHECK(w.locks() == "XXXXXXXXXXXX");
+  CHECK(w.locks() == "WWWWWWWWWWWW");
   REQUIRE_FALSE(x.commit());
   CHECK(w.b("SELECT count(*), sum(n) FROM t") == (writes ? "100 100 " : "21 420 "));
 }
@@ -84,12 +84,12 @@ TEST_CASE("lock order: a request that times out or fails leaves no lock behind t
   x.set_lock_wait(50 * kMillisecond);
   for (std::uint64_t k = 1; k < 100; k++) w.add(x, k, Lock::shared);
   CHECK(x.execute().error == Error::lock_wait_timeout);
-  CHECK(w.locks() == ".SX.........");
+  CHECK(w.locks() == ".rW.........");
   REQUIRE(x.mark());
   for (const std::uint64_t k : {3u, 4u, 5u, 7u, 9u, 11u})
     REQUIRE_FALSE(x.insert(w.table, {{Value::of_uint(k), Value::of_int(1)}}));
   CHECK(x.execute().error == Error::row_exists);
-  CHECK(w.locks() == ".SXX........");
+  CHECK(w.locks() == ".rWW........");
   REQUIRE_FALSE(x.commit());
   CHECK(w.b("SELECT count(*) FROM t") == "21 ");
 }
@@ -104,7 +104,7 @@ TEST_CASE("lock order: a list of ranges ends at its first conflict") {
   REQUIRE(x.lock_range(w.table, ranges[3], Lock::shared, client::Wait::wait));
   const auto locked = x.lock_ranges_until_conflict(w.table, ranges, Lock::exclusive);
   CHECK(std::ranges::count(*locked, std::optional<std::uint64_t>()) == 3);
-  CHECK(w.locks() == "X.X.X.....S.");
+  CHECK(w.locks() == "W.W.W.....r.");
   for (const int n : {1, 3, 5, 7, 9, 11}) {
     client::Transaction writer = w.a.cluster->begin({Isolation::read_committed, 50 * kMillisecond});
     REQUIRE_FALSE(writer.insert(w.table, {{Value::of_uint(101), Value::of_int(n)}}));
@@ -122,7 +122,7 @@ TEST_CASE("unlock: it cancels one read, and leaves written rows and the locks of
   for (std::uint64_t k = 12; k <= 40; k += 2) REQUIRE_FALSE(x.remove(w.table, {{Value::of_uint(k)}}));
   REQUIRE_FALSE(x.remove(w.table, {{Value::of_uint(4)}}));
   REQUIRE_FALSE(x.execute());
-  for (const char* left : {"..SSX.S...X.", "....X.S...X.", "....X.S...X."}) {
+  for (const char* left : {"..rrW.r...W.", "....W.r...W.", "....W.r...W."}) {
     for (std::uint64_t k = 0; k < 12; k++) w.add(x, k, Lock::shared, wire::kUnlock);
     REQUIRE_FALSE(x.execute());
     CHECK(w.locks() == left);
