@@ -8,6 +8,7 @@
 #include "os/credentials.h"
 #include "os/files.h"
 #include "settings.h"
+#include "statement_timeout.h"
 #include "table_locks.h"
 #include "wire/scan_number.h"
 
@@ -33,10 +34,16 @@ Time internal_lock_wait_timeout() {
   return std::max(settings::lock_wait_timeout(current_thd), kSecond);
 }
 
+bool is_session_interrupted() {
+  const THD* thd = current_thd;
+  if (thd == nullptr) return false;
+  return thd->killed >= KILL_BAD_DATA || has_timed_out_in_commit(*thd);
+}
+
 void serve_sessions(client::Cluster& cluster) {
   cluster.name_users(name_present_user);
   cluster.act_for_sql_server();
-  cluster.interrupt_when([] { return current_thd != nullptr && current_thd->killed >= KILL_BAD_DATA; });
+  cluster.interrupt_when(is_session_interrupted);
   cluster.limit_lock_waits(internal_lock_wait_timeout);
   cluster.announce_waits(
       [](bool begins) { begins ? thd_wait_begin(nullptr, THD_WAIT_ROW_LOCK) : thd_wait_end(nullptr); });

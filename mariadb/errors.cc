@@ -2,6 +2,7 @@
 
 #include "client/remedy.h"
 #include "repetition.h"
+#include "statement_timeout.h"
 
 namespace ndb::mariadb {
 
@@ -54,10 +55,12 @@ void add_reason(THD* thd, const Failure& failure) {
   push_warning(thd, Sql_condition::WARN_LEVEL_NOTE, ER_GET_ERRMSG, ("NDB: " + failure.sentence()).c_str());
 }
 
-// Only MariaDB knows the cause: KILL, max_statement_time or a shutdown. An operator may also have cancelled a job.
+// The cause is KILL, max_statement_time, a shutdown, or an operator who has cancelled a job.
 void report_interruption(THD* thd, const Failure& failure) {
   if (thd->killed_errno() != 0) {
     thd->send_kill_message();
+  } else if (has_exceeded_statement_time(*thd)) {
+    my_message(ER_STATEMENT_TIMEOUT, ER_THD(thd, ER_STATEMENT_TIMEOUT), MYF(0));
   } else {
     my_error(ER_QUERY_INTERRUPTED, MYF(0));
   }
@@ -66,6 +69,9 @@ void report_interruption(THD* thd, const Failure& failure) {
 
 void report_rollback(THD* thd, const Failure& failure) {
   thd->mark_transaction_to_rollback(true);
+  // A client with an open transaction must learn that it is lost, which a statement's timeout would not tell it.
+  if (!thd->in_multi_stmt_transaction_mode() && has_exceeded_statement_time(*thd))
+    return report_interruption(thd, failure);
   repeat_statement_if_safe(thd);
   if (is_overload(failure.error)) {
     my_error(ER_GET_TEMPORARY_ERRMSG, MYF(0), static_cast<int>(failure.error), failure.sentence().c_str(), "NDB");
@@ -101,7 +107,11 @@ int report(THD* thd, const Failure& failure) {
       break;
     case Error::row_locked:
     case Error::lock_wait_timeout:
-      say_with_reason(ER_LOCK_WAIT_TIMEOUT);
+      if (has_exceeded_statement_time(*thd)) {
+        report_interruption(thd, failure);
+      } else {
+        say_with_reason(ER_LOCK_WAIT_TIMEOUT);
+      }
       break;
     case Error::cancelled:
       report_interruption(thd, failure);

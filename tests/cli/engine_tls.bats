@@ -8,7 +8,7 @@ setup_file() {
   ndb-cert init --dir="$CA"
   ndb-cert node 1 49 --host=localhost --dir="$CA"
   ndb-cert client admin --role=operator --dir="$CA"
-  ndb-cert client sql --role=application --write='shop.*' --schema='shop.*' --dir="$CA"
+  ndb-cert client sql --role=application --read=staff.rooms --write='shop.*' --schema='shop.*' --dir="$CA"
   export NDB_TLS_SEARCH_PATH=$CA:$CA/admin
   start_sql --nodes=1 --set=RequireTls=1 --sql-servers=1
   echo "ndb_tls_search_path = $CA/sql" >>"$DIR/box/sql/servers.cnf"
@@ -27,6 +27,12 @@ teardown_file() { stop_sql; }
   fails 1 'INSERT INTO staff.pay VALUES (2)' 1296
   fails 1 'CREATE TABLE staff.other (id INT PRIMARY KEY)' 1296
   fails 1 'ALTER TABLE shop.t ALGORITHM=INPLACE, REORGANIZE PARTITION' 1296
+}
+
+@test "a server copies from a table that it may read but not lock" {
+  ndb-sql -e 'CREATE TABLE staff.rooms (id INT PRIMARY KEY); INSERT INTO staff.rooms VALUES (1), (2)'
+  on 1 'CREATE DATABASE IF NOT EXISTS shop; CREATE TABLE shop.rooms (id INT PRIMARY KEY)'
+  gives 1 'BEGIN; INSERT INTO shop.rooms SELECT * FROM staff.rooms; SELECT row_count(); COMMIT' 2
 }
 
 @test "a certificate that is confined to one database shares no object, and reads no shared account" {
