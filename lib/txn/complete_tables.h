@@ -1,10 +1,10 @@
-// Says whether a table had all its rows at the moment of a snapshot. Three kinds of tables are filled or emptied by many
+// Says whether a table had all its rows at the moment of a snapshot. These tables are filled or emptied by many
 // transactions, and no snapshot may show a state in between:
 //
 //   table                                 incomplete
 //   a hidden table of an alteration       until its owner's definition names it
 //   a copy that ALTER TABLE fills         while it has its interim name
-//   a table that is rewritten in place    until the end of a lock that has it in the modes `alter` and `write` at once
+//   a table that is rewritten in place    until the end of a lock that has it in both modes, `alter` and `write`
 //
 // The first two end with a new view, so the snapshot's catalog decides. The end of a lock is no new view, so the worker
 // notes its epoch. Memory is enough for that, because a worker serves no snapshot from before its start.

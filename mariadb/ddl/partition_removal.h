@@ -13,7 +13,8 @@
 
 namespace ndb::mariadb {
 
-// `partitions`: from named_partitions(). The table stays locked until the statement ends. A failure may leave its error in the session.
+// `partitions`: from named_partitions(). The table stays locked until the statement ends.
+// A failure may leave its error in the session.
 Failure empty_partitions(TABLE& table, const meta::Table& t, const std::vector<bool>& partitions);
 
 }  // namespace ndb::mariadb

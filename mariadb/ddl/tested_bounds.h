@@ -1,7 +1,7 @@
 // The partitions against which a statement has tested its new rows. DROP PARTITION on another server keeps the table,
 // so the data nodes would take a row whose partition has gone since the statement began.
 //
-// Once the rows are at the data nodes, the client knows of every earlier DROP PARTITION (meta::Table::rules_view), and a
+// Once the rows are at the data nodes, the client knows of every earlier DROP PARTITION (Table::rules_view), and a
 // later one waits for the transaction. So the statement sends its rows, calls check(), and only then commits.
 #pragma once
 #include "server.h"

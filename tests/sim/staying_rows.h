@@ -1,8 +1,7 @@
 // A law of snapshots for a table that is rebuilt or replaced: a snapshot shows every row whose write was acknowledged
 // before it was requested, unless a removal was sent before it opened. The first column identifies a row.
 #pragma once
-#include <fmt/format.h>
-
+#include "base/text.h"
 #include "snapshot_reader.h"
 
 namespace ndb::simtest {
