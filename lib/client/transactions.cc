@@ -252,7 +252,10 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
   if (unplanned && s.stage == Stage::plain && s.portion.first() && (s.flags & wire::kAbort) == 0 && !make_plan(s, h)) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
   }
-  if (s.request.size() > kRequestBytesMax) {
+  if (s.plan != nullptr && s.plan->has_large_cascade()) {
+    // Only memory bounds it, so each step of its first attempt gets new time.
+    if (s.last_error == Error::ok) s.deadline = deadline_after(now, context_.options.deadline);
+  } else if (s.request.size() > kRequestBytesMax) {
     end_with(s, h, Error::txn_too_large);
     if (s.stage != Stage::ending) return true;
   }

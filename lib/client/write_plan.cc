@@ -28,6 +28,25 @@ bool has_collated_key(const meta::Table& t) {
   return std::ranges::any_of(t.primary_key,
                              [&](std::uint16_t c) { return t.columns[c].collation != meta::Collation::none; });
 }
+
+// The entries of `rows`: first those that the request names, in its order. Index rows and parents are locked in this
+// order, too, so a batch waits for them as its rows would one after the other.
+template <class Rows, class Operations>
+auto in_request_order(Rows& rows, const Operations& requested) {
+  std::vector<typename Rows::pointer> ordered;
+  std::set<typename Rows::pointer> named;
+  ordered.reserve(rows.size());
+  if (requested.size() > 1) {
+    for (const auto& op : requested) {
+      const auto row = rows.find(op.name());
+      if (row != rows.end() && named.insert(&*row).second) ordered.push_back(&*row);
+    }
+  }
+  for (auto& row : rows) {
+    if (!named.contains(&row)) ordered.push_back(&row);
+  }
+  return ordered;
+}
 }  // namespace
 
 WritePlan::WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operations)
@@ -42,22 +61,26 @@ WritePlan::WritePlan(std::shared_ptr<Rules> rules, Intent intent, Bytes operatio
   }
 }
 
+void WritePlan::recompute() {
+  rows_.clear();
+  cascade_ = {};
+  removes_.clear();
+  inserts_.clear();
+  request_.clear();
+  request_operations_ = 0;
+  findings_ = {};
+  words_.inserts.clear();
+  words_.count = 0;
+  findings_.refusal = only_inserts() ? plan_inserts() : needs_no_row() ? plan_blind_write() : compute();
+  if (!findings_.refusal && wanted_.empty() && open_searches_.empty()) derive_words();
+}
+
 WritePlan::Need WritePlan::advance() {
   if (wanted_.empty()) {
-    rows_.clear();
-    removes_.clear();
-    inserts_.clear();
-    request_.clear();
-    request_operations_ = 0;
-    findings_ = {};
-    words_.inserts.clear();
-    words_.count = 0;
-    findings_.refusal = only_inserts() ? plan_inserts() : needs_no_row() ? plan_blind_write() : compute();
-    if (request_operations_ > UINT16_MAX)
-      findings_.refusal = {Error::txn_too_large,
-                           "the write would change more than 65535 rows; change fewer at a time, referring rows first"};
+    // The levels may have come in another order than from the start, so only the whole plan can refuse.
+    if (!cascade_.parents.empty()) (void)follow_parents();
+    if (wanted_.empty() && open_searches_.empty()) recompute();
     if (findings_.refusal) return Need::nothing;
-    if (wanted_.empty() && open_searches_.empty()) derive_words();
     if (wanted_.empty()) return open_searches_.empty() ? Need::nothing : Need::search;
     words_ = {};
     // The first operation names the transaction's anchor, which must not be in a table that an alteration drops.
@@ -66,7 +89,8 @@ WritePlan::Need WritePlan::advance() {
   }
   request_.clear();
   request_operations_ = 0;
-  for (const RowName& name : std::span(wanted_).first(std::min(wanted_.size(), kReadsTogether))) {
+  for (std::size_t i = 0; i < std::min(wanted_.size(), kReadsTogether); i++) {
+    const RowName& name = wanted_[i];
     const bool skips = intent_ >= Intent::fill && requested_.size() > 1 && rows_.contains(name);
     add(reads_[name].lock, name, {}, skips ? wire::kNoWait : wire::kPlanned);
   }
@@ -81,10 +105,10 @@ std::uint32_t WritePlan::write_request(Writer& request) const {
 
 void WritePlan::take_rows(Bytes results) {
   Reader r(results);
-  for (const RowName& name : std::span(wanted_).first(request_operations_)) {
+  for (std::size_t i = 0; i < request_operations_; i++) {
     const auto head = r.get<wire::OpResult>();
     const Bytes image = r.raw(head.bytes);
-    Read& read = reads_[name];
+    Read& read = reads_[wanted_[i]];
     if (std::exchange(read.answered, true)) continue;
     read.busy = head.error == Error::lock_timeout;
     read.image = image;
@@ -185,6 +209,11 @@ Failure WritePlan::plan_blind_write() {
 }
 
 Failure WritePlan::compute() {
+  std::vector<decltype(rows_)::pointer> ordered_rows;
+  std::vector<decltype(inserts_)::node_type> ordered_inserts;
+  const auto take_inserts = [&] {
+    while (!inserts_.empty()) ordered_inserts.push_back(inserts_.extract(inserts_.begin()));
+  };
   if (intent_ >= Intent::fill) {
     for (const Requested& op : requested_) {
       const RowName name = op.name();
@@ -195,6 +224,7 @@ Failure WritePlan::compute() {
         findings_.misfits.push_back(
             {f.error, fmt::format("row {}: {}", shortened(t.key_text(name.key)), f.sentence())});
     }
+    take_inserts();
   } else {
     if (Failure f = load_requested(); f || !wanted_.empty()) return f;
     for (const Requested& op : requested_) {
@@ -203,10 +233,13 @@ Failure WritePlan::compute() {
     if (Failure f = intent_ == Intent::write ? cascade() : Failure{}; f || !wanted_.empty() || !open_searches_.empty())
       return f;
     bool lacks_heads = false;
-    for (auto& [name, r] : rows_) {
+    ordered_rows = in_request_order(rows_, requested_);
+    for (auto* entry : ordered_rows) {
+      auto& [name, r] = *entry;
       const Result<bool> ready =
           r.rules->table.side == 0 ? true : texts_.add_heads(r.rules->table, r.rules->shape, &r.now);
       if (Failure f = ready && *ready ? derive(name, r) : ready.failure()) return f;
+      take_inserts();
       lacks_heads = lacks_heads || !*ready;
       if (r.now == r.requested) continue;
       add(r.now.empty() ? Op::remove : r.requested.empty() ? Op::insert : Op::replace, name, r.now);
@@ -216,12 +249,15 @@ Failure WritePlan::compute() {
   }
   for (const RowName& name : removes_) add(Op::remove, name);
   const bool hurries = intent_ == Intent::fill && requested_.size() > 1;
-  for (const auto& [name, image] : inserts_)
+  for (auto& insert : ordered_inserts) {
+    const auto& [name, image] = *inserts_.insert(std::move(insert));  // check_parent() looks for it there
     add(insertion_into(*rules_->catalog().table(name.table)), name, image,
         hurries ? wire::kPlanned | wire::kNoWait : wire::kPlanned);
+  }
   if (intent_ == Intent::unchecked || intent_ == Intent::restore) return follow_long_values();
   if (!tests_checks()) return {};
-  for (const auto& [name, r] : rows_) {
+  for (const auto* entry : ordered_rows) {
+    const Row& r = entry->second;
     if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;
     if (intent_ == Intent::without_foreign_keys) continue;
     for (const Reference& ref : r.rules->parents) {

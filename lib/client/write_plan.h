@@ -6,6 +6,9 @@
 // start, as far as these rows allow, and says what it needs next. Plain inserts need nothing, and neither
 // does a single whole row of a table that only a rebuild gives rules.
 //
+// A cascade needs new rows for each of its levels. Between those, advance() only goes on from the parents that were
+// waiting, so its work is linear in the depth. When no parent waits any more, it computes the plan from the start.
+//
 // Values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked:
 // an operation that needs it ends the transaction with no_such_row, and a write becomes an insert. If another client
 // inserts the row meanwhile, that insert fails (`raced`) and the request is repeated.
@@ -73,10 +76,12 @@ class WritePlan {
   Bytes operations() const { return operations_; }
   std::uint16_t count() const { return static_cast<std::uint16_t>(requested_.size()); }
   bool has_rules() const { return !rows_.empty(); }
+  bool has_large_cascade() const { return rows_.size() > requested_.size() + kLargeCascadeRows; }
   bool raced() const { return raced_; }
   View view() const { return view_; }  // the newest rules that it obeys
 
  private:
+  static constexpr std::size_t kLargeCascadeRows = 256;
   struct Requested {
     wire::Operation head;
     Bytes key, payload;
@@ -96,8 +101,16 @@ class WritePlan {
     std::string moved{};      // it continues as this row
     Bytes successor() const { return moved.empty() ? now : moved; }
   };
+  struct Cascade {
+    std::vector<RowName> parents;  // changed rows whose children have yet to follow
+    std::set<RowName> ended;       // removed for good, even if the request inserts their keys again
+    // Each action once, so that a cycle of keys ends: key, child, whether the parent is removed, its new spelling.
+    std::set<std::tuple<const Reference*, RowName, bool, std::string>> followed;
+    std::vector<std::tuple<const Reference*, RowName, RowName>> referring;  // key, child, what it referred to
+  };
 
   // --- write_plan.cc
+  void recompute();
   Failure compute();
   bool only_inserts() const;
   Failure plan_inserts();
@@ -120,6 +133,9 @@ class WritePlan {
   void add(wire::Op op, const RowName& name, Bytes payload = {}, std::uint8_t flags = wire::kPlanned);
   // --- write_plan_foreign.cc
   Failure cascade();
+  Failure follow_parents();
+  Result<bool> follow_key(const Reference& ref, const Row& parent, std::vector<RowName>* changed);
+  bool refers(const Reference& ref, const Row& child, const RowName& target);
   const Search* search(const TableRules& t, const std::vector<std::uint16_t>& columns, const meta::OrderedIndex* index,
                        std::span<const store::Value> values);
   const Search* search_children(const Reference& ref, const Row& parent);
@@ -137,7 +153,8 @@ class WritePlan {
   std::deque<Search*> open_searches_;
   LongTexts texts_{std::bind_front(&WritePlan::parts, this)};
   // Of the last advance():
-  std::vector<RowName> wanted_;
+  std::deque<RowName> wanted_;
+  Cascade cascade_;
   std::map<RowName, Row> rows_;
   std::set<RowName> removes_;                    // in hidden tables
   std::multimap<RowName, std::string> inserts_;  // the same
