@@ -22,6 +22,7 @@ Verdict run_locks(std::uint64_t seed);
 Verdict run_isolation(std::uint64_t seed);
 Verdict run_planted(std::uint64_t seed);
 Verdict run_unique_reads(std::uint64_t seed);
+Verdict run_statements(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
@@ -49,6 +50,7 @@ const std::vector<Workload>& workloads() {
        run_planted},
       {"unique_reads", "a read through a unique index in one round trip never misses a value that moves",
        run_unique_reads},
+      {"statements", "buffered statements give the rows and errors of statements that go row by row", run_statements},
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };
