@@ -140,7 +140,6 @@ class ha_ndb : public CostedHandler {
   bool leaves_cluster() const;
   Failure begin_to_leave();
   Failure await_other_servers(std::optional<thr_lock_type> type) const;
-  Failure remove_rows_of(const std::vector<bool>& partitions);
   bool truncate_partitions(const Alter_info& statement);
   bool rebuild_partitions(const Alter_info& statement);
   bool exchange_partition();
@@ -163,7 +162,7 @@ class ha_ndb : public CostedHandler {
   std::shared_ptr<const Estimates> summary_;
   AutoIncrement counter_;
   ReadLock lock_;
-  std::string current_;  // the image of the row that was read last
+  ReadPosition position_;
 
   // Of the statement
   std::optional<TableReader> reader_;

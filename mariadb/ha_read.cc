@@ -9,7 +9,7 @@ using Caller = TableReader::Caller;
 // The server's own work on a table that stays locked has no start of a statement.
 TableReader& ha_ndb::reader() {
   NDB_CHECK(binding_ != nullptr);
-  return reader_ ? *reader_ : reader_.emplace(*this, *binding_, lock_, current_);
+  return reader_ ? *reader_ : reader_.emplace(*this, *binding_, lock_, position_);
 }
 
 // ---- the whole table
@@ -23,7 +23,7 @@ int ha_ndb::rnd_next(uchar* record) { return reader().next_in_scan(record); }
 
 void ha_ndb::position(const uchar*) {
   store::KeyBuffer buffer;
-  const Bytes key = current_.empty() ? Bytes() : cluster_table().shape().key_of(current_, buffer);
+  const Bytes key = position_.image.empty() ? Bytes() : cluster_table().shape().key_of(position_.image, buffer);
   std::memset(ref, 0, ref_length);
   int2store(ref, static_cast<uint16>(key.size()));
   key.copy(reinterpret_cast<char*>(ref) + sizeof(std::uint16_t), key.size());
@@ -59,6 +59,7 @@ const COND* ha_ndb::cond_push(const COND* condition) {
 
 int ha_ndb::index_init(uint key, bool) {
   active_index = key;
+  position_.missed_key.clear();
   return 0;
 }
 

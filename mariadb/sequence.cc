@@ -150,6 +150,8 @@ class SequenceHandler final : public ha_ndb {
   int info(uint) override { return stats.records = 1, 0; }
   int external_lock(THD* thd, int type) override {
     return run([&] {
+      if (type != F_UNLCK && thd->lex->sql_command == SQLCOM_CREATE_TRIGGER)  // MariaDB looks for an .frm file
+        return server_error(ER_TRG_ON_VIEW_OR_TEMP_TABLE, table_share->table_name.str);
       if (type != F_WRLCK) {
         file_.unlock(*table_share);
         return end_statement();

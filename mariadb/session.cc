@@ -72,6 +72,7 @@ Failure Session::join(handlerton* engine) {
     choose_isolation();
     had_moment_ = x_.has_moment();
     buffer_.begin_statement(!in_transaction());
+    affected_before_ = thd_->affected_rows;
     in_statement_ = true;
     has_failed_statement_ = false;
   }
@@ -229,7 +230,10 @@ int Session::commit(bool all) {
 
 int Session::roll_back(bool all) {
   late_error_.restore(thd_);
-  if (thd_->is_error()) thd_->set_row_count_func(-1);  // MariaDB may have counted rows that were refused late
+  if (thd_->is_error()) {  // MariaDB may have counted rows that were refused late
+    thd_->set_row_count_func(-1);
+    if (in_statement_) thd_->affected_rows = affected_before_;
+  }
   if (all || !in_transaction()) {
     end_transaction();
     return 0;

@@ -86,7 +86,8 @@ class Session {
   query_id_t locking_query_ = 0;
   std::unique_ptr<TableCopy> copy_;
   TestedBounds bounds_;
-  Failure snapshot_failure_;  // the next statement gets it
+  Failure snapshot_failure_;     // the next statement gets it
+  ha_rows affected_before_ = 0;  // by the earlier statements of a stored program
   bool in_statement_ = false;
   bool has_failed_statement_ = false;
   bool had_moment_ = false;  // before the statement

@@ -61,13 +61,13 @@ Failure ReadLock::choose(THD* thd, const client::Table& table) {
   return {};
 }
 
-TableReader::TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, std::string& current)
+TableReader::TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, ReadPosition& position)
     : owner_(owner),
       binding_(binding),
       form_(binding.form()),
       session_(Session::of(form_.in_use)),
       lock_(lock),
-      current_(current) {}
+      position_(position) {}
 
 // Nobody writes to it then.
 bool TableReader::is_source_of_copy() const { return session_.copy() != nullptr && !owner_.is_copy(); }
@@ -122,22 +122,24 @@ void TableReader::close_cursor() {
 }
 
 int TableReader::take(Bytes image, uchar* record) {
-  current_ = image;
+  position_.image = image;
+  position_.missed_key.clear();
   handler::ProvisionalLocks* locks = session_.transaction().provisional_locks();
   may_reject_ = locks != nullptr && row_lock() != client::Lock::none;
-  if (may_reject_) locks->use(binding_.table(), current_);
+  if (may_reject_) locks->use(binding_.table(), position_.image);
   if (ahead_) ahead_->note_row();
   const bool changes = lock_.is_for_writes();
-  if (changes) owner_.writer().will_change(current_);
-  const Failure failure = binding_.decode(
-      current_, {record, changes, owner_.active_index, lock_.mode != client::Lock::none}, session_.transaction());
+  if (changes) owner_.writer().will_change(position_.image);
+  const Failure failure =
+      binding_.decode(position_.image, {record, changes, owner_.active_index, lock_.mode != client::Lock::none},
+                      session_.transaction());
   return failure ? session_.fail(failure) : 0;
 }
 
 void TableReader::reject_current() {
   if (!std::exchange(may_reject_, false)) return;
   if (sorted_rows(form_) != nullptr) return;  // MariaDB means a row of its sort buffer
-  if (auto* locks = session_.transaction().provisional_locks()) locks->reject(binding_.table(), current_);
+  if (auto* locks = session_.transaction().provisional_locks()) locks->reject(binding_.table(), position_.image);
 }
 
 int TableReader::deliver(Failure failure, uchar* record) {
@@ -175,7 +177,7 @@ int TableReader::next_in_scan(uchar* record) {
 void TableReader::note_position(Bytes key) {
   if (!ahead_ || key.empty() || !cursor_ || cursor().at_end()) return;
   ahead_->note_position(key);
-  if (row_lock() != client::Lock::none) session_.transaction().hold(binding_.table(), key, row_lock(), current_);
+  if (row_lock() != client::Lock::none) session_.transaction().hold(binding_.table(), key, row_lock(), position_.image);
 }
 
 // Another transaction may have deleted a row that was not locked.
@@ -249,7 +251,9 @@ int TableReader::seek(uchar* record, const uchar* key, key_part_map parts, ha_rk
     default:
       break;
   }
-  return status == HA_ERR_END_OF_FILE ? HA_ERR_KEY_NOT_FOUND : status;
+  if (status != HA_ERR_END_OF_FILE) return status;
+  if (form_.open_by_handler) position_.missed_key = tuple;
+  return HA_ERR_KEY_NOT_FOUND;
 }
 
 int TableReader::next(uchar* record) {
@@ -259,6 +263,8 @@ int TableReader::next(uchar* record) {
 
 // MariaDB may turn round, or walk on beyond the key that it has asked for.
 int TableReader::step(uchar* record, bool backwards) {
+  if (const std::string& missed = position_.missed_key; !missed.empty())
+    return backwards ? read_range(record, {}, {missed, false}, true) : read_range(record, {missed, true}, {}, false);
   if (cursor_ && cursor().backwards() == backwards) {
     const int status = deliver(cursor().next(), record);
     if (status != HA_ERR_END_OF_FILE || !cursor().bounded() || (backwards && ahead_ && ahead_->reads_one_value()))
@@ -269,11 +275,11 @@ int TableReader::step(uchar* record, bool backwards) {
 
 // From the last row. A cursor ends with its statement, but HANDLER .. READ NEXT goes on.
 int TableReader::resume(uchar* record, const store::SortOrder* order, bool backwards) {
-  if (current_.empty()) return HA_ERR_END_OF_FILE;
+  if (position_.image.empty()) return HA_ERR_END_OF_FILE;
   if (order == nullptr && form_.open_by_handler)
     return session_.fail(unsupported("HANDLER .. NEXT without an ordered index"));
   Cursor& rows = cursor();
-  return deliver(rows.go_on(order, current_, backwards, cursor_options(Extent::unknown)), record);
+  return deliver(rows.go_on(order, position_.image, backwards, cursor_options(Extent::unknown)), record);
 }
 
 // As MariaDB reads a range, but the cursor knows where it ends.

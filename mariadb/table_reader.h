@@ -19,6 +19,12 @@ struct ReadLock {
   Failure choose(THD* thd, const client::Table& table);
 };
 
+// Where the handler stands. It outlasts the statement, because HANDLER .. READ NEXT goes on from there.
+struct ReadPosition {
+  std::string image;       // of the row that was read last
+  std::string missed_key;  // that HANDLER has not found since
+};
+
 class TableReader {
  public:
   // Every row has to reach MariaDB through one of its wrappers ha_index_* and ha_rnd_*, which compute virtual columns,
@@ -26,8 +32,8 @@ class TableReader {
   enum class Caller : std::uint8_t { server, range, batch, constant };
   enum class Extent : std::uint8_t { whole, unknown };  // of the rows of a cursor that the statement will take
 
-  // All must outlive it. `current` gets the image of each row; it outlasts the statement for HANDLER .. READ NEXT.
-  TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, std::string& current);
+  // All must outlive it.
+  TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, ReadPosition& position);
   TableReader(const TableReader&) = delete;
   TableReader& operator=(const TableReader&) = delete;
 
@@ -36,7 +42,7 @@ class TableReader {
   void set_filter(std::string filter) { filter_ = std::move(filter); }
   client::Lock row_lock() const;
   Cursor::Options cursor_options(Extent extent) const;
-  Bytes current() const { return current_; }
+  Bytes current() const { return position_.image; }
   int take(Bytes image, uchar* record);  // makes it the current row
   void reject_current();                 // it does not match; at READ COMMITTED, the end of the statement unlocks it
   void close_cursor();
@@ -95,7 +101,7 @@ class TableReader {
   TABLE& form_;
   Session& session_;
   const ReadLock& lock_;
-  std::string& current_;
+  ReadPosition& position_;
   std::unique_ptr<ReadAhead> ahead_;
   std::optional<Cursor> cursor_;  // it views the rows of ahead_
   std::string filter_;

@@ -273,6 +273,8 @@ void add_fulltext(const std::string& name, const std::vector<meta::OrderedIndex:
   for (std::size_t i = 0; original != nullptr && i < original->table.fulltext.size(); i++) {
     if (original->table.fulltext[i].name == name) index = original->table.fulltext[i].as_defined();
   }
+  if (index.name.empty() && index.skips_stop_words && settings::names_stop_word_table(current_thd))
+    warn(current_thd, fmt::format("index '{}' skips the built-in stop words, not those of InnoDB's table", name));
   index.name = name;
   index.columns.clear();
   for (const meta::OrderedIndex::Part& p : parts) index.columns.push_back(p.column);

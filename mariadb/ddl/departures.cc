@@ -49,13 +49,23 @@ std::optional<bool> cluster_has(std::string_view id) {
 
 }  // namespace
 
+// As MariaDB's check_engine() decides later on.
+const handlerton* engine_after_alteration(THD* thd) {
+  const LEX& statement = *thd->lex;
+  const bool names_engine =
+      statement.sql_command == SQLCOM_ALTER_TABLE && (statement.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0;
+  if (!names_engine && statement.sql_command != SQLCOM_DROP_INDEX) return nullptr;
+  if (const plugin_ref enforced = thd->variables.enforced_table_plugin) return plugin_hton(enforced);
+  return names_engine ? statement.create_info.db_type : nullptr;
+}
+
 Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table) {
   const LEX& statement = *thd->lex;
-  const bool renames = statement.name.str != nullptr;
+  const bool renames = statement.sql_command == SQLCOM_ALTER_TABLE && statement.name.str != nullptr;
   const char* database = renames ? thd->lex->first_select_lex()->db.str : share.db.str;
   const std::string copy = fmt::format(tmp_file_prefix "-alter-{:x}-{:x}", current_pid, thd->thread_id);
   const std::string text = fmt::format("{}\n{}\n{}\n{}\n{}\n", view_of(share.normalized_path), table,
-                                       ha_resolve_storage_engine_name(statement.create_info.db_type),
+                                       ha_resolve_storage_engine_name(engine_after_alteration(thd)),
                                        table_path(database, copy.c_str(), FN_IS_TMP),
                                        table_path(database, renames ? statement.name.str : share.table_name.str, 0));
   const std::string path = in_data_directory(fmt::format("{}{}", kNotePrefix, thd->thread_id));

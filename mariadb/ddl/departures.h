@@ -8,6 +8,7 @@
 
 namespace ndb::mariadb {
 
+const handlerton* engine_after_alteration(THD* thd);  // null: the statement keeps the engine of its table
 Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table);  // until the statement ends
 
 // MariaDB's recovery wants to drop the cluster's table with this path.

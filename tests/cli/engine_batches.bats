@@ -80,6 +80,14 @@ rows_read() {
   writes_within 30 'DELETE FROM orders WHERE id <= 500'
 }
 
+@test "UPDATE and DELETE read a list of keys in batches" {
+  keys=$(seq -s , 2001 3 2600)
+  writes_within 6 "UPDATE orders SET total = 0 WHERE id IN ($keys)"
+  writes_within 20 "DELETE FROM orders WHERE id IN ($keys)"
+  writes_within 20 "UPDATE orders SET total = 0 WHERE user IN ($(seq -s , 200))"
+  writes_within 30 "UPDATE users SET n = 1 WHERE email IN ($(seq -f "'u%g'" -s , 200))"
+}
+
 @test "upserts, REPLACE and IGNORE go in batches" {
   rows=$(seq 1901 2100 | sed "s/.*/(&, 'u&', 5, '')/" | paste -sd ,)
   writes_within 40 "INSERT INTO users VALUES $rows ON DUPLICATE KEY UPDATE n = n + VALUES(n)"
@@ -95,7 +103,11 @@ rows_read() {
   mapfile -t upserts < <(grep 'ON DUPLICATE KEY' <<<"$script")
   mapfile -t staged < <(grep -w stage <<<"$script" | paste -d ' ' - -)
   [ "${#upserts[@]} ${#staged[@]}" = '15 4' ]
-  for write in "${upserts[@]}" "${staged[@]}"; do writes_within 100 "${write%;}"; done
+  for write in "${upserts[@]}" "${staged[@]}"; do
+    # The engine sees the next rows of another engine's table only in an intermediate result.
+    [[ ! $write =~ FROM\ (seq_|in_.*WHERE|stage) ]] || write=${write/sums SELECT/sums SELECT SQL_BUFFER_RESULT}
+    writes_within 100 "${write%;}"
+  done
 }
 
 @test "a table that refers to itself is written in batches" {

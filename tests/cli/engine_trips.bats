@@ -88,11 +88,27 @@ teardown() { close_session; }
 # write_rows FILE: more than the first part of a load.
 write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
 
-@test "a large load names its duplicate, and keeps only rows before it" {
+@test "a large load names its duplicate, and leaves no row" {
   write_rows "$BATS_TEST_TMPDIR/rows"
   on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (55001, -1)'
   fails 1 "LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE t" 1062 "'55001'"
-  gives 2 'SELECT count(*) = max(id), max(id) BETWEEN 50000 AND 55000 FROM t WHERE n >= 0' '1 1'
+  gives 2 'SELECT * FROM t' '55001 -1'
+}
+
+@test "a load that memory cannot hold as one transaction commits in parts, and says so" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, body VARBINARY(4000))"
+  seq 20000 | sed "s/$/\t$(printf 'x%.0s' {1..3900})/" >"$BATS_TEST_TMPDIR/rows"
+  run on 1 "LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE t" --show-warnings
+  [[ $status == 0 && $output == *'commits in parts'* ]]
+  gives 2 'SELECT count(*), sum(id) FROM t; DROP TABLE t' '20000 200010000'
+}
+
+@test "a cascade may be wide and deep" {
+  on 1 "CREATE TABLE p (id INT PRIMARY KEY, up INT REFERENCES p (id) ON DELETE CASCADE);
+        CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE);
+        INSERT INTO p SELECT seq, nullif(seq - 1, 0) FROM seq_1_to_1500; INSERT INTO c SELECT seq, 2 FROM seq_1_to_66000"
+  on 1 'DELETE FROM p WHERE id = 2'
+  gives 2 'SELECT count(*) FROM p; SELECT count(*) FROM c' '1;0'
 }
 
 @test "LOAD DATA LOCAL sends batches, and counts the duplicates that it skips" {
@@ -118,7 +134,9 @@ write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
     "SELECT id FROM @ FORCE INDEX (word) WHERE word IN ($(seq -f "'W%g'" -s , 3950 4050)) ORDER BY id + 0" \
     'SELECT seq, n FROM seq_1_to_200 LEFT JOIN @ FORCE INDEX (c) ON c = seq AND n < 3000 ORDER BY 1, 2' \
     'SELECT a.id, b.n FROM @ a STRAIGHT_JOIN @ b FORCE INDEX (word) ON b.word = concat("w", a.n) WHERE a.id < 200 ORDER BY 1'; do
-    on 1 "EXPLAIN ${query//@/t}" | grep 'Batched key reads'
+    buffers="SET join_cache_level = 6, optimizer_switch = 'join_cache_hashed=off'"
+    on 1 "$buffers; EXPLAIN ${query//@/t}" | grep 'Batched key reads'
+    query="$buffers; $query"
     scans=$(on 1 "$counter") batches=$(on 1 "${counter/scans/batched_reads}")
     diff <(on 1 "${query//@/t}") <(on 1 "${query//@/i}")
     (($(on 1 "$counter") - scans < 5 && $(on 1 "${counter/scans/batched_reads}") > batches))
