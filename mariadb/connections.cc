@@ -28,7 +28,7 @@ void name_present_user(wire::SqlUser& user) {
   if (login.user != nullptr && login.host_or_ip != nullptr) user.account.append("@").append(login.host_or_ip);
 }
 
-// For the rows of counters and sequences. Servers lock them briefly all the time, which must not fail a NOWAIT statement.
+// For the rows of counters and sequences. Servers often lock them briefly, which must not fail a NOWAIT statement.
 Time internal_lock_wait_timeout() {
   if (current_thd == nullptr) return limits::kClientDeadline;
   return std::max(settings::lock_wait_timeout(current_thd), kSecond);
