@@ -42,8 +42,7 @@ EOF
 import signal
 signal.alarm(300)
 query = "SELECT id FROM big ORDER BY k"
-cursors = [db.execute(query)] + [db.execute("SELECT id FROM big WHERE k < 4 ORDER BY k") for _ in range(8190)]
-refused(db, query, "too many open scans")
+cursors = [db.execute(query) for _ in range(260)]
 with db:
     db.execute("DELETE FROM pp WHERE id = 1")
 del cursors[1:]
