@@ -4,11 +4,12 @@ import re
 from .query import Query, unquoted
 from .servers import Answer, Row
 
+PLAN = ["id", "select_type", "table", "type", "possible_keys", "key", "key_len", "ref", "rows", "extra"]
 PLAN_COLUMNS = {"select_type", "explain", "analyze"}
 SHOWS_SERVER = re.compile(r"(?i)show\s+((global|session|local|full|storage|/\*.*?\*/)\s+)?(status|engines?|plugins|processlist"
                           r"|profiles?|open\s+tables|\w+_statistics)\b")
 SERVER_TABLE = re.compile(r"(?i)information_schema\.(innodb_\w+|\w+_status|\w+_statistics|optimizer_trace|processlist|profiling"
-                          r"|(all_)?plugins|engines|key_caches|files)|performance_schema\.\w+|mysql\.innodb_\w+")
+                          r"|(all_)?plugins|engines|key_caches|files)|performance_schema\.\w+|mysql\.\w+_stats")
 CATALOG = re.compile(r"(?i)^show\b|\binformation_schema`?\s*\.|\bmysql\.")
 # Estimates, sizes, formats and times in the catalog.
 PHYSICAL = re.compile(r"(?i)\b(cardinality|(table_)?rows|avg_row_length|(max_)?(data|index)_length|data_free|row_format"
@@ -40,7 +41,8 @@ def failed_tables(answer: Answer) -> set[bytes | None]:
 
 def why_internal(sql: str, innodb: Answer, ndb: Answer) -> str | None:
     """Why the whole answer is the engine's own affair."""
-    if re.match(r"(?i)explain|desc|analyze", sql) and PLAN_COLUMNS & set(innodb.names):
+    only_plans = innodb.names == ndb.names == PLAN * innodb.names.count("select_type")  # also those of a procedure
+    if only_plans or (re.match(r"(?i)explain|desc|analyze", sql) and PLAN_COLUMNS & set(innodb.names)):
         return "it shows a plan"
     if SHOWS_SERVER.match(sql) or reads_only_server(sql):
         return "it shows the server's counters or InnoDB's internals"

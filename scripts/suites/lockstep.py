@@ -171,9 +171,10 @@ class Lockstep:
                 self.tables -= {name} if innodb.error in (1064, 1103, 1146) else set()
                 continue
             if not explained:
-                write = next((w for w in reversed(writes) if name in w.sql), writes[-1])
+                own = [w for w in writes if name.strip("`") in w.sql]
+                write = (own or writes)[-1]
                 definition = b"".join(row[1] or b"" for row in self.innodb.ask(f"SHOW CREATE TABLE {name}").rows)
-                excuse = why_stored_open([w.sql for w in writes if name in w.sql], definition.decode("latin1"), innodb, ndb)
+                excuse = why_stored_open([w.sql for w in own], definition.decode("latin1"), innodb, ndb)
                 self.note("harmless" if excuse else "wrong", excuse or f"other rows in {name}", write, innodb, ndb)
             self.drop([name])
 

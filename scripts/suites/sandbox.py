@@ -18,6 +18,8 @@ class Sandbox:
     def create(self, server_options: str, *parameters: str) -> None:
         self.destroy()
         settings = [f"--set={parameter}" for parameter in ("DataMemory=256M", "MaxNoOfTables=2000", *parameters)]
+        if self.nodes == 1:  # two workers, so that a table still has several fragments
+            settings.append("--set=MaxNoOfExecutionThreads=4")
         self.tool("start", f"--nodes={self.nodes}", *settings)
         (self.box / "sql").mkdir(mode=0o700, exist_ok=True)
         (self.box / "sql/servers.cnf").write_text(server_options)

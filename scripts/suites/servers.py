@@ -31,6 +31,7 @@ default_time_zone = +03:00
 log_bin_trust_function_creators
 debug_no_sync
 sysdate_is_now
+skip_name_resolve
 innodb_doublewrite = 0
 innodb_log_file_size = 16M
 innodb_flush_log_at_trx_commit = 0
@@ -133,7 +134,8 @@ class Servers:
         subprocess.run([usr / "bin/mariadb-install-db", *options, "--auth-root-authentication-method=normal",
                         "--skip-test-db", "--skip-name-resolve", "--force"], check=True, capture_output=True)
         self.process = subprocess.Popen([usr / "sbin/mariadbd", *options, f"--user={getpass.getuser()}", "--skip-networking",
-                                         f"--socket={self.plain}/socket", "--log-error=log"], stderr=subprocess.DEVNULL)
+                                         f"--socket={self.plain}/socket", "--log-error=log",
+                                         f"--init-file={self.cluster.box}/sql/accounts.sql"], stderr=subprocess.DEVNULL)
         deadline = time.monotonic() + 120
         while not (self.plain / "socket").exists() and time.monotonic() < deadline:
             time.sleep(0.2)
