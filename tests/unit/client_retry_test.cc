@@ -109,6 +109,16 @@ TEST_CASE("bounds: a client has more than 255 scans only if all nodes can tell t
   CHECK((w.machine.scans().open(test::kTable, {}) != client::kNoScan) == is_wide);
 }
 
+TEST_CASE("bounds: the application's scans leave the last one to foreign keys") {
+  const auto cluster = cluster_in_virtual_time();
+  const auto table = cluster->known_table("t");
+  REQUIRE(table);
+  std::vector<Result<client::Scan>> scans;
+  for (std::uint32_t i = 0; i < limits::kClientScansMax; i++) scans.push_back(cluster->scan(*table));
+  CHECK(scans.back().ok());
+  CHECK(cluster->scan(*table).error() == Error::too_many_open);
+}
+
 TEST_CASE("bounds: a write that gets no transaction number says so") {
   client::ClientOptions options = test::with_catalog();
   options.slots = limits::kClientWritesMax + 1;
