@@ -4,7 +4,7 @@ string(REGEX MATCH "[0-9]+[0-9.]+" version "${version}")
 project(ndb-tools VERSION ${version} LANGUAGES CXX)
 
 # Sources are found by folder: lib/<folder>/*.cc is the library ndb_<folder>, cmd/<tool>/*.cc the program <tool>,
-# tests/unit/<folder>_*.cc the test program unit_<folder>. Adding a file needs no change here.
+# tests/unit/<folder>/*.cc the test program unit_<folder>. Adding a file needs no change here.
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -51,6 +51,9 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   add_compile_options(-fsigned-char -ffp-contract=off -Wno-psabi)
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
+if(NDB_SANITIZE STREQUAL "address")  # the preset engine, whose tests take less time than its build
+  set(CMAKE_CXX_FLAGS_DEBUG "-Og -g1")
+endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 if(NDB_HARDEN AND NOT NDB_SANITIZE)
   add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection)
@@ -137,6 +140,10 @@ endfunction()
 function(ndb_library name)
   list(TRANSFORM ARGN PREPEND ndb_ OUTPUT_VARIABLE sees)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS lib/${name}/*.cc)
+  # In the order of their names, so that subfolders do not decide which files are compiled together and inline each other.
+  list(TRANSFORM sources REPLACE "^.*/([^/]+)$" "\\1|\\0")
+  list(SORT sources)
+  list(TRANSFORM sources REPLACE "^[^|]+[|]" "")
   if(sources)
     add_library(ndb_${name} STATIC)
     ndb_add_sources(ndb_${name} ${sources})
@@ -158,7 +165,7 @@ foreach(layer IN LISTS layers)
 endforeach()
 # The files through which a write by key passes are compiled as one, so that they inline each other.
 if(NDB_UNITY)
-  file(GLOB txn_sources lib/txn/*.cc)
+  file(GLOB_RECURSE txn_sources lib/txn/*.cc)
   set_source_files_properties(${txn_sources} PROPERTIES UNITY_GROUP rest)
   list(FILTER txn_sources INCLUDE REGEX
        "/(client|context|coordinator|lock_table|operation|outcomes|participant|persistence|record_|redo_|replicas|replication|worker)[a-z_]*\\.cc$")

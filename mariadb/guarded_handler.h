@@ -1,5 +1,5 @@
 // The handler behind the guard (guard.h). Every call that can allocate memory or reach the cluster is listed here;
-// tests/cli/engine_faults.bats names those that are missing.
+// tests/engine/engine_faults.bats names those that are missing.
 #pragma once
 #include "server.h"
 

@@ -1,7 +1,7 @@
 // Where the engine may leave the plain path, on which it only fetches and stores whole rows, one call after the other.
 //
 // A shortcut applies only to the statements and contexts that shortcuts.cc lists for it. Before you add one there, let
-// tests/cli/random_contexts.py draw it. The variable ndb_shortcuts turns all of them off.
+// tests/engine/random_contexts.py draw it. The variable ndb_shortcuts turns all of them off.
 #pragma once
 #include "server.h"
 

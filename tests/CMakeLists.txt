@@ -49,8 +49,8 @@ function(ndb_background_test name)
   endif()
 endfunction()
 
-# tests/unit/<folder>_<what>_test.cc become one program per folder: unit_<folder>.
-file(GLOB unit_sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS unit/*_test.cc)
+# tests/unit/<folder>/<folder>_<what>_test.cc become one program per folder: unit_<folder>.
+file(GLOB unit_sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS unit/*/*_test.cc)
 set(unit_folders "")
 foreach(s IN LISTS unit_sources)
   get_filename_component(n ${s} NAME)

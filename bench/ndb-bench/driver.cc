@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "store/filter.h"
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 
 namespace bench {
 

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "admin/status.h"
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 #include "client/side_table.h"
 #include "compat/layout.h"
 #include "programs.h"

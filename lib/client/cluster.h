@@ -316,7 +316,7 @@ class Batch {
 
 // All rows of a table that pass a filter, in no order. With ScanOptions::range, those of a part of an ordered index, in
 // its order. Each fragment is read as of one moment, so a row that matches during the whole scan is seen exactly once.
-// client/scans.h says when a scan goes on at a later moment, and when it fails with a temporary error.
+// client/reads/scans.h says when a scan goes on at a later moment, and when it fails with a temporary error.
 class Scan {
  public:
   Scan() = default;  // REQUIRES: another one is moved here before it is used
@@ -405,14 +405,14 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Failure run(const std::function<Failure(Transaction&)>& f, Time deadline = limits::kClientDeadline);
   Failure run(const TransactionOptions& options, const std::function<Failure(Transaction&)>& f,
               Time deadline = limits::kClientDeadline);
-  // Begins a read-only transaction that sees one moment of the whole cluster (client/snapshot.h).
+  // Begins a read-only transaction that sees one moment of the whole cluster (client/reads/snapshot.h).
   Result<Snapshot> snapshot();
   Snapshot snapshot_on_demand();  // the moment of its first read
   Batch batch();
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
   Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
-  Result<std::string> call(Call call);    // asks one data node (client/calls.h)
+  Result<std::string> call(Call call);    // asks one data node (client/links/calls.h)
   // Whether this client's certificate allows it to change and lock the table's rows. Nothing: no data node has told it,
   // as those of release 1.2 and earlier never do.
   std::optional<bool> may_write(const Table& t);

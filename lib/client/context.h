@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "client/moment.h"
+#include "client/reads/moment.h"
 #include "env/identity.h"
 #include "env/limits.h"
 #include "meta/catalog.h"

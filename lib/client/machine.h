@@ -48,13 +48,13 @@
 #include <memory>
 #include <string>
 
-#include "client/calls.h"
-#include "client/catalog_fetcher.h"
+#include "client/links/calls.h"
+#include "client/links/catalog_fetcher.h"
 #include "client/context.h"
-#include "client/heartbeats.h"
-#include "client/links.h"
-#include "client/scans.h"
-#include "client/snapshots.h"
+#include "client/links/heartbeats.h"
+#include "client/links/links.h"
+#include "client/reads/scans.h"
+#include "client/reads/snapshots.h"
 #include "client/transactions.h"
 #include "env/machine.h"
 

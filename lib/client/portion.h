@@ -2,7 +2,7 @@
 // reads and answers about a megabyte in a step (I11). Only the last portion commits. The owner sees one answer.
 #pragma once
 #include "base/errors.h"
-#include "client/routing.h"
+#include "client/links/routing.h"
 
 namespace ndb::client {
 

@@ -8,7 +8,7 @@
 #include "client/filled_columns.h"
 #include "client/numbers.h"
 #include "meta/keys.h"
-#include "client/snapshot.h"
+#include "client/reads/snapshot.h"
 #include "store/ascii.h"
 #include "store/charset.h"
 #include "store/domain.h"

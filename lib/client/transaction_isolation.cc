@@ -1,6 +1,6 @@
 // What a Transaction does for its level of isolation: reads in a snapshot, range locks, and long waits for locks.
 #include "client/core.h"
-#include "client/snapshot.h"
+#include "client/reads/snapshot.h"
 #include "wire/range_lock.h"
 
 namespace ndb::client {

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "client/context.h"
-#include "client/gatherer.h"
-#include "client/write_plan.h"
-#include "client/links.h"
+#include "client/links/gatherer.h"
+#include "client/constraints/write_plan.h"
+#include "client/links/links.h"
 #include "client/portion.h"
-#include "client/search_batch.h"
+#include "client/constraints/search_batch.h"
 #include "wire/messages.h"
 
 namespace ndb::client {

@@ -1,7 +1,7 @@
 // Inserts that give way to a row with the same primary key, or with the same value in a unique index.
 #include "client/cluster.h"
 #include "client/numbers.h"
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 #include "meta/features.h"
 
 namespace ndb::client {

@@ -19,7 +19,7 @@
 // all its power is restored with the rows of the last durable epoch and the newest catalog, and the two must match.
 //
 // A job that is rolled back after it left copies in fragments that stay also goes through `settling` and `cleaning`
-// (meta/apply_reorg.cc).
+// (meta/apply/apply_reorg.cc).
 //
 // A failed report (memory full, copies differ) rolls the job back. Above the line a change of leader does, too, unless
 // the job was started with resume_on_failure (see the log entry LeaderStarts), and so does the loss of the last member

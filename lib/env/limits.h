@@ -97,7 +97,7 @@ inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops i
 inline constexpr std::size_t kSnapshotsMax = 1024;      // open at once; more are refused
 inline constexpr int kClientSnapshotsMax = 256;         // the same of one client
 inline constexpr Time kSnapshotOpening = 5 * kSecond;   // between the two calls that open one
-// Snapshots from a keeper (txn/keeper.h) count by their epochs.
+// Snapshots from a keeper (txn/reads/keeper.h) count by their epochs.
 inline constexpr std::size_t kHeldEpochsMax = 16384;
 inline constexpr std::size_t kClientEpochsMax = 4096;
 inline constexpr Time kHoldLasts = 10 * kSecond;  // without its keeper, or without its client's link
@@ -115,7 +115,7 @@ inline constexpr std::size_t kRedoBlockBytes = std::size_t{256} << 10;  // a blo
 inline constexpr std::size_t kRedoBlockBytesMax = kFrameBytesMax + kRedoBlockBytes;  // with one huge record in it
 inline constexpr std::size_t kRedoBufferBytesMax = std::size_t{64} << 20;  // appended, not written to the file yet
 inline constexpr std::size_t kRedoWriteBytes = std::size_t{1} << 20;       // written at once, without a flush
-// of a worker's ring and buffer, whichever is smaller (txn/redo_marks.h)
+// of a worker's ring and buffer, whichever is smaller (txn/redo/redo_marks.h)
 inline constexpr std::uint64_t kRedoUnderWayMax = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kRedoReserveMax = std::uint64_t{8} << 20;
 inline constexpr std::uint64_t kRedoAmpleMax = std::uint64_t{48} << 20;

@@ -1,6 +1,6 @@
 #include "follow/orders.h"
 
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "schema/change.h"
 
 namespace ndb::follow {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <span>
 
-#include "client/table_rules.h"
+#include "client/constraints/table_rules.h"
 #include "follow/local_writes.h"
 #include "follow/routes.h"
 

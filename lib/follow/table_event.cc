@@ -1,6 +1,6 @@
 #include "follow/table_event.h"
 
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 
 namespace ndb::follow {
 

@@ -1,6 +1,6 @@
 // Aggregates for an SQL engine, which uses them only where their result is that of reading the rows.
 #pragma once
-#include "client/aggregate.h"
+#include "client/reads/aggregate.h"
 #include "handler/transaction.h"
 
 namespace ndb::handler {

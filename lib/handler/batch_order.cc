@@ -1,7 +1,7 @@
 #include "handler/batch_order.h"
 
 #include "base/text.h"
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 
 namespace ndb::handler {
 namespace {

@@ -3,9 +3,9 @@
 #pragma once
 #include <memory>
 
-#include "client/lookups.h"
+#include "client/reads/lookups.h"
 #include "client/side_table.h"
-#include "client/snapshot.h"
+#include "client/reads/snapshot.h"
 
 namespace ndb::handler {
 

@@ -5,7 +5,7 @@
 //
 //   add(row) .. add(row)  ──▶  lock_added()  ──▶  forecast(row) or find(row) for each, without a round trip
 #pragma once
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 #include "handler/transaction.h"
 
 namespace ndb::handler {

@@ -1,6 +1,6 @@
 #include "handler/locked_lookups.h"
 
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 
 namespace ndb::handler {
 namespace {

@@ -1,4 +1,4 @@
-// Look-ups (client/lookups.h) that lock what a cursor would lock for each key, in a few round trips for all of them.
+// Look-ups (client/reads/lookups.h) that lock what a cursor would lock for each key, in a few round trips for all of them.
 #pragma once
 #include "handler/transaction.h"
 

@@ -1,6 +1,6 @@
 #include "handler/own_rows.h"
 
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 
 namespace ndb::handler {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 
 namespace ndb::handler {
 

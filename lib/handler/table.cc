@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "client/plan_flags.h"
+#include "client/constraints/plan_flags.h"
 #include "handler/row_source.h"
 
 namespace ndb::handler {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <set>
 
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 #include "meta/word_table.h"
 
 namespace ndb::handler {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "meta/catalog_codec.h"
-#include "meta/codec.h"
+#include "meta/codec/catalog_codec.h"
+#include "meta/codec/codec.h"
 #include "meta/features.h"
 
 namespace ndb::meta {

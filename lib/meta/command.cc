@@ -1,7 +1,7 @@
 #include "meta/command.h"
 
-#include "meta/catalog_codec.h"
-#include "meta/codec.h"
+#include "meta/codec/catalog_codec.h"
+#include "meta/codec/codec.h"
 
 namespace ndb::meta {
 namespace {

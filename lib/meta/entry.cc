@@ -1,7 +1,7 @@
 #include "meta/entry.h"
 
 #include "base/hash.h"
-#include "meta/codec.h"
+#include "meta/codec/codec.h"
 
 namespace ndb::meta {
 namespace {

@@ -18,7 +18,7 @@ inline constexpr std::uint8_t kLevelWithKeptBackups = 4;  // failed and removed 
 inline constexpr std::uint8_t kLevelWithPieces = 5;      // of large transactions (store/record.h)
 inline constexpr std::uint8_t kLevelWithoutCircles = 5;  // of foreign keys; below it, two alterations can close one
 
-inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/state_rest.h)
+inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/redo/state_rest.h)
 
 inline constexpr std::uint8_t kLevelWithRevisions = 7;  // of tables
 
@@ -52,7 +52,7 @@ inline constexpr std::uint8_t kLevelWithCounters = 10;         // of AUTO_INCREM
 inline constexpr std::uint8_t kLevelWithDatabaseDetails = 10;  // comments, and collations that only SQL servers have
 inline constexpr std::uint8_t kLevelWithSingleUserJobs = 10;   // the single user may begin alterations
 inline constexpr std::uint8_t kLevelWithIndexNamedSide = 10;   // its table yields the name to the side table
-inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/dropped_indexes.h
+inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/commit/dropped_indexes.h
 inline constexpr std::uint8_t kLevelWithAutomaticLimits = 10;  // of memory and tables, also for older texts
 inline constexpr std::uint8_t kLevelWithChanges = 10;  // one entry for a whole statement: ChangeTable, RenameTables
 inline constexpr std::uint8_t kLevelWithTableLocks = 10;

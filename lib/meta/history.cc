@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "meta/catalog.h"
-#include "meta/codec.h"
+#include "meta/codec/codec.h"
 #include "meta/members.h"
 
 namespace ndb::meta {

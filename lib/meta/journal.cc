@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "base/work.h"
 #include "meta/catalog.h"
-#include "meta/codec.h"
+#include "meta/codec/codec.h"
 
 namespace ndb::meta {
 

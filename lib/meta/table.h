@@ -172,7 +172,7 @@ struct Distribution {
 };
 
 // A unique index: a hidden table keyed by the indexed columns. A row that has a value in all of them has one index row;
-// a row with a null in one of them has none. Clients maintain it (lib/client/write_plan.h).
+// a row with a null in one of them has none. Clients maintain it (lib/client/constraints/write_plan.h).
 struct UniqueIndex {
   std::string name;
   std::vector<std::uint16_t> columns;     // in key order
@@ -328,7 +328,7 @@ struct Table {
   DiskPlacement disk{};
   std::vector<FullTextIndex> fulltext{};
 
-  // Even an insert has consequences or conditions (client/write_plan.h).
+  // Even an insert has consequences or conditions (client/constraints/write_plan.h).
   bool has_insert_rules() const {
     return !unique.empty() || !foreign.empty() || !checks.empty() || !copies.empty() || alteration.target ||
            !fulltext.empty() || has_global_index();

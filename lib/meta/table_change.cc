@@ -5,7 +5,7 @@
 #include <set>
 
 #include "base/text.h"
-#include "meta/codec.h"
+#include "meta/codec/codec.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/names.h"

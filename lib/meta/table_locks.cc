@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "meta/codec.h"
+#include "meta/codec/codec.h"
 #include "meta/names.h"
 
 namespace ndb::meta {

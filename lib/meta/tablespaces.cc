@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "meta/catalog.h"
-#include "meta/codec.h"
+#include "meta/codec/codec.h"
 #include "meta/names.h"
 
 namespace ndb::meta {

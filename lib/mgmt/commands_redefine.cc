@@ -1,6 +1,6 @@
 // Another definition for a table: its plan, and a start that is checked against the nodes' memory.
 #include "base/text.h"
-#include "client/checks.h"
+#include "client/constraints/checks.h"
 #include "meta/recent.h"
 #include "mgmt/commands.h"
 #include "mgmt/disk_plans.h"

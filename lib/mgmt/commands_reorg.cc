@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "meta/members.h"
 #include "mgmt/commands.h"
 #include "mgmt/report.h"

@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "client/row_pass.h"
+#include "client/constraints/row_pass.h"
 
 namespace ndb::mgmt {
 

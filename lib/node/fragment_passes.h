@@ -1,4 +1,4 @@
-// A worker's part of the passes of alterations (client/row_pass.h): the fragments whose primary it has, one after the
+// A worker's part of the passes of alterations (client/constraints/row_pass.h): the fragments whose primary it has, one after the
 // other. It scans their keys in place, runs the batches as transactions of its own, and reports to the management
 // servers, one of which ends the pass. A fragment's new primary begins it again.
 //
@@ -6,7 +6,7 @@
 #pragma once
 #include <map>
 
-#include "client/row_pass.h"
+#include "client/constraints/row_pass.h"
 #include "node/own_transactions.h"
 #include "reorg/pace.h"
 

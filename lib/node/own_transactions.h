@@ -1,4 +1,4 @@
-// Runs the transactions of passes (client/pass_batch.h) at this worker's own coordinator, without a link in between.
+// Runs the transactions of passes (client/constraints/pass_batch.h) at this worker's own coordinator, without a link in between.
 // They are ordinary transactions, so failovers, reorganisations, epochs and snapshots treat them like those of clients.
 #pragma once
 #include <functional>
@@ -6,7 +6,7 @@
 #include <memory>
 #include <optional>
 
-#include "client/pass_batch.h"
+#include "client/constraints/pass_batch.h"
 #include "client/portion.h"
 #include "txn/worker.h"
 

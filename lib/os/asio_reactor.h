@@ -7,7 +7,7 @@
 //    waits for its own pipe of signals in this way.
 //  * AskOnce. After the last handler, poll() asks the system for more until there is nothing. Once a turn is enough.
 //
-// Both use boost::asio::detail as versions 1.81 and 1.83 have it. tests/unit/os_reactor_test.cc counts the calls,
+// Both use boost::asio::detail as versions 1.81 and 1.83 have it. tests/unit/os/os_reactor_test.cc counts the calls,
 // so that another version of Boost cannot change them unnoticed.
 #pragma once
 #include <atomic>

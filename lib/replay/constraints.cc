@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "client/retry.h"
-#include "client/table_rules.h"
+#include "client/constraints/table_rules.h"
 
 namespace ndb::restore {
 

@@ -1,7 +1,7 @@
 #include "schema/executor.h"
 
 #include "client/side_table.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "schema/steps.h"
 
 namespace ndb::schema {

@@ -1,7 +1,7 @@
 #include "schema/steps.h"
 
 #include "base/text.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 
 namespace ndb::schema {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "client/range_of_filter.h"
+#include "client/reads/range_of_filter.h"
 #include "sql/ddl/column_type.h"
 #include "sql/convert.h"
 #include "sql/exact.h"

@@ -9,7 +9,7 @@
 // So SQLite evaluates all else itself: expressions, HAVING, ORDER BY, LIMIT, and the result of no rows. A SELECT stays
 // as it is if the order of the rows could show in its result: it has a bare column, group_concat() or a sum of DOUBLEs.
 #pragma once
-#include "client/aggregate.h"
+#include "client/reads/aggregate.h"
 #include "sql/where_filter.h"
 
 namespace ndb::sql {

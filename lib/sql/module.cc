@@ -17,7 +17,7 @@
 #include "sql/text_conditions.h"
 #include "sql/tokens.h"
 #include "base/text.h"
-#include "client/unique_key.h"
+#include "client/constraints/unique_key.h"
 
 namespace ndb::sql {
 

@@ -6,7 +6,7 @@
 // columns, # and a bit for each that it reads follow, in hexadecimal; for the rows of an UPDATE, a !. For people, a
 // range of an ordered index has its name and conditions in front: "by_age (age>?) [>2 #5]".
 #pragma once
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 #include "handler/table.h"
 #include "sql/state.h"
 

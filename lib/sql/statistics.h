@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 
 namespace ndb::sql {
 

@@ -7,7 +7,7 @@ namespace ndb::store {
 
 struct CounterRow {
   std::uint64_t ceiling = 0;  // no number from here on has been given out
-  // The grant: only this holder (txn/counters.h) gives out the numbers [from, ceiling). 0 = there is none.
+  // The grant: only this holder (txn/commit/counters.h) gives out the numbers [from, ceiling). 0 = there is none.
   std::uint64_t holder = 0, from = 0;
 
   static std::string key() { return side_key(0, 0); }

@@ -25,7 +25,7 @@ class DataFiles {
     Bytes bytes{};  // of a read; valid until the next take()
   };
 
-  // As txn/disk_tags.h has them, with a bit of its own.
+  // As txn/redo/disk_tags.h has them, with a bit of its own.
   static constexpr std::uint64_t kWakeBit = std::uint64_t{1} << 60;
   static constexpr std::uint64_t wake_tag(WorkerId worker) {
     return std::uint64_t{1} << 63 | kWakeBit | std::uint64_t{worker} << 48;

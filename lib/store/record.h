@@ -67,7 +67,7 @@ inline bool next_record(Bytes& rest, RecordHead* h, Bytes* body) {
   return true;
 }
 
-// Of a run of records that complete the state of a replica (txn/state_rest.h); 0 if it holds anything else.
+// Of a run of records that complete the state of a replica (txn/redo/state_rest.h); 0 if it holds anything else.
 inline std::size_t count_state_records(Bytes records) {
   std::size_t n = 0;
   Bytes body;

@@ -13,7 +13,7 @@
 #include "engine/memory.h"
 #include "wire/inspection.h"
 #include "txn/node_memory.h"
-#include "txn/traffic_meter.h"
+#include "txn/monitoring/traffic_meter.h"
 #include "wire/messages.h"
 
 namespace ndb::txn {

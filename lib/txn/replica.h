@@ -18,10 +18,10 @@
 
 #include "meta/catalog.h"
 #include "engine/fragment.h"
-#include "txn/fragment_counters.h"
+#include "txn/monitoring/fragment_counters.h"
 #include "txn/outcomes.h"
 #include "txn/record.h"
-#include "txn/state_rest.h"
+#include "txn/redo/state_rest.h"
 #include "txn/stream_buffer.h"
 #include "txn/txn_map.h"
 

@@ -102,11 +102,11 @@ enum class Type : std::uint16_t {
   row_offered,       // u64 request, the image or nothing
   disk_pressure,     // u8 0: the sender's data files do not keep up
   // --- between all workers
-  view_note = 120,  // u64 the sender's view, u64 a view that it waits for, or 0 (txn/dropped_indexes.h)
-  round,            // txn/keeper.h
+  view_note = 120,  // u64 the sender's view, u64 a view that it waits for, or 0 (txn/commit/dropped_indexes.h)
+  round,            // txn/reads/keeper.h
   round_answer,
   holds,
-  waits,  // txn/deadlocks.h
+  waits,  // txn/locks/deadlocks.h
   waits_wanted,
   wait_broken,
   // --- client -> data node: wire/client_names.h
@@ -338,7 +338,7 @@ enum class Op : std::uint8_t {
   remove = 8,   // no_such_row when there is none
 };
 enum OperationFlags : std::uint8_t {
-  kPlanned = 1,   // this transaction also does what follows from the write (client/write_plan.h)
+  kPlanned = 1,   // this transaction also does what follows from the write (client/constraints/write_plan.h)
   kNoWait = 2,    // a row that others have locked gives lock_timeout at once; an insert then fails, a read does not
   kIfExists = 4,  // removing a row that is not there is no error
   kFollows = 8,   // a write that begins when the other operations of its request have their locks

@@ -1,5 +1,5 @@
 // The changes of a column's type that the cluster makes exactly as MariaDB's copy would. Each kind on this list is
-// compared with InnoDB by tests/cli/conversions.py; any other one takes the copy.
+// compared with InnoDB by tests/engine/conversions.py; any other one takes the copy.
 #pragma once
 #include "server.h"
 

@@ -1,7 +1,7 @@
 #include "partition_move.h"
 
 #include "errors.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "meta/names.h"
 #include "partition_definition.h"
 #include "partitions.h"

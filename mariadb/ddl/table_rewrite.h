@@ -1,5 +1,5 @@
 // A statement that fills or empties a table in place: CREATE TABLE .. SELECT, DROP PARTITION or TRUNCATE PARTITION.
-// Until its end, other clients wait. Snapshots from before its end cannot read the table (txn/complete_tables.h).
+// Until its end, other clients wait. Snapshots from before its end cannot read the table (txn/reads/complete_tables.h).
 #pragma once
 #include "server.h"
 

@@ -1,6 +1,6 @@
 #include "without_copy.h"
 
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "partitions.h"
 #include "row_conversion.h"
 #include "schema_client.h"

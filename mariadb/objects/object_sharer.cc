@@ -4,7 +4,7 @@
 #include "connections.h"
 #include "database_folders.h"
 #include "local_tables.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "meta/features.h"
 #include "os/files.h"
 

@@ -2,7 +2,7 @@
 
 #include <random>
 
-#include "client/aggregate.h"
+#include "client/reads/aggregate.h"
 #include "client/retry.h"
 #include "connections.h"
 #include "meta/names.h"

@@ -10,7 +10,7 @@
 #include <sql_select.h>
 
 #include "binding.h"
-#include "client/aggregate.h"
+#include "client/reads/aggregate.h"
 
 namespace ndb::mariadb {
 

@@ -1,6 +1,6 @@
 #include "pushdown.h"
 
-#include "client/range_of_filter.h"
+#include "client/reads/range_of_filter.h"
 #include "constants.h"
 #include "expressions.h"
 #include "store/calendar.h"

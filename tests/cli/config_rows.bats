@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Every row of tests/fixtures/config-rows.txt given to the programs: what ndb-config check says, and that ndb-mgmd does
-# not begin with a bad file. (What a running server says of them: tests/unit/mgmt_config_rows_test.cc.)
+# not begin with a bad file. (What a running server says of them: tests/unit/mgmt/mgmt_config_rows_test.cc.)
 load cluster.bash
 
 setup_file() {

@@ -154,7 +154,7 @@ setup() {
   until_true grep -q '"who":"sneak".*drop table' "$DIR/ndb_10_audit.log"
 }
 
-# tests/unit/mgmt_turns_test.cc checks the order of the answers, in virtual time.
+# tests/unit/mgmt/mgmt_turns_test.cc checks the order of the answers, in virtual time.
 @test "a monitor's costly requests do not hold up an operator" {
   seq 60 | sed 's/.*/CREATE TABLE many& (id INT PRIMARY KEY);/' | ndb-sql
   python3 -B "$BATS_TEST_DIRNAME/intruder.py" nag "$PORT" "$CA/monitor" >"$DIR/nag.out" 3>&- &

@@ -1,6 +1,6 @@
 // Aggregates: any bytes as a client's request and as a data node's groups, and any text as a SELECT.
 // Input: a byte for the length of the aggregation, the aggregation, and the groups.
-#include "../unit/store_tables.h"
+#include "../unit/store/store_tables.h"
 #include "base/check.h"
 #include "sql/select_parts.h"
 #include "store/groups.h"

@@ -1,5 +1,5 @@
 // Any bytes as an SQL server's file `ndb_backlog`. What can be read is written, and read again unchanged.
-#include "../../mariadb/backlog_file.h"
+#include "../../mariadb/catalog/backlog_file.h"
 #include "base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -6,7 +6,7 @@
 #define CHECK(condition) NDB_CHECK(condition)
 #define REQUIRE(condition) NDB_CHECK(condition)
 #define REQUIRE_FALSE(condition) NDB_CHECK(!(condition))
-#include "../unit/txn_world.h"
+#include "../unit/txn/txn_world.h"
 
 using namespace ndb;
 

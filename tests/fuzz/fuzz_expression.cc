@@ -1,5 +1,5 @@
 // Any bytes as an expression, a filter and a patch; and as a pattern of LIKE, behind a byte for its length, and a text.
-#include "../unit/store_tables.h"
+#include "../unit/store/store_tables.h"
 #include "base/check.h"
 #include "store/filter.h"
 #include "store/like.h"

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "txn/intervals.h"
+#include "txn/locks/intervals.h"
 #include "wire/range_lock.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "base/text.h"
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 #include "sim/alteration.h"
 #include "sql/ddl/definition.h"
 

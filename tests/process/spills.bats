@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Rows that are many times larger than the redo log (lib/txn/spills.h).
+# Rows that are many times larger than the redo log (lib/txn/redo/spills.h).
 
 setup() {
   load ../cli/cluster

@@ -1,4 +1,4 @@
-// Records random metadata logs with the rules of one release, for tests/unit/log_recorded_test.cc. It is compiled with
+// Records random metadata logs with the rules of one release, for tests/unit/log/log_recorded_test.cc. It is compiled with
 // that release's sources in $S, its random commands, and its libraries in $B:
 //
 //   g++ -std=c++20 -I$S/lib -I$S/tests -Itests tests/release/record_log.cc tests/sim/rare_command.cc

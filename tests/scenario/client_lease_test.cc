@@ -1,6 +1,6 @@
 // Clients that hang, and clients that only look as if they did.
 #include "blocking_client.h"
-#include "client/snapshot.h"
+#include "client/reads/snapshot.h"
 
 using namespace ndb;
 using namespace ndb::simtest;

@@ -1,7 +1,7 @@
 // Scans that name their columns, against real nodes.
 #include "blocking_client.h"
-#include "client/index_range.h"
-#include "client/snapshot.h"
+#include "client/reads/index_range.h"
+#include "client/reads/snapshot.h"
 #include "store/filter.h"
 
 using namespace ndb;

@@ -2,8 +2,8 @@
 #include <deque>
 
 #include "blocking_client.h"
-#include "client/index_range.h"
-#include "client/snapshot.h"
+#include "client/reads/index_range.h"
+#include "client/reads/snapshot.h"
 
 namespace ndb::simtest::isolation_story {
 

@@ -1,7 +1,7 @@
 // An operator lists and ends transactions while they run.
 #include "blocking_client.h"
 #include "client/inspection.h"
-#include "client/snapshot.h"
+#include "client/reads/snapshot.h"
 #include "view/activity.h"
 
 using namespace ndb;

@@ -1,6 +1,6 @@
 // The order in which one request takes its locks, unlocking, and reads among many own writes.
 #include "blocking_client.h"
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 
 using namespace ndb;
 using namespace ndb::simtest;

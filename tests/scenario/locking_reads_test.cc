@@ -1,6 +1,6 @@
 // FOR UPDATE and FOR SHARE, with NOWAIT and SKIP LOCKED, against real nodes.
 #include "blocking_client.h"
-#include "client/index_range.h"
+#include "client/reads/index_range.h"
 #include "handler/scan.h"
 #include "store/filter.h"
 

@@ -1,8 +1,8 @@
 // Joins, subqueries and IN lists against real nodes: SQLite's own answers, in few requests to few fragments.
 #include "blocking_client.h"
 #include "base/text.h"
-#include "client/index_range.h"
-#include "client/lookups.h"
+#include "client/reads/index_range.h"
+#include "client/reads/lookups.h"
 
 using namespace ndb;
 using namespace ndb::simtest;

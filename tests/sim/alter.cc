@@ -6,7 +6,7 @@
 //   * a statement changes a definition in one step, whenever its requester dies, and old rows get new defaults (I19)
 //   * a snapshot shows all rows of a rebuilt table or a new index, or fails (I15)
 #include "alteration.h"
-#include "client/table_rules.h"
+#include "client/constraints/table_rules.h"
 #include "detours.h"
 #include "management.h"
 #include "schema/change.h"

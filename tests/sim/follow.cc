@@ -3,7 +3,7 @@
 // Law: in the end, the two have the same databases, definitions, identities and rows. If they write to each other, a
 // conflict is resolved by what it asks for.
 #include "alteration.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "random_changes.h"
 #include "store/text.h"
 

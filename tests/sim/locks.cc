@@ -10,7 +10,7 @@
 #include "alteration.h"
 #include "lock_owner.h"
 #include "management.h"
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "sql/ddl/definition.h"
 #include "staying_rows.h"
 

@@ -2,7 +2,7 @@
 
 #include <numeric>
 
-#include "meta/apply_rules.h"
+#include "meta/apply/apply_rules.h"
 #include "meta/names.h"
 #include "store/row_converter.h"
 #include "store/text.h"

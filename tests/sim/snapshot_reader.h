@@ -13,7 +13,7 @@
 #include <set>
 #include <string>
 
-#include "client/table_rules.h"
+#include "client/constraints/table_rules.h"
 #include "cluster_run.h"
 
 namespace ndb::simtest {

@@ -1,0 +1,109 @@
+#include "client/reads/snapshot.h"
+
+#include "client/core.h"
+#include "client/side_table.h"
+
+namespace ndb::client {
+
+namespace {
+Failure snapshot_is_closed() { return {Error::txn_aborted, "the snapshot is closed"}; }
+}  // namespace
+
+Snapshot Cluster::snapshot_on_demand() {
+  Snapshot s;
+  s.core_ = core_;
+  return s;
+}
+
+Result<Snapshot> Cluster::snapshot() {
+  Snapshot s = snapshot_on_demand();
+  if (Failure f = s.fix()) return f;
+  return s;
+}
+
+Failure Snapshot::fix() {
+  if (!open()) return snapshot_is_closed();
+  if (id_ != 0) return {};
+  Failure failure{Error::cancelled, {}};
+  core_->exchange([&](ClientMachine& m) { core_->name_user(m.snapshots().user(id_ = m.snapshots().open())); }, true,
+                  [&] {
+                    const Snapshots& all = core_->machine().snapshots();
+                    if (all.opening(id_)) return false;
+                    failure = all.failure(id_);
+                    number_ = all.number(id_);
+                    epoch_ = failure ? 0 : all.epoch(id_);
+                    return true;
+                  });
+  if (failure) core_->with([&](ClientMachine& m) { m.snapshots().close(std::exchange(id_, 0)); });
+  return failure;
+}
+
+Snapshot& Snapshot::operator=(Snapshot&& other) noexcept {
+  if (this == &other) return *this;
+  close();
+  core_ = std::move(other.core_);
+  id_ = other.id_;
+  number_ = other.number_;
+  epoch_ = other.epoch_;
+  return *this;
+}
+
+void Snapshot::close() {
+  if (core_ != nullptr && id_ != 0 && !core_->inherited())
+    detail::unless_broken([&] { core_->with([&](ClientMachine& m) { m.snapshots().close(id_); }); });
+  core_.reset();
+}
+
+Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<const std::string> keys) {
+  if (Failure f = fix()) return f;
+  std::vector<Snapshots::Key> hashed;
+  hashed.reserve(keys.size());
+  for (const std::string& key : keys) {
+    if (!t.shape().valid_key(key)) return {Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"};
+    hashed.push_back({t.shape().hash(key), key});
+  }
+  ReadId id = 0;
+  std::optional<Result<Snapshots::Images>> images;
+  core_->exchange([&](ClientMachine& m) { id = m.snapshots().read(id_, t.id(), std::move(hashed)); }, true,
+                  [&] {
+                    Snapshots& all = core_->machine().snapshots();
+                    if (!images && all.answered(id)) images = all.take(id);
+                    return images.has_value();
+                  });
+  if (!images) core_->with([&](ClientMachine& m) { m.snapshots().cancel(id); });
+  return std::move(images).value_or(Error::cancelled);
+}
+
+Result<bool> Snapshot::read_key(const Table& t, Bytes key, std::string* image) {
+  const std::string only(key);
+  auto images = read_keys(t, {&only, 1});
+  if (!images) return images.failure();
+  if (images->front().empty()) return false;
+  *image = std::move(images->front());
+  return true;
+}
+
+Result<bool> Snapshot::read(const Table& t, Values key, std::string* image) {
+  Writer encoded;
+  if (const Error e = t.shape().encode_key(key, encoded); e != Error::ok) return e;
+  return read_key(t, encoded.view(), image);
+}
+
+Result<Scan> Snapshot::scan(const Table& t, ScanOptions options) {
+  if (Failure f = fix()) return f;
+  options.snapshot = number_;
+  return Cluster(core_).scan(t, std::move(options));
+}
+
+Result<std::uint64_t> Snapshot::count(const Table& t, std::string filter) {
+  if (Failure f = fix()) return f;
+  return Cluster(core_).count_rows(t, {.filter = std::move(filter), .snapshot = number_});
+}
+
+Failure Snapshot::read_value(const Table& t, const Value& value, const std::function<void(Bytes)>& take) {
+  if (Failure f = fix()) return f;
+  Cluster cluster(core_);
+  return SideTable(cluster, t).read(value, take, *this);
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,136 @@
+// A client's snapshots: it gets them from a keeper, reads rows by key in them, and closes them. A scan names its
+// snapshot in ScanOptions. Below meta::kLevelWithIsolation it opens them at every worker itself (txn/reads/snapshots.h).
+//
+//   SnapshotId s = m.snapshots().open();
+//   ... until !opening(s); if failure(s), only close(s) is left ...
+//   ReadId r = m.snapshots().read(s, table, {{hash, key}});
+//   ... until answered(r) ...
+//   auto images = m.snapshots().take(r);
+//
+// Opening is repeated while errors are temporary, until the client's deadline. A snapshot that a worker has given up
+// is never opened again: that would be another moment.
+#pragma once
+#include <map>
+#include <set>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/reads/keeper_link.h"
+#include "wire/snapshot.h"
+
+namespace ndb::client {
+
+using SnapshotId = std::uint64_t;  // 0 = none
+using ReadId = std::uint64_t;
+
+class Snapshots {
+ public:
+  struct Key {
+    std::uint64_t hash = 0;
+    std::string bytes;
+  };
+  using Images = std::vector<std::string>;  // one for each key; empty = there was no such row
+
+  Snapshots(Context& context, Links& links, Calls& calls) : context_(context), links_(links), calls_(calls) {}
+
+  // ---- for the owner of the machine
+  SnapshotId open();
+  wire::SqlUser& user(SnapshotId id) { return all_.at(id).user; }
+  bool opening(SnapshotId id) const { return all_.at(id).stage < Stage::open; }
+  const Failure& failure(SnapshotId id) const { return all_.at(id).failure; }  // why it could not be opened
+  void close(SnapshotId id);                                                   // at any time
+  // REQUIRES for these three: it is open.
+  Epoch epoch(SnapshotId id) const { return all_.at(id).epoch; }
+  std::uint64_t number(SnapshotId id) const { return all_.at(id).number; }  // for ScanOptions::snapshot
+  std::shared_ptr<const Moment> moment(std::uint64_t number) const { return context_.moment(number); }
+  ReadId read(SnapshotId id, TableId table, std::vector<Key> keys);
+  bool answered(ReadId id) const { return reads_.at(id).parts.empty(); }
+  Result<Images> take(ReadId id);  // ends it. REQUIRES: answered(id)
+  void cancel(ReadId id);          // at any time
+
+  // ---- for the machine
+  bool busy() const { return busy_; }
+  Time due() const { return keeper_.due(); }  // for a flush(), even if it is not busy
+  bool wants_flush() const { return fresh_; }
+  void flush(Time now, env::Outbox& out);
+  Epoch least_epoch() const { return least_epoch_; }  // that the client's frames must carry from now on
+
+ private:
+  enum class Stage : std::uint8_t {
+    pausing,
+    beginning,  // at every worker,
+    fixing,     // in two calls
+    queued,     // for the next call to the keeper
+    asked,
+    granted,  // the catalog of its view has not arrived yet
+    open,
+    failed
+  };
+  struct Member {  // a worker
+    NodeId node = 0;
+    WorkerId worker = 0;
+    CallId call = 0;  // 0 = none in flight
+  };
+  struct Retries {
+    Time deadline = 0, next_try = 0;
+    int attempts = 0;
+  };
+  struct Snapshot {
+    Stage stage = Stage::pausing;
+    std::uint64_t number = 0;  // of this attempt
+    Epoch epoch = 0;
+    View view = 0;  // 0: it is not from a keeper
+    std::shared_ptr<const Routing> routing;
+    std::vector<Member> members;
+    Retries retries;
+    Time reached_at = 0;  // since then some node has been out of reach
+    Time opened_at = 0;
+    wire::SqlUser user;
+    Failure failure;
+  };
+  struct Part {  // the keys of a read that one fragment has
+    FragmentId fragment = 0;
+    Member member;
+    std::vector<std::size_t> keys{};
+    std::size_t done = 0;
+    Retries retries{};
+  };
+  struct Read {
+    std::uint64_t number = 0;
+    std::shared_ptr<const Moment> moment;  // null: it is not from a keeper
+    TableId table = 0;
+    std::vector<Key> keys;
+    Images images;
+    std::vector<Part> parts;  // that are not complete
+    Failure failure;
+  };
+
+  Failure advance(Snapshot& s, Time now, env::Outbox& out);
+  Failure begin(Snapshot& s, Time now, env::Outbox& out);
+  void talk_to_keeper(Time now, env::Outbox& out);
+  void name_users(Time now, env::Outbox& out);
+  Failure await_catalog(Snapshot& s, Time now);
+  void attempt_failed(Snapshot& s, Failure f, Time now);
+  void release(Snapshot& s);
+  Failure advance(Read& r, Part& p, Time now);
+  Failure ask(const Read& r, Part& p);
+  CallId call(const Member& m, const wire::SnapshotCall& head, Bytes rest = {});
+  bool pause(Retries& retries, Time now);  // false: the deadline has passed
+
+  Context& context_;
+  Links& links_;
+  Calls& calls_;
+  KeeperLink keeper_{context_, links_, calls_};
+  std::map<SnapshotId, Snapshot> all_;
+  std::set<SnapshotId> opening_;
+  std::map<ReadId, Read> reads_;
+  std::vector<CallId> ending_;
+  std::uint64_t last_ = 0;  // of ids and numbers
+  Epoch least_epoch_ = 0;
+  Time named_with_ = 0;  // the list of that time
+  bool busy_ = false, fresh_ = false;
+};
+
+}  // namespace ndb::client

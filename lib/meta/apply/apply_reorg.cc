@@ -1,0 +1,353 @@
+// The log entries of a reorganisation. A job takes its tables through the phases in lots, with one entry a phase for
+// all tables of the lot. `switched` is the commit point of a lot: before it one entry rolls the lot back, after it the
+// lot can only go forward. When rows were copied into fragments that stay (the tables leave a group), a rollback takes
+// the tables through `settling` and `cleaning` with the old distribution as the new one, which removes the copies.
+//
+//   waiting --ContinueReorg--> a lot moves --AdvanceReorg, seven times--> between two lots --ContinueReorg--> ..
+//                                                                         no table is left: done
+#include "base/probe.h"
+#include "base/text.h"
+#include "meta/apply/apply_rules.h"
+
+namespace ndb::meta::rules {
+namespace {
+
+// The phase that follows; none after the last.
+Phase successor(Phase p) {
+  return p == Phase::cleaning ? Phase::none : static_cast<Phase>(static_cast<std::uint8_t>(p) + 1);
+}
+
+// The active job with this id, or why there is none.
+Result<Job*> active(Catalog& c, std::uint64_t id) {
+  auto i = c.jobs.find(id);
+  if (i == c.jobs.end()) return Failure{Error::no_such_job, fmt::format("no such job: {}", id)};
+  Job& j = i->second;
+  if (!j.active()) {
+    return Failure{Error::no_such_job,
+                   fmt::format("job {} (table \"{}\") does not run any more: it is {}{}{}", id, j.table_name,
+                               name_of(j.state), j.detail.empty() ? "" : ", ", j.detail)};
+  }
+  return &j;
+}
+
+// Whether rows may have been written, as copies, to fragments that stay when the table is rolled back: only when a
+// fragment that owns buckets already was to receive more. New fragments are dropped as a whole.
+bool leaves_copies(const Distribution& d) {
+  if (d.phase <= Phase::prepare) return false;
+  std::vector<bool> owns(d.groups.size());
+  for (const FragmentId f : d.map) owns[f] = true;
+  for (std::uint32_t b = 0; b < d.map.size(); b++) {
+    if (d.next[b] != d.map[b] && owns[d.next[b]]) return true;
+  }
+  return false;
+}
+
+// The new distribution becomes the only one. A fragment without a bucket is gone.
+void finish(Distribution* d) {
+  d->map = std::move(d->next);
+  d->next.clear();
+  d->phase = Phase::none;
+  d->steps.clear();
+  std::vector<bool> owns(d->groups.size());
+  for (const FragmentId f : d->map) owns[f] = true;
+  for (std::size_t f = 0; f < d->groups.size(); f++) {
+    if (!owns[f]) d->groups[f] = kNoGroup;
+  }
+}
+
+void end(Job* j) {
+  j->tables.clear();
+  j->queue = {};
+  j->phase = Phase::none;
+  j->undoing = false;
+  j->pace = {};
+  j->state = j->error == Error::ok ? JobState::done : JobState::rolled_back;
+}
+
+// In all that planned_distribution() looks at. Most tables do, and a plan takes several passes over the buckets.
+bool lie_alike(const Catalog& c, const Table& a, const Table& b) {
+  const Distribution &x = a.distribution, &y = b.distribution;
+  return a.purpose == b.purpose && a.balance == b.balance && x.groups == y.groups && x.map == y.map &&
+         x.next == y.next && stays_with_other_rows(c, a) == stays_with_other_rows(c, b);
+}
+
+Result<Distribution> same_plan(const Table& t, const Table& planned) {
+  Distribution d = t.distribution;
+  d.groups = planned.distribution.groups;
+  d.next = planned.distribution.next;
+  return d;
+}
+
+// Takes the next lot from the job's queue and plans it; tables that need no move any more are skipped.
+Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
+  std::erase_if(j->drain, [&](GroupId g) { return c.group(g) == nullptr; });  // dropped while the job waited
+  std::vector<Table> lot;
+  const Table* previous = nullptr;  // of the lot, before its move
+  std::size_t fragments = 0;
+  while (!j->queue.empty() && lot.size() < limits::kLotTables) {
+    const Table* t = c.table(j->queue[0]);
+    if (fragments > limits::kFragmentsTogether - limits::kFragmentsMax) break;
+    j->queue.pop();
+    if (t == nullptr) {  // dropped meanwhile
+      j->total--;
+      continue;
+    }
+    auto planned = previous != nullptr && lie_alike(c, *previous, *t)
+                       ? same_plan(*t, lot.back())
+                       : planned_distribution(c, *t, j->drain, j->spread);
+    if (!planned) return planned.failure();
+    if (planned->next.empty()) {
+      j->moved++;
+      continue;
+    }
+    Table moving = *t;
+    moving.distribution = std::move(*planned);
+    moving.distribution.phase = Phase::prepare;
+    moving.distribution.steps = {{now, Phase::prepare}};
+    fragments += moving.distribution.groups.size();
+    lot.push_back(std::move(moving));
+    previous = t;
+  }
+  return lot;
+}
+
+void begin(Change& change, Job* j, std::vector<Table> lot) {
+  j->state = JobState::running;
+  j->leader_number = change.c.leader_number;
+  j->tables.clear();
+  for (Table& t : lot) {
+    j->tables.push_back(t.id);
+    change.table(std::move(t));
+  }
+  j->phase = lot.empty() ? Phase::none : Phase::prepare;
+  if (lot.empty()) end(j);
+}
+
+// An active job that already moves all of these tables as requested; nullptr: none.
+const Job* job_that_does(const Catalog& c, std::vector<TableId> ids, const std::vector<GroupId>& drain) {
+  if (!std::ranges::is_sorted(ids)) std::ranges::sort(ids);
+  for (const auto& [id, j] : c.jobs) {
+    if (!j.active() || j.alters() || j.error != Error::ok || j.drain != drain) continue;
+    std::vector<TableId> its = j.tables;
+    for (std::size_t i = 0; i < j.queue.size(); i++) its.push_back(j.queue[i]);
+    if (!std::ranges::is_sorted(its)) std::ranges::sort(its);
+    if (std::ranges::includes(its, ids)) return &j;
+  }
+  return nullptr;
+}
+
+CommandResult start_moves(Change& change, const StartReorg& x) {
+  Catalog& c = change.c;
+  auto tables = tables_to_move(c, x.tables, x.drain, x.spread);
+  if (!tables) return refuse(tables.failure());
+  std::vector<TableId> ids = std::move(*tables);
+  if (ids.empty()) {
+    return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",
+                                                            c.table(x.tables[0])->name)
+                                              : std::string("all tables use all node groups as asked already"));
+  }
+  if (const Job* j = job_that_does(c, ids, x.drain))
+    return nothing_to_do(fmt::format("job {} does that", j->id), {j->id});
+  const auto waiting =
+      std::count_if(c.jobs.begin(), c.jobs.end(), [](const auto& j) { return j.second.state == JobState::waiting; });
+  if (waiting >= limits::kJobsWaitingMax)
+    return refuse(Error::schema_busy,
+                  fmt::format("{} reorganisations wait already; wait for one, or cancel it", waiting));
+  Job j;
+  j.id = c.next_job;
+  j.total = static_cast<std::uint32_t>(ids.size());
+  j.table_name = c.table(ids.front())->name;
+  j.queue = TableQueue(std::move(ids));
+  j.drain = x.drain;
+  if (c.feature_level >= kLevelWithWorkerSpread) j.spread = x.drain.empty() ? x.spread : Spread::only_groups;
+  j.resume_on_failure = x.resume_on_failure;
+  j.started_s = x.now_s;
+  j.rows_to_move = x.rows_to_move;
+  j.pace = x.pace;
+  if (c.next_job_to_run() == nullptr) {
+    auto lot = next_lot(c, change.index, &j);
+    if (!lot) return refuse(lot.failure());
+    begin(change, &j, std::move(*lot));
+  }
+  c.next_job++;
+  const std::uint64_t id = j.id;
+  c.jobs[id] = std::move(j);
+  forget_old_jobs(c);
+  change.changed();
+  return done({id});
+}
+
+}  // namespace
+
+void forget_old_jobs(Catalog& c) {
+  for (auto i = c.jobs.begin(); c.jobs.size() > limits::kJobsKept && i != c.jobs.end();) {
+    i = i->second.active() ? std::next(i) : c.jobs.erase(i);
+  }
+}
+
+void roll_back(Change& change, std::uint64_t job, Error error, std::string detail) {
+  Job& j = change.c.jobs.at(job);
+  NDB_CHECK(j.active() && !past_commit_point(j.phase));
+  j.error = error == Error::ok ? Error::cancelled : error;
+  j.detail = std::move(detail);
+  std::vector<TableId> copied;
+  for (const TableId id : j.tables) {
+    const Table* now = change.c.table(id);
+    NDB_CHECK(now != nullptr);
+    Table t = *now;
+    Distribution& d = t.distribution;
+    const bool copies = leaves_copies(d);
+    d.groups.resize(old_fragments(d));
+    if (copies) {
+      copied.push_back(id);
+      d.next = d.map;
+      d.phase = Phase::settling;
+      d.steps.push_back({change.index, Phase::settling});
+    } else {
+      d.next.clear();
+      d.phase = Phase::none;
+      d.steps.clear();
+    }
+    change.table(std::move(t));
+  }
+  change.changed();
+  if (copied.empty()) return end(&j);
+  j.tables = std::move(copied);
+  j.queue = {};
+  j.phase = Phase::settling;
+  j.undoing = true;
+  j.pace.paused = false;
+}
+
+void give_up_lost_copies(Change& change, bool resumed_too) {
+  const Group* lost = lost_target(change.c);
+  if (lost == nullptr) return;
+  const Job& job = *change.c.running_job();
+  if (job.resume_on_failure && !resumed_too) return;
+  NDB_PROBE("meta.target_group_lost");
+  roll_back(change, job.id, Error::node_failure, lost_target_text(*lost));
+}
+
+// No transaction of an earlier phase is left: all nodes have restarted.
+void copy_again(Change& change, std::uint64_t job) {
+  Job& j = change.c.jobs.at(job);
+  NDB_CHECK(j.state == JobState::running && !past_commit_point(j.phase));
+  j.leader_number = change.c.leader_number;
+  if (j.phase < Phase::copying) return;
+  j.phase = Phase::copying;
+  for (const TableId id : j.tables) {
+    const Table* now = change.c.table(id);
+    NDB_CHECK(now != nullptr);
+    Table t = *now;
+    t.distribution.phase = Phase::copying;
+    t.distribution.steps = {t.distribution.steps.front(),
+                            {change.index, Phase::copying}};  // the new fragments keep their first view
+    change.table(std::move(t));
+  }
+}
+
+CommandResult run(Change& change, const StartReorg& x) {
+  const CommandResult moves = start_moves(change, x);
+  if (moves.error != Error::ok) return moves;
+  const CommandResult copies = follow_groups(change, x);
+  if (moves.changed) return moves;
+  if (copies.changed) return copies;
+  const bool is_open = copies.error != Error::ok || !copies.ids.empty();
+  return moves.ids.empty() && is_open && change.c.feature_level >= kLevelWithQueuedCopies ? copies : moves;
+}
+
+CommandResult run(Change& change, const ContinueReorg& x) {
+  Catalog& c = change.c;
+  auto job = active(c, x.job);
+  if (!job) return refuse(job.failure());
+  Job& j = **job;
+  if (&j != c.next_job_to_run() || j.phase != Phase::none) {
+    return refuse(Error::version_moved, fmt::format("it is not the turn of job {}", x.job));
+  }
+  auto lot = next_lot(c, change.index, &j);
+  change.changed();
+  if (!lot) {
+    j.error = lot.error();
+    j.detail = lot.failure().sentence();
+    end(&j);
+    return done({x.job});
+  }
+  begin(change, &j, std::move(*lot));
+  return done({x.job});
+}
+
+CommandResult run(Change& change, const AdvanceReorg& x) {
+  Catalog& c = change.c;
+  auto job = active(c, x.job);
+  if (!job) return refuse(job.failure());
+  Job& j = **job;
+  if (j.tables.empty() || x.phase != successor(j.phase)) {
+    return refuse(Error::version_moved, fmt::format("job {} is in phase {}, which {} does not follow", x.job,
+                                                    name_of(j.phase), name_of(x.phase)));
+  }
+  if (const Group* lost = lost_target(c); x.phase == Phase::switched && lost != nullptr) {
+    return refuse(Error::not_ready, lost_target_text(*lost));
+  }
+  for (const TableId id : j.tables) {
+    const Table* now = c.table(id);
+    NDB_CHECK(now != nullptr && now->distribution.phase == j.phase);
+    Table t = *now;
+    if (x.phase == Phase::none) {
+      finish(&t.distribution);
+    } else {
+      t.distribution.phase = x.phase;
+      t.distribution.steps.push_back({change.index, x.phase});
+    }
+    change.table(std::move(t));
+  }
+  j.phase = x.phase;
+  if (x.phase != Phase::none) return done({x.job});
+  if (!j.undoing) {
+    j.moved += static_cast<std::uint32_t>(j.tables.size());
+    j.rows_moved += x.rows_moved;
+  }
+  j.tables.clear();
+  if (j.queue.empty()) end(&j);
+  return done({x.job});
+}
+
+CommandResult run(Change& change, const ChangePace& x) {
+  auto job = active(change.c, x.job);
+  if (!job) return refuse(job.failure());
+  Pace& pace = (*job)->pace;
+  const Pace wanted{x.rows_per_s.value_or(pace.rows_per_s), x.max_p99_us.value_or(pace.max_p99_us),
+                    x.paused.value_or(pace.paused)};
+  if (wanted == pace) return nothing_to_do(fmt::format("job {} has this pace already", x.job), {x.job});
+  pace = wanted;
+  change.changed();
+  return done({x.job});
+}
+
+CommandResult run(Change& change, const AbortReorg& x) {
+  Catalog& c = change.c;
+  auto job = active(c, x.job);
+  if (!job) return refuse(job.failure());
+  Job& j = **job;
+  if (j.undoing) return nothing_to_do(fmt::format("job {} is being rolled back already", x.job));
+  if (j.alters() && !past_commit_point(j.phase)) return abort_alteration(change, j, x);
+  if (!past_commit_point(j.phase)) {
+    roll_back(change, x.job, x.error, x.detail);
+    return done({x.job});
+  }
+  if (j.alters() || j.queue.empty()) {
+    return refuse(
+        Error::past_commit_point,
+        fmt::format("job {} (table \"{}\") is in phase {}, past its commit point: it can only go forward; {} it", x.job,
+                    j.table_name, name_of(j.phase), j.pace.paused ? "resume" : "wait for"));
+  }
+  j.queue = {};
+  j.pace.paused = false;
+  j.error = x.error == Error::ok ? Error::cancelled : x.error;
+  j.detail = x.detail;
+  change.changed();
+  CommandResult o = done({x.job});
+  o.text = fmt::format("the {} tables that are past their commit point complete their move", j.tables.size());
+  return o;
+}
+
+}  // namespace ndb::meta::rules

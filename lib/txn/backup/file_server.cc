@@ -1,0 +1,171 @@
+#include "txn/backup/file_server.h"
+
+#include "base/probe.h"
+#include "base/text.h"
+
+namespace ndb::txn {
+
+namespace {
+constexpr Time kSilentFeedCounts = 60 * kSecond;  // a reader may be blocked by its output
+constexpr Time kLeftFeedCounts = 2 * kSecond;     // until the node that it has turned to reports it
+}  // namespace
+
+template <class Head>
+void FileServer::reply(const Call& call, const Head& head, Bytes bytes, Error error) {
+  if (call.link == 0) return;
+  Writer& w = context_.writer(call.link);
+  const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
+  w.u32(call.request);
+  w.put(error);
+  if (error == Error::ok) w.put(head);
+  w.raw(bytes);
+  wire::end_message(w, at);
+}
+
+void FileServer::refuse(const Call& call, const Failure& failure) { reply(call, 0, failure.text, failure.error); }
+
+void FileServer::refuse_old(const Call& call) {
+  refuse(call, {Error::no_feed, fmt::format("this program is too old for feature level {}; upgrade it",
+                                            context_.catalog->feature_level)});
+}
+
+void FileServer::on_call(const wire::Message& m, env::LinkId link) {
+  const Clients::Client* client = clients_.find(link);
+  if (client == nullptr) return;
+  const auto type = static_cast<wire::Type>(m.type);
+  Reader r(m.body);
+  Call call{.link = link, .request = r.u32(), .redo = type == wire::Type::redo_read};
+  if (!clients_.allows(*client, right_for(type), 0))
+    return refuse(call, {Error::no_read_right, client->restricted->lacks(right_for(type)) + " on all tables"});
+  const NodeId single = context_.catalog->single_user;
+  if (single != 0 && client->api_node != single) return refuse(call, {Error::single_user, {}});
+  if (type == wire::Type::feed_state) return tell_state(call, r);
+  if (type == wire::Type::journal_read) return tell_journal(call, r);
+  call.position = r.u64();
+  call.bytes = std::min(r.u32(), limits::kFileReadBytes);
+  if (!call.redo) {
+    call.part.backup = r.u64();
+    call.part.worker = r.left() > 0 ? r.u8() : context_.worker;
+    call.part.node = r.left() > 0 ? r.u16() : context_.node;
+  }
+  if (r.bad()) return refuse(call, {Error::bad_message, {}});
+  // An older reader would pass over the records that it does not know.
+  const std::uint8_t level = context_.catalog->feature_level, known = r.left() > 0 ? r.u8() : meta::kLevelWithSpills;
+  if (call.redo && known < level) {
+    too_old_.insert(link);
+    return refuse_old(call);
+  }
+  if (reads_.size() >= limits::kFileReadsMax) return refuse(call, {Error::too_many_open, {}});
+  reads_.push_back(call);
+  if (reads_.size() == 1) next_read();
+}
+
+void FileServer::tell_state(const Call& call, Reader& r) {
+  const Epoch wanted = r.u64();
+  if (const auto known = feeds_.find(call.link); known != feeds_.end())
+    known->second.heard = std::min(known->second.heard, context_.now - kSilentFeedCounts + kLeftFeedCounts);
+  if (too_old_.contains(call.link)) return refuse_old(call);  // only this refusal ends a reader of version 0.3
+  const meta::Catalog& c = *context_.catalog;
+  if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(call, {Error::not_ready, {}});
+  if (!persistence_.has_disk()) return refuse(call, {Error::no_feed, "a diskless cluster has no change feed"});
+  if (c.feature_level < meta::kLevelWithFeed) {
+    return refuse(call, {Error::no_feed, "the change feed needs feature level 2; 'ndb-mgm upgrade' raises it"});
+  }
+  clients_.want_durable(std::min(wanted, std::max(context_.epoch, c.durable_epoch + 1)));
+  if (const std::uint64_t time_ms = r.u64()) feeds_[call.link] = {context_.now, time_ms, r.u64()};
+  Writer history;
+  encode(history, c.history);
+  // DROP INDEX returns when all workers report its version, and its client's next write should not have to wait.
+  const Version version = dropped_.any_waits() ? dropped_.settled_view() : c.version;
+  reply(call, wire::FeedState{version, c.view, c.durable_epoch, context_.epoch, context_.out->unix_ms(context_.now)},
+        history.view());
+}
+
+void FileServer::tell_journal(const Call& call, Reader& r) {
+  const std::uint64_t event = r.u64();
+  const TableId table = r.u32();
+  const std::uint8_t reader_level = r.left() > 0 ? r.u8() : meta::kLevelWithJournal;
+  if (r.bad()) return refuse(call, {Error::bad_message, {}});
+  if (context_.step_overfull() || context_.out->backlog(call.link) > limits::kFrameBytesFull)
+    return refuse(call, {Error::not_ready, {}});
+  Writer page;
+  meta::write_journal_page(*context_.catalog, event, table, limits::kFileReadBytes / 4, page, reader_level);
+  reply(call, load<meta::JournalPage>(page.data()), page.view().substr(sizeof(meta::JournalPage)));
+}
+
+void FileServer::next_read() {
+  while (!reads_.empty() && !begin_read(reads_.front())) reads_.pop_front();
+}
+
+bool FileServer::begin_read(Call& call) {
+  const std::uint64_t tag = kDiskTag | kTag | std::uint64_t{context_.worker} << 48;
+  if (call.link == 0) return false;
+  if (context_.out->backlog(call.link) > limits::kFrameBytesFull || (call.redo && !persistence_.logs())) {
+    refuse(call, {Error::not_ready, {}});
+    return false;
+  }
+  if (call.redo) {
+    store::Disk& disk = persistence_.disk();
+    const std::uint64_t end = disk.durable();
+    call.from = persistence_.file_with(call.position);
+    const bool there = call.bytes != 0 && call.from != store::RedoFile::none && call.position < end;
+    if (there && call.from == store::RedoFile::spill) NDB_PROBE("txn.feed_reads_spill");
+    there ? disk.read_back(call.from, call.position, std::min(call.bytes, end - call.position), tag)
+          : reply_redo(call, {});
+    return there;
+  }
+  const auto b = context_.catalog->backup_jobs.find(call.part.backup);
+  if (b == context_.catalog->backup_jobs.end() || backup_.files() == nullptr) {
+    refuse(call, {Error::no_such_backup, fmt::format("there is no backup {}", call.part.backup)});
+    return false;
+  }
+  backup_.files()->read_back(call.part, b->second.options.directory, call.position, call.bytes, tag);
+  return true;
+}
+
+void FileServer::reply_redo(const Call& call, Bytes bytes) {
+  const wire::RedoExtent extent{persistence_.oldest_redo(), persistence_.disk().durable(),
+                                context_.catalog->durable_epoch};
+  reply(call, extent, bytes);
+}
+
+void FileServer::on_disk() {
+  const Call call = reads_.front();
+  if (call.redo && call.from != persistence_.file_with(call.position)) return next_read();  // overtaken: once more
+  reads_.pop_front();
+  std::uint64_t size = 0;
+  const Result<Bytes> bytes = call.redo ? persistence_.disk().read_result() : backup_.files()->read_result(&size);
+  if (!bytes) {
+    refuse(call, bytes.failure());
+  } else {
+    call.redo ? reply_redo(call, *bytes) : reply(call, size, *bytes);
+  }
+  next_read();
+}
+
+std::uint64_t FileServer::feed_lag_ms() const {
+  std::uint64_t lag = 0;
+  for (const auto& [link, feed] : feeds_) {
+    const std::uint64_t now_ms = context_.out->unix_ms(context_.now);
+    if (context_.now - feed.heard < kSilentFeedCounts) lag = std::max(lag, now_ms - std::min(now_ms, feed.time_ms));
+  }
+  return lag;
+}
+
+Epoch FileServer::feed_position() const {
+  Epoch position = UINT64_MAX;
+  for (const auto& [link, feed] : feeds_) {
+    if (context_.now - feed.heard < kSilentFeedCounts) position = std::min(position, feed.position);
+  }
+  return position;
+}
+
+void FileServer::client_down(env::LinkId link) {
+  feeds_.erase(link);
+  too_old_.erase(link);
+  for (Call& call : reads_) {
+    if (call.link == link) call.link = 0;
+  }
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,88 @@
+#include "txn/commit/clients.h"
+
+#include <algorithm>
+
+#include "meta/rights.h"
+
+namespace ndb::txn {
+
+void Clients::up(env::LinkId link, std::uint64_t session, NodeId api_node,
+                 std::shared_ptr<const env::Identity> identity, wire::PublicId id) {
+  if (link >= clients_.size()) clients_.resize(link + 1);
+  if (identity) {
+    const auto holder = holders_.find(session);
+    if (holder != holders_.end() && holder->second != identity->name) return;
+    holders_.emplace(session, identity->name);
+  }
+  clients_[link] = {session, api_node, true, identity && identity->restricted() ? std::move(identity) : nullptr, id};
+}
+
+void Clients::on_user(env::LinkId link, Bytes body) {
+  auto told = wire::read_record<wire::TransactionUser>(body);
+  if (!told || find(link) == nullptr) return;
+  std::vector<wire::TransactionUser>& users = users_[link];
+  users.resize(limits::kClientWritesMax);
+  const std::size_t place = told->number % limits::kClientWritesMax;
+  users[place] = std::move(*told);
+}
+
+wire::SqlUser Clients::user_of(env::LinkId link, std::uint64_t transaction) const {
+  if (!users_.contains(link)) return {};
+  const wire::TransactionUser& told = users_.at(link)[transaction % limits::kClientWritesMax];
+  return told.number == transaction ? told.user : wire::SqlUser{};
+}
+
+bool Clients::allows(const Client& client, env::Right right, TableId table) const {
+  if (!client.restricted) return true;
+  if (table == 0) return client.restricted->has(right, "");
+  const meta::Table* t = context_.catalog->table(table);
+  if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
+  return t == nullptr || has_right(*client.restricted, right, *t);  // a missing table has its own error
+}
+
+bool Clients::may_share_lock(const Client& client, TableId table) const {
+  if (allows(client, env::Right::write, table)) return true;
+  const meta::Table* t = context_.catalog->table(table);
+  if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
+  return t != nullptr && std::ranges::any_of(t->children, [&](const std::string& child) {
+           return has_right(*client.restricted, env::Right::write, *context_.catalog->table(child));
+         });
+}
+
+bool Clients::down(env::LinkId link) {
+  if (find(link) == nullptr) return false;
+  if (const auto holder = holders_.find(clients_[link].session); holder != holders_.end()) holders_.erase(holder);
+  clients_[link] = {};
+  users_.erase(link);
+  for (HeldReply& h : held_) {
+    if (h.link == link) h.link = 0;
+  }
+  return true;
+}
+
+void Clients::refuse(env::LinkId link, WorkerId to, std::uint32_t request, Error e, wire::TxnState state) {
+  Writer& w = context_.writer(link);
+  const std::size_t at = wire::begin_message(w, wire::Type::execute_reply, to, context_.worker);
+  w.put(wire::ExecuteReply{request, e, state, 0, 0, 0, context_.catalog->view});
+  wire::end_message(w, at);
+}
+
+void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
+  if (epoch <= context_.catalog->durable_epoch) {
+    context_.writer(link).raw(message);
+    return;
+  }
+  const auto at =
+      std::upper_bound(held_.begin(), held_.end(), epoch, [](Epoch e, const HeldReply& h) { return e < h.epoch; });
+  held_.insert(at, HeldReply{link, epoch, std::string(message)});
+}
+
+void Clients::release_replies() {
+  while (!held_.empty() && held_.front().epoch <= context_.catalog->durable_epoch) {
+    const HeldReply& h = held_.front();
+    if (h.link != 0) context_.writer(h.link).raw(h.message);
+    held_.pop_front();
+  }
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,145 @@
+// The coordinator of transactions on several fragments, and of interactive ones. It sends each operation to the primary
+// of its first write target and then, for rows that are being moved, the result to the second one; then it commits.
+//
+//   client      coordinator = primary of the anchor      other primaries (each: its stream to its backups)
+//     | execute ->|                                          |
+//     |           | branch_execute (+prepare) -------------->| locks, changes, "prepare" record
+//     |           |<---------------------- branch_reply -----| when all its replicas hold it
+//     |           | "decide" record in the anchor's stream   |
+//     |           |====== commit point: all replicas of the anchor hold the record ======
+//     |           | branch_commit -------------------------->| makes it visible, "commit" record
+//     |<- reply --|<------------ branch_done (visible) ------|
+//     |           |<---------------------- branch_done ------| when all its replicas hold it
+//     |           | "forget" record in the anchor's stream   |
+//
+// A failure above the line aborts the transaction (a prepared participant asks the anchor's primary, which rules out a
+// late commit by a "decide_abort" record). After a failure below the line it is committed, and the new primaries
+// complete it.
+//
+// A participant with more rows than a slice (slice.h) sends only the second branch_done.
+//
+// Files: coordinator.cc has the requests, coordinator_ranges.cc their range locks, coordinator_order.cc the order of
+// their locks, coordinator_commit.cc what follows.
+#pragma once
+#include <map>
+#include <unordered_map>
+#include <vector>
+
+#include "txn/commit/clients.h"
+#include "txn/context.h"
+#include "txn/commit/coordination.h"
+#include "txn/commit/participant.h"
+#include "txn/pool.h"
+#include "txn/replicas.h"
+#include "txn/replication/replication.h"
+
+namespace ndb::txn {
+
+class Coordinator {
+ public:
+  Coordinator(Context& context, Replicas& replicas, Replication& replication, Participant& participant,
+              Clients& clients);
+
+  void on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session);
+  // From participants: branch_reply, branch_prepared, branch_done, branch_ask.
+  void on_message(const wire::Message& m, NodeId from);
+  void on_time();                                  // periodic
+  bool give_up(const TxnId& t, env::LinkId link);  // wire::kGiveUp. False: it is not coordinated here
+  void kill(std::uint32_t n);                      // for an operator. REQUIRES: it is not decided
+
+  // ---- the decide record (RecordEffects)
+  void decided(std::uint32_t n);             // committed, and its changes are visible at the anchor
+  void decision_withdrawn(std::uint32_t n);  // dropped here; others may hold it
+
+  // ---- changes around it
+  void client_down(env::LinkId link);
+  void node_down(NodeId node);
+  // Participants may have other primaries: aborts undecided transactions and sends decisions to the new ones.
+  void view_changed();
+  void abort_lost();  // those that these two have had no time for
+  // Completes the decisions that an earlier primary of this anchor left unfinished.
+  void adopt(const Replica& r);
+
+  // ---- outcomes
+  void abandon(const TxnId& t, env::LinkId link);  // aborts it, if it is open on this link
+  bool knows(const TxnId& t) const { return find_or_adopted(t) != 0; }
+  // A transaction that was never seen here: a record rules out a later commit, so that the answer stays true.
+  void forbid(Replica& r, const TxnId& t);
+  // Every participant has confirmed the decisions made here up to e. REQUIRES: the epoch is later than e.
+  bool decided_upto(Epoch e);
+  void watch_decisions(Replica& r) { deciders_.add(r); }  // a primary that has decisions, or is in takeover
+  void forget(Replica& r) { deciders_.remove(r); }        // it is removed
+  const Pool<Coordination>& coordinations() const { return coordinations_; }
+  std::size_t requested() const { return requested_.size(); }  // open transactions, without adopted ones
+
+ private:
+  std::uint32_t find(const TxnId& t) const;
+  std::uint32_t find_or_adopted(const TxnId& t) const;
+  std::uint32_t open(const TxnId& t, env::LinkId link);
+  Error read_operations(Coordination& c, std::uint16_t count) const;
+  Error read_steps(Coordination& c) const;
+  Error plan_first_round(Coordination& c);
+  bool follow_index_row(std::uint32_t n);  // coordinator_index_reads.cc
+  bool plan_second_round(Coordination& c);
+  std::uint16_t branch_for(Coordination& c, FragmentRef ref) const;
+  void send_round(std::uint32_t n, bool second);
+  void on_reply(const wire::Message& m);
+  void round_done(std::uint32_t n);
+  // coordinator_order.cc
+  Error plan_lock_order(Coordination& c);
+  bool continue_in_order(std::uint32_t n);
+  void send_operations(std::uint32_t n, std::size_t begin, std::size_t end);
+  void send_retractions(std::uint32_t n);
+  // coordinator_ranges.cc
+  std::vector<FragmentId> fragments_of_range(const Coordination& c, const RequestedOperation& o) const;
+  FragmentId first_of_range(const Coordination& c, const RequestedOperation& o, FragmentId usual) const;
+  static void take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error, Bytes sum);
+  // coordinator_commit.cc
+  void end_waits(std::uint32_t n);
+  void begin_commit(std::uint32_t n);
+  void on_prepared(const BranchMessage& m);
+  void decide(std::uint32_t n);
+  void on_done(const BranchMessage& m);
+  void branch_visible(std::uint32_t n, RemoteBranch& b);
+  void branch_done(std::uint32_t n, RemoteBranch& b);
+  void answer_committed(std::uint32_t n);
+  void finish_commit(std::uint32_t n);
+  void resend_commits();
+  void on_ask(const BranchMessage& m, NodeId from, WorkerId from_worker);
+  void reply(Coordination& c, wire::TxnState state);
+  void abort_branch(std::uint32_t n, std::uint32_t slot);
+  void abort(std::uint32_t n, Error e, bool tell_client);  // also releases the locks of one that only read
+  void lose(std::uint32_t n, Error e, Slice& slice);
+  void free(std::uint32_t n);
+
+  Context& context_;
+  Replicas& replicas_;
+  Replication& replication_;
+  Participant& participant_;
+  Clients& clients_;
+  Pool<Coordination> coordinations_;
+  struct Requested {
+    std::uint32_t coordination = 0;
+    void reset() { coordination = 0; }
+  };
+  TxnMap<Requested> requested_;
+  std::map<TxnId, std::uint32_t> adopted_;
+  std::vector<std::uint32_t> lost_;
+  std::deque<TxnId> killed_;  // the last ones whose clients do not know it yet
+  static constexpr std::uint32_t kOpenOfReaderMax = 1024;
+  std::unordered_map<std::string, std::uint32_t> open_by_reader_;  // by Coordination::reader
+  ReplicaList deciders_{&Replica::decides};  // primaries with decisions that are not confirmed, or in takeover
+  bool adopt_again_ = false;                 // there was no room for an inherited decision
+  std::vector<FragmentRef> participants_;    // scratch: of a decision
+  Writer held_;                              // scratch: a reply that waits for its epoch
+};
+
+// The operation in the request, with its key and payload.
+inline wire::Operation operation_at(const Coordination& c, const RequestedOperation& o, Bytes* key, Bytes* payload) {
+  const auto op = load<wire::Operation>(c.body.data() + o.at);
+  *key = c.body.view().substr(o.at + sizeof op, op.key_bytes);
+  *payload = c.body.view().substr(o.at + sizeof op + op.key_bytes, op.payload_bytes);
+  return op;
+}
+
+}  // namespace ndb::txn

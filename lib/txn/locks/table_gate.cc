@@ -1,0 +1,118 @@
+#include "txn/locks/table_gate.h"
+
+#include "base/probe.h"
+#include "meta/names.h"
+#include "txn/commit/operation_input.h"
+#include "wire/table_lock.h"
+
+namespace ndb::txn {
+
+// Every write changes the table itself, so its indexes and its side table need no gate.
+bool TableGate::Lock::excludes(std::uint64_t session, TableId table, wire::Op op, const meta::Catalog& c) const {
+  const auto locked = tables.find(table);
+  if (locked == tables.end() || (locked->second && session == owner)) return false;
+  if (op >= wire::Op::insert) return true;
+  // The management server of a job reads the rows that do not fit.
+  return !c.table(table)->alteration.target && (locked->second || op == wire::Op::read_exclusive);
+}
+
+void TableGate::follow_catalog() {
+  const meta::Catalog& c = *context_.catalog;
+  if (std::exchange(version_, c.version) == c.version) return;
+  std::erase_if(locks_, [&](const auto& l) { return !c.locks.contains(l.first) || c.locks.at(l.first).ended; });
+  for (const auto& [id, stored] : c.locks) {
+    if (stored.ended || stored.is_named()) continue;
+    Lock& lock = locks_[id];
+    const bool is_new = std::exchange(lock.since, stored.since) != stored.since;
+    lock.owner = stored.owner;
+    lock.tables.clear();
+    for (const meta::LockedTable& locked : stored.tables) {
+      const meta::Table* t = c.table(locked.name);
+      if (t == nullptr) continue;
+      lock.tables[t->id] |= locked.mode == meta::TableLockMode::write;
+      for (const TableId copy : t->copies) lock.tables[copy] = lock.tables[t->id];
+      // Other nodes and clients may know already that the filled copy has taken the place of a sealed table.
+      if (const meta::Table* next = c.seals.contains(t->id) ? c.table(meta::copy_name(*t)) : nullptr)
+        lock.tables[next->id] = lock.tables[t->id];
+    }
+    if (is_new) find_users(&lock);
+  }
+}
+
+void TableGate::find_users(Lock* lock) const {
+  lock->users.clear();
+  const Pool<Coordination>& coordinations = coordinator_.coordinations();
+  for (const std::uint32_t n : coordinations) {
+    const Coordination& c = coordinations[n];
+    for (const RemoteBranch& branch : std::span(c.branches).first(c.branches_used)) {
+      if (lock->tables.contains(branch.ref.table)) lock->users.insert(c.txn);
+    }
+  }
+  const Pool<Branch>& branches = participant_.branches();
+  for (const std::uint32_t n : branches) {
+    if (branches[n].direct && lock->tables.contains(branches[n].replica->ref.table))
+      lock->users.insert(branches[n].txn);
+  }
+}
+
+Error TableGate::admit(const TxnId& txn, std::uint16_t count, Bytes operations) {
+  follow_catalog();
+  wire::Operation op, last{};
+  Bytes key, payload;
+  for (; count > 0 && next_operation(operations, &op, &key, &payload); count--, last = op) {
+    if (op.table == last.table && op.kind == last.kind) continue;
+    for (const auto& [id, lock] : locks_) {
+      if (!lock.excludes(txn.session, op.table, op.kind, *context_.catalog)) continue;
+      if (!lock.users.contains(txn) || !coordinator_.knows(txn)) return Error::lock_timeout;
+      NDB_PROBE("txn.user_of_locked_table_goes_on");
+    }
+  }
+  return Error::ok;
+}
+
+Error TableGate::admit_scan(std::uint64_t session, TableId table) {
+  follow_catalog();
+  const auto excludes = [&](const auto& entry) {
+    const Lock& lock = entry.second;
+    const auto goes_on = [&](const TxnId& user) { return user.session == session && coordinator_.knows(user); };
+    return lock.excludes(session, table, wire::Op::read, *context_.catalog) &&
+           std::ranges::none_of(lock.users, goes_on);
+  };
+  return std::ranges::any_of(locks_, excludes) ? Error::lock_timeout : Error::ok;
+}
+
+// A transaction whose coordinator has died is no worker's user, but its changes are at the primaries.
+bool TableGate::users_are_gone(const Lock& lock) const {
+  if (!context_.roles_settled) return false;
+  if (std::ranges::any_of(lock.users, [&](const TxnId& user) { return coordinator_.knows(user); })) return false;
+  const Pool<Branch>& branches = participant_.branches();
+  for (const std::uint32_t n : branches) {
+    const Branch& b = branches[n];
+    if (b.replica == nullptr || b.moves_rows() || !lock.tables.contains(b.replica->ref.table)) continue;
+    if (lock.users.contains(b.txn) || !b.changes.empty()) return false;
+  }
+  const auto is_settled = [](const std::unique_ptr<Replica>& r) {
+    return !r || (r->role != Role::takeover && (r->role != Role::primary || r->prepared.empty()));
+  };
+  return std::ranges::all_of(lock.tables, [&](const auto& table) {
+    const TableState* t = replicas_.table(table.first);
+    return t == nullptr || std::ranges::all_of(t->replicas, is_settled);
+  });
+}
+
+void TableGate::on_call(const wire::Message& m, env::LinkId link) {
+  if (clients_.find(link) == nullptr) return;
+  Reader in(m.body);
+  const std::uint32_t request = in.u32();
+  follow_catalog();
+  const auto lock = locks_.find(in.u64());
+  const bool gone = lock != locks_.end() && context_.serving() && users_are_gone(lock->second);
+  Writer& w = context_.writer(link);
+  const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
+  w.u32(request);
+  w.put(Error::ok);
+  w.put(wire::TableUsers{context_.catalog->version, context_.catalog->view, static_cast<std::uint8_t>(gone)});
+  wire::end_message(w, at);
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,49 @@
+// Enforces table locks (meta/table_locks.h) on the requests of clients, where they enter the cluster.
+//
+// When a worker learns of a lock, it notes the transactions that use its tables: the *users*. They may go on, and no
+// other one gets in. The lock is the owner's once every worker has said, in one view, that its users are gone.
+#pragma once
+#include <map>
+#include <set>
+
+#include "txn/commit/coordinator.h"
+
+namespace ndb::txn {
+
+class TableGate {
+ public:
+  TableGate(Context& context, const Replicas& replicas, Clients& clients, const Participant& participant,
+            const Coordinator& coordinator)
+      : context_(context),
+        replicas_(replicas),
+        clients_(clients),
+        participant_(participant),
+        coordinator_(coordinator) {}
+
+  // Both REQUIRE: the catalog has a lock. The refusal is lock_timeout, which every client repeats.
+  Error admit(const TxnId& txn, std::uint16_t count, Bytes operations);
+  Error admit_scan(std::uint64_t session, TableId table);
+  void on_call(const wire::Message& m, env::LinkId link);  // wire::Type::table_users
+
+ private:
+  struct Lock {
+    std::uint64_t owner = 0;
+    Version since = 0;
+    std::map<TableId, bool> tables;  // true: others may not read it
+    std::set<TxnId> users;
+    bool excludes(std::uint64_t session, TableId table, wire::Op op, const meta::Catalog& c) const;
+  };
+  void follow_catalog();
+  void find_users(Lock* lock) const;
+  bool users_are_gone(const Lock& lock) const;
+
+  Context& context_;
+  const Replicas& replicas_;
+  Clients& clients_;
+  const Participant& participant_;
+  const Coordinator& coordinator_;
+  Version version_ = 0;  // of the catalog that `locks_` reflects
+  std::map<meta::TableLockId, Lock> locks_;
+};
+
+}  // namespace ndb::txn

@@ -1,0 +1,129 @@
+#include "txn/maintenance/compactor.h"
+
+#include <algorithm>
+
+#include "base/probe.h"
+
+namespace ndb::txn {
+
+namespace {
+constexpr std::uint64_t kCompactionUnits = 1024;  // of work, in one step
+constexpr std::uint64_t kCompactionUnitsSmall = 64;
+constexpr Time kCompactionPause = 400 * kMicrosecond;  // between steps, unless memory is short
+constexpr Time kSurveyEvery = 2 * kSecond;             // for sparse indexes, and for rows that were locked
+constexpr Time kDeletionsAwaited = 10 * kSecond;
+constexpr Time kDeletionsPause = 200 * kMillisecond;  // after which they count as ended
+constexpr std::uint64_t kGainBytesMin = 4 * limits::kPageBytes;
+constexpr std::uint32_t kPagesTogether = 64;
+}  // namespace
+
+bool Compactor::memory_is_short() const { return replicas_.claim().is_short(replicas_.memory_used()); }
+
+// Whether a pass would free so much more than the last one had to leave.
+bool Compactor::gains(std::uint64_t bytes) {
+  const std::uint64_t reclaimable = slab_.reclaimable_bytes();
+  left_bytes_ = std::min(left_bytes_, reclaimable);
+  return reclaimable - left_bytes_ >= std::max(bytes, kGainBytesMin);
+}
+
+// While a table is being emptied, a pass would move rows that are about to go.
+bool Compactor::awaits_deletions() {
+  const std::uint64_t reclaimable = slab_.reclaimable_bytes();
+  const std::uint64_t fast = std::max(slab_.memory().used_bytes() / 1024, limits::kPageBytes);
+  const bool paused = context_.now - deleted_at_ > kDeletionsPause;
+  if (reclaimable >= std::exchange(reclaimable_, reclaimable) + fast) {
+    deleted_at_ = context_.now;
+    deleting_since_ = std::min(deleting_since_, context_.now);
+  } else if (paused) {
+    deleting_since_ = kNever;
+  }
+  return deleting_since_ != kNever && context_.now - deleting_since_ < kDeletionsAwaited && !memory_is_short();
+}
+
+void Compactor::watch() {
+  if (phase_ != Phase::idle || awaits_deletions()) return;
+  const bool survey = context_.now >= next_survey_;
+  const std::tuple seen{slab_.frees(), slab_.memory().used_bytes(), memory_is_short()};
+  const bool unfinished = left_bytes_ != 0 || slab_.frees() != surveyed_frees_;
+  if (std::exchange(watched_, seen) == seen && !(survey && unfinished)) return;
+  const std::uint64_t worthwhile = slab_.memory().used_bytes() / (memory_is_short() ? 256 : 16);
+  if (survey) left_bytes_ = 0;
+  if (gains(worthwhile)) return begin(true);
+  if (survey && slab_.frees() != surveyed_frees_) begin(false);
+}
+
+bool Compactor::make_room() {
+  if (slab_.memory().used_bytes() <= replicas_.claim().left()) return false;
+  if (phase_ == Phase::idle && !gains(replicas_.claim().share() / 16)) return false;
+  if (phase_ == Phase::idle) begin(true);
+  NDB_PROBE("txn.recovery_waits_for_compaction");
+  advance();
+  context_.continue_soon();
+  return true;
+}
+
+std::uint64_t Compactor::request_pass() {
+  requested_ = ended_ + (phase_ == Phase::idle ? 1 : 2);
+  if (phase_ == Phase::idle) begin(true);
+  return requested_;
+}
+
+void Compactor::begin(bool drains) {
+  drains_ = drains;
+  phase_ = drains ? Phase::choosing : Phase::sweeping;
+  surveyed_frees_ = slab_.frees();
+  quarters_ = 1;
+  page_ = slab_.pages();
+  next_replica_ = {};
+  next_step_ = context_.now;
+}
+
+void Compactor::step() {
+  if (context_.now >= next_step_) advance();
+}
+
+void Compactor::advance() {
+  work::Doing doing("compacting memory");
+  const bool small = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
+  const store::Compaction compaction{slab_, work::meter.units + (small ? kCompactionUnitsSmall : kCompactionUnits),
+                                     replicas_.room_for_indexes(), small};
+  const std::uint64_t frees = slab_.frees();
+  while (phase_ != Phase::idle && !compaction.over())
+    phase_ == Phase::choosing ? choose(compaction) : sweep(compaction);
+  surveyed_frees_ += slab_.frees() - frees;
+  next_step_ = context_.now + (memory_is_short() ? Context::kPause : kCompactionPause);
+  if (phase_ != Phase::idle) return;
+  next_step_ = kNever;
+  next_survey_ = context_.now + kSurveyEvery;
+  left_bytes_ = slab_.draining_bytes();
+  if (++ended_ < requested_) begin(true);
+}
+
+// From the highest page down, so that whole chunks of memory become empty.
+void Compactor::choose(const store::Compaction& compaction) {
+  while (page_ > 0 && !compaction.over()) {
+    work::add(kPagesTogether / 8);
+    for (std::uint32_t n = 0; n < kPagesTogether && page_ > 0; n++) slab_.drain(--page_, quarters_);
+  }
+  if (page_ > 0) return;
+  page_ = slab_.pages();
+  if (++quarters_ > 4) phase_ = Phase::sweeping;
+}
+
+void Compactor::sweep(const store::Compaction& compaction) {
+  work::add(1);
+  if (replica_) {
+    Replica* r = replicas_.find(*replica_);
+    if (r == nullptr || !r->rows.compact_some(compaction, &place_)) replica_.reset();
+    return;
+  }
+  const Replica* r = replicas_.next(&next_replica_);
+  if (r == nullptr) {
+    phase_ = Phase::idle;
+  } else if (drains_ || compaction.everything || (compaction.may_allocate && r->rows.has_sparse_index())) {
+    replica_ = r->ref;
+    place_ = {};
+  }
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,119 @@
+#include "txn/monitoring/inspector.h"
+
+namespace ndb::txn {
+
+void Inspector::on_call(const wire::Message& m, env::LinkId link) {
+  const Clients::Client* client = clients_.find(link);
+  if (client == nullptr) return;
+  work::Doing doing("answering for ndbinfo");
+  Reader in(m.body);
+  const std::uint32_t request = in.u32();
+  const auto call = in.get<wire::InspectionCall>();
+  Writer result;
+  // A client that does not read its answers gets short ones.
+  const bool swamped = context_.step_overfull() || context_.out->backlog(link) > limits::kFrameBytesFull;
+  const Error error = in.bad() ? Error::bad_message : swamped ? Error::too_many_open : answer(*client, call, result);
+  work::add_bytes(result.size());
+  Writer& w = context_.writer(link);
+  const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
+  w.u32(request);
+  w.put(error);
+  w.raw(result.view());
+  wire::end_message(w, at);
+}
+
+Error Inspector::answer(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) {
+  if (client.restricted && !client.restricted->has(wire::kInspect.right)) return Error::not_authorised;
+  if (!context_.in_sync(context_.node)) return Error::not_ready;
+  switch (call.what) {
+    case wire::Inspection::figures:
+      w.put(figures());
+      return Error::ok;
+    case wire::Inspection::memory:
+      list_memory({call.table, static_cast<FragmentId>(call.argument)}, w);
+      return Error::ok;
+    case wire::Inspection::counters:
+      list_counters({call.table, static_cast<FragmentId>(call.argument)}, w);
+      return Error::ok;
+    case wire::Inspection::locks:
+    case wire::Inspection::all_locks:
+      list_locks(client, call, w);
+      return Error::ok;
+    case wire::Inspection::compact:
+      if (context_.catalog->table(call.table) == nullptr) return Error::no_such_table;
+      if (!clients_.allows(client, env::Right::write, call.table)) return Error::no_write_right;
+      if (const NodeId single = context_.catalog->single_user; single != 0 && client.api_node != single)
+        return Error::single_user;
+      w.u64(compactor_.request_pass());
+      return Error::ok;
+    case wire::Inspection::compacted:
+      w.u8(compactor_.has_passed(call.argument) ? 1 : 0);
+      return Error::ok;
+  }
+  return Error::bad_message;
+}
+
+wire::WorkerFigures Inspector::figures() const {
+  const WorkerCounters& c = context_.counters;
+  const std::uint64_t ring = persistence_.logs() ? persistence_.disk().layout().capacity() : 0;
+  return {.process = process_,
+          .uptime_s = static_cast<std::uint64_t>((context_.now - std::min(started_, context_.now)) / kSecond),
+          .redo_bytes = ring,
+          .redo_used_bytes = ring == 0 ? 0 : ring - std::min(ring, persistence_.ring_room()),
+          .reads = c.reads,
+          .writes = c.writes,
+          .commits = c.commits,
+          .aborts = c.aborts,
+          .lock_waits = c.lock_waits,
+          .scans = c.scans,
+          .scanned_rows = c.scanned_rows,
+          .copied_rows = c.copied_rows,
+          .moved_rows = c.moved_rows,
+          .lookup_calls = c.lookup_calls,
+          .lookup_keys = c.lookup_keys,
+          .lookup_rows = c.lookup_rows};
+}
+
+void Inspector::list_memory(FragmentRef from, Writer& w) const {
+  w.u8(0);
+  for (std::size_t listed = 0; listed < wire::kReplicasListedMax; listed++) {
+    const Replica* r = replicas_.next(&from);
+    if (r == nullptr) return;
+    const store::Fragment& f = r->rows;
+    const std::uint64_t hash_index = f.bytes() - f.row_bytes() - f.ordered().bytes();
+    w.put(wire::ReplicaMemory{r->ref.table, r->ref.fragment, false, 0, f.rows(), f.row_bytes(), hash_index});
+    f.ordered().each_complete([&](const store::Tree& tree) {
+      w.put(wire::ReplicaMemory{r->ref.table, r->ref.fragment, true, tree.order().id(), f.rows(), tree.bytes(), 0});
+    });
+  }
+  w.patch<std::uint8_t>(0, 1);
+}
+
+void Inspector::list_counters(FragmentRef from, Writer& w) const {
+  w.u8(0);
+  for (std::size_t listed = 0; listed < wire::kReplicasListedMax; listed++) {
+    const Replica* r = replicas_.next(&from);
+    if (r == nullptr) return;
+    wire::ReplicaCounters counters = r->counters.exact();
+    counters.table = r->ref.table;
+    counters.fragment = r->ref.fragment;
+    w.put(counters);
+  }
+  w.patch<std::uint8_t>(0, 1);
+}
+
+void Inspector::list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const {
+  // Clients::allows() passes a table that has been dropped.
+  const auto visible = [&](TableId table) {
+    return context_.catalog->table(table) != nullptr && clients_.allows(client, env::Right::read, table);
+  };
+  std::vector<wire::RowLock> locks;
+  if (call.what == wire::Inspection::all_locks) {
+    w.u64(locks_.list_from(call.argument, visible, &locks));
+  } else {
+    w.u8(locks_.list(visible, &locks) ? 0 : 1);
+  }
+  for (const wire::RowLock& lock : locks) w.put(lock);
+}
+
+}  // namespace ndb::txn

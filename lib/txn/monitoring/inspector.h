@@ -1,0 +1,45 @@
+// Answers wire::kInspect: this worker's figures, memory and row locks, and requests to compact.
+#pragma once
+#include "txn/commit/clients.h"
+#include "txn/maintenance/compactor.h"
+#include "txn/context.h"
+#include "txn/locks/lock_table.h"
+#include "txn/redo/persistence.h"
+#include "txn/replicas.h"
+#include "wire/inspection.h"
+
+namespace ndb::txn {
+
+class Inspector {
+ public:
+  Inspector(Context& context, const wire::Process& process, const Replicas& replicas, const Clients& clients,
+            const LockTable& locks, const Persistence& persistence, Compactor& compactor)
+      : context_(context),
+        process_(process),
+        replicas_(replicas),
+        clients_(clients),
+        locks_(locks),
+        persistence_(persistence),
+        compactor_(compactor) {}
+
+  void on_call(const wire::Message& m, env::LinkId link);
+  void on_time() { started_ = std::min(started_, context_.now); }
+
+ private:
+  Error answer(const Clients::Client& client, const wire::InspectionCall& call, Writer& w);
+  wire::WorkerFigures figures() const;
+  void list_memory(FragmentRef from, Writer& w) const;
+  void list_counters(FragmentRef from, Writer& w) const;
+  void list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const;
+
+  Context& context_;
+  const wire::Process process_;
+  const Replicas& replicas_;
+  const Clients& clients_;
+  const LockTable& locks_;
+  const Persistence& persistence_;
+  Compactor& compactor_;
+  Time started_ = kNever;
+};
+
+}  // namespace ndb::txn

@@ -1,0 +1,127 @@
+#include "txn/reads/holds.h"
+
+#include "base/probe.h"
+
+namespace ndb::txn {
+
+Holds::Hold::Hold(Holds& holds, Epoch epoch, bool is_open) : holds_(holds), epoch_(epoch) {
+  store::VersionPool& pool = holds.replicas_.versions();
+  const auto handle = pool.add_snapshot(*this, epoch);
+  handle_ = is_open ? handle : pool.fix_snapshot(handle, epoch);
+}
+
+void Holds::Hold::evict() {
+  const bool is_open = handle_ && !(*handle_)->second.fixed;
+  holds_.evicted_upto_ = std::max(holds_.evicted_upto_, is_open ? holds_.context_.epoch : epoch_);
+  release();
+}
+
+void Holds::Hold::release() {
+  if (const auto handle = std::exchange(handle_, std::nullopt)) holds_.replicas_.versions().remove_snapshot(*handle);
+}
+
+bool Holds::OfKeeper::any_in(Epoch first, Epoch last) const {
+  if (open != nullptr && open->lasts() && open->epoch() <= last) return true;
+  for (auto at = fixed.lower_bound(first); at != fixed.end() && at->first <= last; ++at) {
+    if (at->second.lasts()) return true;
+  }
+  return false;
+}
+
+bool Holds::any_in(Epoch first, Epoch last) const {
+  return std::ranges::any_of(keepers_, [&](const auto& keeper) { return keeper.second.any_in(first, last); });
+}
+
+void Holds::on_message(const wire::Message& m, NodeId from) {
+  Reader in(m.body);
+  if (static_cast<wire::Type>(m.type) == wire::Type::holds) {
+    const auto head = in.get<HeldEpochs>();
+    if (!in.bad() && in.left() <= limits::kHeldEpochsMax * 2 * sizeof(Epoch)) narrow(head, in);
+  } else if (const auto round = in.get<Round>(); in.done()) {
+    waiting_.erase(from);
+    if (!answer(from, round)) waiting_[from] = round;
+  }
+}
+
+void Holds::answer_rounds() {
+  std::erase_if(waiting_, [&](const auto& round) { return answer(round.first, round.second); });
+}
+
+// False: it may be answered later. A keeper that is behind begins another round when it learns of the view.
+bool Holds::answer(NodeId to, Round round) {
+  const meta::Catalog& c = *context_.catalog;
+  if (round.view < c.view) return true;
+  // A writer that knows of a dropped index no longer maintains it, although this view still has it.
+  if (round.view > c.view || member_since_ > c.view || !context_.serving() || !context_.roles_settled ||
+      context_.writers_are_ahead())
+    return false;
+  context_.enter(round.proposed + 1);
+  round.top = context_.top;
+  const Epoch from = std::max(Epoch{round.proposed}, context_.top);
+  OfKeeper& keeper = keepers_[round.keeper];
+  keeper.renewed = context_.now;
+  if (keeper.open == nullptr || !keeper.open->lasts()) keeper.open = std::make_unique<Hold>(*this, from, true);
+  KnownView& known = views_[c.view];
+  if (known.catalog == nullptr) known.catalog = context_.catalog;
+  known.first = std::min(known.first, from);
+  known.last = std::max(known.last, from);
+  context_.send(to, 0, wire::Type::round_answer, round);
+  return true;
+}
+
+void Holds::narrow(const HeldEpochs& head, Reader epochs) {
+  work::add(1 + epochs.left() / 8);
+  std::map<Epoch, Hold> fixed;
+  OfKeeper& keeper = keepers_[head.keeper];
+  keeper.renewed = context_.now;
+  while (epochs.left() >= sizeof(Epoch)) {
+    const Epoch epoch = epochs.u64();
+    if (const auto held = keeper.fixed.find(epoch); held != keeper.fixed.end() && held->second.lasts()) {
+      fixed.insert(keeper.fixed.extract(held));
+    } else if (any_in(epoch, epoch)) {
+      fixed.try_emplace(epoch, *this, epoch, false);
+    }
+  }
+  keeper.fixed = std::move(fixed);
+  if (head.open_from == 0 || keeper.open == nullptr || !keeper.open->lasts()) {
+    keeper.open.reset();
+  } else if (head.open_from > keeper.open->epoch()) {
+    keeper.open = std::make_unique<Hold>(*this, Epoch{head.open_from}, true);
+  }
+  if (keeper.fixed.empty() && keeper.open == nullptr) keepers_.erase(head.keeper);
+  forget_views();
+}
+
+void Holds::forget_views() {
+  std::erase_if(views_, [&](const auto& view) {
+    return view.first != context_.catalog->view && !any_in(view.second.first, view.second.last);
+  });
+  if (replicas_.versions().has_garbage()) context_.continue_soon();
+}
+
+Result<const meta::Catalog*> Holds::catalog_of(Epoch epoch, View view) const {
+  if (view < member_since_) return Error::stale_view;  // its client does not know that this node has been away
+  const auto known = views_.find(view);
+  if (known != views_.end() && epoch >= known->second.first && epoch < context_.epoch && any_in(epoch, epoch))
+    return known->second.catalog.get();
+  return epoch <= evicted_upto_ ? Error::snapshot_too_old : Error::snapshot_interrupted;
+}
+
+void Holds::view_changed() {
+  context_.top = std::max(context_.top, context_.epoch - 1);  // rows may have come without their records
+  if (context_.in_sync(context_.node)) return void(member_since_ = std::min(member_since_, context_.catalog->view));
+  member_since_ = UINT64_MAX;
+  keepers_.clear();
+  forget_views();
+}
+
+void Holds::expire() {
+  const auto has_expired = [&](const auto& keeper) {
+    return context_.now - keeper.second.renewed > limits::kHoldLasts;
+  };
+  if (std::erase_if(keepers_, has_expired) != 0) NDB_PROBE("txn.hold_expires");
+  if (!views_.empty()) forget_views();
+  replicas_.remove_departed(oldest_view());
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,253 @@
+#include "txn/redo/persistence.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/probe.h"
+#include "base/text.h"
+#include "base/work.h"
+
+namespace ndb::txn {
+
+namespace {
+constexpr std::size_t kRecoveryPiece = 256u << 10;  // read and applied in one step: about 1 ms
+constexpr Time kDeviceWait = 500 * kMicrosecond;
+constexpr Time kProbeEvery = kSecond;
+}  // namespace
+
+void Persistence::attach_disk(store::Disk& disk, const store::DiskIdentity& identity, std::uint64_t life) {
+  disk_ = &disk;
+  identity_ = identity;
+  life_ = life;
+}
+
+void Persistence::on_disk(std::uint64_t tag, int status) {
+  if (!has_disk()) return;
+  const bool no_room = status == store::Disk::kNoRoom;
+  if (status != 0 && !no_room) {
+    context_.log(env::Severity::critical, disk_->failure().sentence());
+    failed_ = true;
+    return;
+  }
+  const auto flush = std::find_if(flushes_.begin(), flushes_.end(), [&](const Flush& f) { return f.tag == tag; });
+  if (flush != flushes_.end()) {
+    NDB_CHECK(!no_room);
+    flushed_epoch_ = std::max(flushed_epoch_, flush->epoch);
+    flushed_at_ = context_.now;
+    flushes_.erase(flush);
+    return;
+  }
+  const bool checkpoint = checkpoints_ && checkpoints_->on_disk(tag, no_room);
+  NDB_CHECK(checkpoint || !no_room);  // only checkpoints and spills may find no room
+}
+
+// ---- redo
+
+void Persistence::log(const Replica& r, const Run& run, Bytes records) {
+  if (!logs()) return;
+  if (context_.catalog->feature_level >= meta::kLevelWithPackedRedo)
+    return redo_->writes(r.ref, run.first, run.epoch, run.writes);
+  Sequence sequence = run.first;
+  store::each_record(records, [&](const RecordHead&, Bytes, Bytes record) { log(r, sequence++, run.epoch, record); });
+}
+
+void Persistence::log_created(Replica& r) {
+  if (!logs()) return;
+  redo_->created(r.ref, context_.epoch);
+  r.logged = true;
+  checkpoints_->forget(r.ref);
+}
+
+void Persistence::log_dropped(const Replica& r) {
+  if (!logs()) return;
+  redo_->dropped(r.ref, context_.epoch);
+  checkpoints_->forget(r.ref);
+}
+
+void Persistence::log_state(const Replica& r, Bytes state) {
+  if (!logs()) return;
+  redo_->state(r.ref, context_.epoch, state);
+  covers_after_ = std::max(covers_after_, context_.epoch);
+}
+
+void Persistence::end_step() {
+  if (!logs() || redo_->empty()) return;
+  const Bytes blocks = redo_->take(disk_->durable(), context_.epoch);
+  context_.counters.redo_bytes += blocks.size();
+  if (!disk_->append(blocks)) {
+    context_.log(env::Severity::critical, "the redo log is full: a replica could not log a required record");
+    failed_ = true;
+  }
+  redo_->clear();
+}
+
+std::uint64_t Persistence::redo_room() const {
+  const std::uint64_t room = disk_->room();
+  return room > redo_->bytes() ? room - redo_->bytes() : 0;
+}
+
+bool Persistence::room_to_move() const {
+  constexpr std::size_t kBacklogMax = limits::kRedoBufferBytesMax / 8;
+  return !logs() || (ring_room() >= marks_.moving && disk_->backlog() <= kBacklogMax);
+}
+
+// Epochs become durable without this node until it is in sync.
+void Persistence::catalog_changed() {
+  if (!std::exchange(in_sync_, context_.in_sync(context_.node)))
+    covers_after_ = std::max(covers_after_, context_.catalog->durable_epoch);
+}
+
+void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
+  if (!has_disk()) {
+    flushed_epoch_ = std::max(flushed_epoch_, e);
+    return;
+  }
+  if (!recovered()) return;
+  // The node stops while a restart, once there is room on the disk, can still log what it needs to free the ring.
+  if (checkpoints_->disk_full() && ring_room() < marks_.reserve / 8) failed_ = true;
+  if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
+  const meta::Catalog& c = *context_.catalog;
+  redo_->complete(e, {c.version, covers_after_, time_ms},
+                  c.feature_level >= meta::kLevelWithDurableNotes ? c.durable_epoch : 0);
+  end_step();
+  flush(e);
+}
+
+// `completed`: the epoch whose end it covers; 0 = none.
+void Persistence::flush(Epoch completed) {
+  const std::uint64_t tag = tags_.take();
+  flushes_.push_back({tag, completed});
+  disk_->flush(tag);
+}
+
+void Persistence::probe_disk() {
+  if (flushes_.empty() && context_.now - flushed_at_ >= kProbeEvery && disk_->durable() < disk_->position()) flush(0);
+}
+
+void Persistence::rows_arrive() {
+  if (!has_disk()) return;
+  restored_ = 0;
+  if (fill_ == Fill::none) fill_ = Fill::under_way;
+  filled_ = std::max(filled_, context_.epoch);
+}
+
+void Persistence::checkpoint_step(bool allowed) {
+  work::Doing doing("writing a checkpoint");
+  if (!logs() || unlogged_) return;
+  checkpoints_->trim();
+  const bool skips = fetching() && !checkpoints_->disk_full();
+  if (checkpoints_->due(allowed, skips)) {
+    end_step();
+    skips ? checkpoints_->skip() : checkpoints_->begin(flushed_epoch_);
+  }
+  checkpoints_->spill(skips);
+  checkpoints_->step();
+}
+
+// ---- recovery
+
+const char* Persistence::recovering(int* percent) const {
+  *percent = recovery_ ? recovery_->percent() : 0;
+  return recovery_ ? recovery_->doing() : "";
+}
+
+bool Persistence::recover_some(store::RecoverySink& sink) {
+  work::Doing doing("recovering rows");
+  if (recovered()) return true;
+  if (unlogged_) return log_new_replicas();
+  if (damaged_ || failed_ || context_.out_of_memory) return false;
+  if (!recovery_) begin_recovery(sink);
+  if (!recovery_->ready() || !value_log_keeps_up()) {
+    recover_at_ = context_.now + kDeviceWait;
+    return false;
+  }
+  const auto state = recovery_->step(kRecoveryPiece);  // heartbeats continue in between
+  if (state == store::Recovery::State::working) return false;
+  for (const std::string& n : recovery_->report().notes) context_.log(env::Severity::warning, n);
+  if (state == store::Recovery::State::failed) {
+    context_.log(env::Severity::error, recovery_->failure().sentence());
+    NDB_PROBE("txn.recovery_failed");
+    const Error error = recovery_->failure().error;
+    if (error == Error::memory_full) {
+      context_.out_of_memory = true;
+    } else if (error == Error::version_moved) {
+      failed_ = true;  // the node stops, and keeps its files: a peer that serves would have older rows
+    } else {
+      damaged_ = true;  // the log names file and offset; a peer's rows, --initial or repair help
+    }
+    return false;
+  }
+  end_recovery();
+  return log_new_replicas();
+}
+
+void Persistence::begin_recovery(store::RecoverySink& sink) {
+  store::RecoveryOptions o;
+  o.upto = recovers_upto_ = context_.catalog->durable_epoch;
+  o.exactly = false;
+  o.keeps_durable = !context_.accepts_older_epoch;
+  o.last_copy = meta::may_hold_last_log(*context_.catalog, context_.node);
+  o.rollbacks = context_.catalog->history.rollbacks;
+  recovery_ = std::make_unique<store::Recovery>(*disk_, sink, o);
+}
+
+// The redo log may hold more Disk Data rows than memory can, so the replay writes them as it goes. No other checkpoint
+// may be left by then, since their places would not be spared (I17).
+bool Persistence::value_log_keeps_up() {
+  store::ValueLog& log = replicas_.value_log();
+  if (!removing_checkpoints_ && (!log.busy() || !recovery_->replaying())) return true;
+  if (log.started()) return !log.congested() || !(log.writing() || log.places().creating());
+  NDB_PROBE("disk.replay_writes");
+  removing_checkpoints_ = true;
+  if (const Result<bool> removed = disk_->keep_only_checkpoint(recovery_->report().checkpoint); !removed) {
+    context_.log(env::Severity::error, removed.failure().sentence());
+    damaged_ = true;
+  } else if (*removed) {
+    removing_checkpoints_ = false;
+    log.start();
+  }
+  return false;
+}
+
+store::RedoFile Persistence::file_with(std::uint64_t position) const {
+  if (position < oldest_redo()) return store::RedoFile::none;
+  return position < oldest_in_ring() ? store::RedoFile::spill : store::RedoFile::ring;
+}
+
+// The redo log continues where the recovered one ends.
+void Persistence::end_recovery() {
+  const std::unique_ptr<store::Recovery> recovery = std::move(recovery_);
+  const store::Recovery::Report& r = recovery->report();
+  // A group that held no fragment at the durable epoch had no rows then: without rows it is restored exactly.
+  const meta::Node* self = context_.catalog->node(context_.node);
+  const meta::Group* group = self == nullptr ? nullptr : context_.catalog->group(self->group);
+  const bool young = group != nullptr && group->since == recovers_upto_;
+  if (young || (!r.empty && r.epoch == recovers_upto_)) restored_ = recovers_upto_ + 1;
+  context_.log(env::Severity::info,
+               fmt::format("recovered epoch {}: {} rows of checkpoint {}, {} records of the redo log", r.epoch, r.rows,
+                           r.checkpoint, r.applied));
+  redo_begin_ = disk_->list().ring_begin;
+  marks_ = RedoMarks(disk_->layout());
+  redo_ = std::make_unique<store::RedoWriter>(r.end, life_);
+  checkpoints_ = std::make_unique<Checkpoints>(context_, replicas_, *disk_, identity_, *redo_, tags_, r);
+  for (const std::uint64_t id : r.checkpoints) {
+    if (id != r.checkpoint) disk_->remove_checkpoint(id);
+  }
+  flushed_epoch_ = r.epoch;
+  if (!r.empty) redo_->restarted(r.epoch);
+  unlogged_.emplace();
+}
+
+// True: all are logged.
+bool Persistence::log_new_replicas() {
+  for (std::uint32_t n = 0; unlogged_ && n < context_.tables_at_once; n++) {
+    Replica* r = replicas_.next(&*unlogged_);
+    if (r == nullptr) unlogged_.reset();
+    if (r != nullptr && !r->logged) log_created(*r);
+  }
+  end_step();
+  if (!unlogged_) flush(0);  // entries that the restart voided must stay void
+  return !unlogged_;
+}
+
+}  // namespace ndb::txn

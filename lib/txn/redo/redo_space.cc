@@ -1,0 +1,108 @@
+#include "txn/redo/redo_space.h"
+
+#include <algorithm>
+
+#include "base/probe.h"
+
+namespace ndb::txn {
+
+namespace {
+constexpr Time kWarnAgain = 60 * kSecond;
+constexpr std::uint16_t kAnyShare = 0xffff;  // on the wire; else KiB
+
+// The prepared transactions of a fragment must fit one chunk of a checkpoint, and one frame. Small ones always do.
+bool too_much_prepared(const Replica& r, std::size_t bytes) {
+  constexpr std::size_t kSmall = limits::kStreamBytesMax / limits::kOpenTransactionsMax;
+  const std::size_t held = bytes <= kSmall ? 0 : r.prepared_bytes();
+  return held != 0 && held + r.buffer.size() + bytes > limits::kRedoUnderWayMax;
+}
+}  // namespace
+
+RedoSpace::RedoSpace(Context& context, const Persistence& persistence)
+    : context_(context), persistence_(persistence), shares_((limits::kDataNodeIdMax + 1) * limits::kWorkersMax, kAny) {}
+
+// Log bytes that each source may have in its streams.
+std::uint64_t RedoSpace::share() const {
+  if (!persistence_.logs()) return kAny;
+  return low_ ? 0 : persistence_.marks().under_way / sources_.size();
+}
+
+std::uint64_t RedoSpace::room() const {
+  if (!persistence_.logs()) return kAny;
+  const std::uint64_t spoken_for = own_ + followed_;
+  const std::uint64_t room = persistence_.redo_room();
+  return room > spoken_for ? room - spoken_for : 0;
+}
+
+bool RedoSpace::fits(std::uint64_t bytes) const {
+  const RedoMarks& marks = persistence_.marks();
+  const std::uint64_t free = room();
+  if (free == kAny || free > bytes + marks.low) return true;
+  return free >= marks.ample && free > bytes + marks.reserve;  // a checkpoint frees no more
+}
+
+Error RedoSpace::admit(const Replica& r, std::size_t bytes) const {
+  if (r.buffer.size() > limits::kStreamBytesMax || (too_much_prepared(r, bytes) && !takes_any_size()))
+    return Error::stream_full;
+  return admit_piece(r, bytes);
+}
+
+std::uint64_t RedoSpace::smallest_share(const Replica& r) const {
+  std::uint64_t least = share();
+  for (const RemoteReplica& p : r.remotes) least = std::min(least, shares_[place(p.node, p.worker)]);
+  return least;
+}
+
+Error RedoSpace::admit_piece(const Replica& r, std::size_t bytes) const {
+  const std::uint64_t most = smallest_share(r);
+  if (most == kAny) return bytes > limits::kRedoUnderWayMax ? Error::txn_too_large : Error::ok;
+  if (most == 0 || stalled()) return Error::redo_full;
+  const std::uint64_t log_bytes = bytes + kEndBytes;
+  if (log_bytes > most) return Error::txn_too_large;
+  return own_ + log_bytes > most || context_.open * kEndBytes > most ? Error::redo_full : Error::ok;
+}
+
+void RedoSpace::count(Replica& r) {
+  (r.counted_primary ? own_ : followed_) -= r.counted;
+  r.counted = r.buffer.size() + kEntryBytes * (r.appended - r.committed);
+  r.counted_primary = r.is_primary();
+  (r.counted_primary ? own_ : followed_) += r.counted;
+}
+
+void RedoSpace::count_source(const Replica& r) {
+  if (r.is_primary() || r.primary == 0) return;
+  sources_.emplace(r.primary, r.primary_worker);
+  recounted_.emplace(r.primary, r.primary_worker);
+}
+
+std::uint16_t RedoSpace::share_to_send() const {
+  const std::uint64_t bytes = share();
+  return bytes == kAny ? kAnyShare : static_cast<std::uint16_t>(std::min<std::uint64_t>(bytes >> 10, kAnyShare - 1));
+}
+
+void RedoSpace::set_share(NodeId node, WorkerId worker, std::uint16_t sent) {
+  shares_[place(node, worker)] = sent == kAnyShare ? kAny : std::uint64_t{sent} << 10;
+}
+
+void RedoSpace::node_down(NodeId node) {
+  for (std::size_t w = 0; w < limits::kWorkersMax; w++) shares_[place(node, static_cast<WorkerId>(w))] = kAny;
+}
+
+RedoSpace::Change RedoSpace::watch() {
+  if (!persistence_.logs()) return {};
+  const RedoMarks& marks = persistence_.marks();
+  const std::uint64_t free = room();
+  const bool was_low = low_;
+  const bool was_tight = tight_;
+  low_ = free < (was_low ? marks.ample : marks.low);
+  tight_ = free < (was_tight ? marks.ample : marks.tight) ||
+           persistence_.ring_room() < (was_tight ? marks.roomy : marks.moving);
+  if (low_ != was_low) NDB_PROBE("txn.redo_low");
+  if (low_ && !was_low && (told_ == 0 || context_.now - told_ > kWarnAgain)) {
+    told_ = context_.now;
+    context_.log(env::Severity::warning, "the redo log is nearly full: writes wait for a checkpoint");
+  }
+  return {.shares = low_ != was_low, .room = was_tight && !tight_};
+}
+
+}  // namespace ndb::txn

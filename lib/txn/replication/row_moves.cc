@@ -1,0 +1,213 @@
+#include "txn/replication/row_moves.h"
+
+#include <algorithm>
+
+namespace ndb::txn {
+
+namespace {
+constexpr std::size_t kMoveBytes = 128u << 10;  // of one batch, about; a small redo log makes the mover ask for less
+}  // namespace
+
+RowMoves::RowMoves(Context& context, Replicas& replicas, const Persistence& persistence, RedoSpace& space,
+                   Replication& replication, Participant& participant)
+    : context_(context),
+      replicas_(replicas),
+      persistence_(persistence),
+      space_(space),
+      replication_(replication),
+      participant_(participant) {
+  participant_.row_locked = [this](FragmentRef ref, std::uint32_t branch, bool ok, Bytes image, Bytes key,
+                                   std::uint64_t hash) {
+    if (row_locked) row_locked(ref, branch, ok, image, key, hash);
+  };
+}
+
+// ---- the old fragment
+
+// Finds the rows of one batch. Returns the next cursor.
+std::uint64_t RowMoves::find_rows(Replica& r, std::uint64_t cursor, std::size_t rows_max) {
+  found_.clear();
+  for (std::size_t bytes = 0; cursor != store::kScanEnd && found_.size() < rows_max && bytes < kMoveBytes;) {
+    const std::size_t had = found_.size();
+    cursor = r.rows.scan(cursor, found_, r.rows.rows_in(kMoveBytes - bytes, rows_max - had));
+    for (std::size_t i = had; i < found_.size(); i++) bytes += store::Fragment::bytes_of(*r.rows.row(found_[i]));
+    if (context_.step_full()) break;  // a fragment that shrinks meanwhile yields few rows
+  }
+  return cursor;
+}
+
+RowMoves::Taken RowMoves::take(FragmentRef from, FragmentId to, std::uint64_t cursor, std::size_t rows_max, Writer& w) {
+  Taken taken;
+  taken.next = cursor;
+  taken.again = true;
+  Replica* r = primary(from);
+  if (r == nullptr || r->move_pins.waiting()) return taken;
+  const store::RowShape& shape = r->table.shape;
+  const meta::Distribution& d = r->table.table->distribution;
+  const std::size_t before = w.size();
+  const std::uint64_t next = find_rows(*r, cursor, rows_max);
+  std::erase_if(found_, [&](store::RowRef ref) {
+    const std::uint16_t b = meta::bucket_of(r->rows.hash_of(ref));
+    return d.next.empty() || d.map[b] != from.fragment || d.next[b] != to;
+  });
+  if (!r->rows.pin(found_, &r->move_pins)) return taken;
+  store::Pins pins = std::move(r->move_pins);
+  const std::uint32_t branch = participant_.hold_rows(*r);
+  if (branch == 0) return taken;
+  std::vector<store::RowRef> contended;
+  for (const store::RowRef ref : found_) {
+    const std::uint64_t hash = r->rows.hash_of(ref);
+    const Bytes image = r->rows.whole(ref, hash, pins, store::Demand::in_bulk);
+    const LockTable::Grant grant = participant_.share(branch, ref);
+    if (grant == LockTable::Grant::full) {
+      participant_.release_rows(branch);
+      w.truncate(before);
+      return taken;  // no more locks: try this range again
+    }
+    if (grant == LockTable::Grant::wait) {
+      contended.push_back(ref);
+      continue;
+    }
+    w.put(Change{ChangeKind::put, 0, 0, static_cast<std::uint32_t>(image.size()), hash});
+    w.raw(image);
+    taken.rows++;
+  }
+  work::add_bytes(w.size() - before);
+  taken.again = false;
+  taken.next = next;
+  store::KeyBuffer buffer;
+  for (const store::RowRef ref : contended) {
+    const Bytes key = r->rows.key_of(ref, buffer);
+    if (participant_.request_row(*r, key, shape.hash(key))) {
+      taken.waiting++;
+    } else {
+      taken.next = cursor;  // no branch is free: this range comes again
+    }
+  }
+  if (taken.rows == 0) {
+    taken.again = taken.next == cursor;
+    participant_.release_rows(branch);
+    return taken;
+  }
+  taken.branch = branch;
+  context_.counters.moved_rows += taken.rows;
+  return taken;
+}
+
+bool RowMoves::lock(FragmentRef ref, Bytes key, std::uint64_t hash) {
+  Replica* r = primary(ref);
+  return r != nullptr && participant_.request_row(*r, key, hash);
+}
+
+std::uint64_t RowMoves::drop(FragmentRef from, std::uint64_t cursor, std::size_t rows_max, std::uint32_t* dropped,
+                             bool* busy) {
+  *busy = true;
+  Replica* r = primary(from);
+  if (r == nullptr || r->buffer.size() > limits::kStreamBytesMax / 4) return cursor;
+  const meta::Distribution& d = r->table.table->distribution;
+  // No barrier waits for a dead coordinator, whose prepared insert may still commit. The scan would not see it.
+  const auto strays = [&](Bytes image) {
+    return d.next[meta::bucket_of(r->table.shape.hash_of_image(image))] != from.fragment;
+  };
+  if (cursor == 0 && r->branches > 0 && !d.next.empty() &&
+      std::ranges::any_of(participant_.uncommitted_images(*r), strays))
+    return cursor;
+  found_.clear();
+  const std::uint64_t next = r->rows.scan(cursor, found_, r->rows.rows_in(kMoveBytes, rows_max));
+  removals_.clear();
+  std::uint32_t n = 0;
+  store::KeyBuffer buffer;
+  for (const store::RowRef ref : found_) {
+    const store::Row* row = r->rows.row(ref);
+    const std::uint64_t hash = r->rows.hash_of(ref);
+    if (d.next.empty() || d.next[meta::bucket_of(hash)] == from.fragment) continue;
+    if (row->lock != 0 || !row->committed()) return cursor;
+    const Bytes key = r->rows.key_of(ref, buffer);
+    removals_.put(Change{ChangeKind::remove, 0, static_cast<std::uint16_t>(key.size()), 0, hash});
+    removals_.raw(key);
+    n++;
+  }
+  if (const Error e = n > 0 ? space_.admit(*r, removals_.size()) : Error::ok; e != Error::ok) {
+    return e == Error::txn_too_large && rows_max > 1 ? drop(from, cursor, rows_max / 2, dropped, busy) : cursor;
+  }
+  if (n > 0) replication_.append(*r, {.kind = RecordKind::drop, .changes = n}, removals_.view());
+  *dropped += n;
+  *busy = false;
+  return next;
+}
+
+std::uint64_t RowMoves::outcomes(FragmentRef from, std::uint64_t session, Writer& w) const {
+  constexpr std::size_t kOutcomesBytes = 5u << 10;  // a whole session, and less than any share of a redo log
+  const Replica* r = replicas_.find(from);
+  return r == nullptr ? UINT64_MAX : r->outcomes.encode_after(session, kOutcomesBytes, w);
+}
+
+void RowMoves::end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const {
+  Outcomes end;
+  if (const Replica* r = primary(from))
+    end.put(Outcomes::end_of_move(from.fragment, to, r->table.table->distribution.view), Outcome::committed);
+  end.encode(w);
+}
+
+// ---- the new fragment
+
+Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
+  Replica* r = primary(to);
+  if (r == nullptr) return Error::stale_view;
+  if (!persistence_.room_to_move()) return Error::redo_full;
+  if (const Error e = space_.admit(*r, changes.size()); e != Error::ok) return e;
+  // Every image is checked: they came over the network.
+  ChangeView c;
+  Bytes rest = changes;
+  std::uint32_t n = 0;
+  while (next_change(rest, &c)) {
+    if (c.head.kind != ChangeKind::put || !r->table.shape.valid_image(c.image)) return Error::bad_row_image;
+    if (!replicas_.room_for_row(c.image)) return Error::memory_full;
+    n++;
+  }
+  if (!rest.empty()) return Error::bad_message;
+  if (const store::ColdRows* cold = r->rows.cold(); cold != nullptr && cold->placement().space != 0 && n > 0) {
+    if (const Error e = cold->log().admit(cold->placement().space, changes.size()); e != Error::ok) return e;
+    if (cold->log().busy()) return Error::disk_overloaded;
+  }
+  replication_.append(*r, {.kind = RecordKind::rows, .changes = n, .tag = tag}, changes);
+  context_.counters.moved_rows += n;
+  return Error::ok;
+}
+
+Error RowMoves::put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag) {
+  Replica* r = primary(to);
+  if (r == nullptr) return Error::stale_view;
+  if (const Error e = space_.admit(*r, outcomes.size()); e != Error::ok) return e;
+  Outcomes check;  // they came over the network
+  Reader in(outcomes);
+  if (!check.merge(in, 0) || !in.done()) return Error::bad_message;
+  replication_.append(*r, {.kind = RecordKind::outcomes, .tag = tag}, outcomes);
+  return Error::ok;
+}
+
+// ---- comparing both
+
+bool RowMoves::freeze(FragmentRef ref, std::uint16_t from, std::uint16_t to) {
+  Replica* r = replicas_.find(ref);
+  if (r == nullptr) return false;
+  participant_.freeze(*r, from, to);
+  return !participant_.commits_in(*r, from, to);
+}
+
+bool RowMoves::quiet(FragmentRef ref, std::uint16_t from, std::uint16_t to) const {
+  const Replica* r = replicas_.find(ref);
+  return r != nullptr && !participant_.commits_in(*r, from, to);
+}
+
+Sequence RowMoves::appended(FragmentRef ref) const {
+  const Replica* r = primary(ref);
+  return r == nullptr ? 0 : r->appended;
+}
+
+bool RowMoves::visible(FragmentRef ref, Sequence upto) const {
+  const Replica* r = primary(ref);
+  return r != nullptr && r->committed >= upto;
+}
+
+}  // namespace ndb::txn

@@ -1,0 +1,31 @@
+// Double writes at a node that has not heard of a change of primaries (txn::kBranchNeedsView).
+#include <catch2/catch.hpp>
+
+#include "unit/txn/txn_world.h"
+
+using namespace ndb;
+using namespace ndb::txn_test;
+
+TEST_CASE("a new fragment takes no remove while it would still take copies from a former primary") {
+  World w({1, 2}, {3, 4});
+  w.must(meta::RaiseLevel{meta::kLevelWithFencedCopies});
+  w.make_table();
+  for (const NodeId n : {NodeId{3}, NodeId{4}}) {
+    w.join(n);
+    w.must(meta::NodeInSync{n, w.catalog().node(n)->incarnation, 0});
+  }
+  int key = 0;
+  while (meta::bucket_of(w.shape.hash(w.key(key))) % 4 != 2) key++;  // it moves from node 1 to node 3
+  REQUIRE(w.exec({{wire::Op::insert, key, 0}}).head.state == wire::TxnState::committed);
+  w.must(meta::CreateGroups{{{3, 4}}});
+  w.must(meta::StartReorg{{"t"}, false, {}, 0, 0, {}});
+  for (const meta::Phase p : {meta::Phase::doubling, meta::Phase::copying}) w.must(meta::AdvanceReorg{1, p, 0});
+
+  w.kill(1);
+  REQUIRE(w.run(meta::NodeDown{1, w.catalog().node(1)->incarnation, "lost"}).changed);
+  w.tell(2);
+  w.pass_time(50 * kMillisecond);
+  CHECK(w.exec({{wire::Op::remove, key}}).head.error == Error::not_ready);
+  w.spread();
+  CHECK(w.exec({{wire::Op::remove, key}}).head.state == wire::TxnState::committed);
+}
