@@ -110,7 +110,8 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
   NDB_CHECK(!row.image.empty());
   Write write = make(Write::Operation::insert, {}, row.origin);
   if (refills_own_gap(row.image)) {
-    write.kind = WriteKind::unconditional;
+    const bool may_wait = may_move_in_index(table_.rows(), {}, row.image);
+    write.kind = may_wait ? WriteKind::independent : WriteKind::unconditional;
     write.image = std::move(row.image);
     return submit(std::move(write), {});
   }
@@ -151,7 +152,7 @@ Result<Verdict> RowWriter::update(Bytes before, Bytes after, const RowOrigin& or
   write.patch = std::move(update.patch);
   switch (update.effect) {
     case Effect::none:
-      write.kind = WriteKind::unconditional;
+      write.kind = may_move_in_index(table_.rows(), before, after) ? WriteKind::independent : WriteKind::unconditional;
       break;
     case Effect::hidden:
       write.kind = WriteKind::independent;

@@ -7,7 +7,7 @@ namespace ndb::handler {
 // When a write is sent. SQL tests constraints after each row, but the cluster tests them after each request.
 enum class WriteKind : std::uint8_t {
   immediate,      // at once and alone, because the statement needs the verdict before its next row
-  unconditional,  // no row can refuse it and it changes no other, so it may even wait for the next statement
+  unconditional,  // it cannot be refused, wait for a lock or change another row, so the next statement may send it
   independent,    // in a batch; no later write can hide its refusal
   skippable,      // an independent insert whose refusal does not fail the statement
   ordered,        // in a batch that ends before any write that could hide its refusal (batch_order.h)

@@ -44,6 +44,16 @@ UpdateEffect effect_of_update(Transaction& x, const client::Table& table, Bytes 
   return {effect, std::string(patch.view())};
 }
 
+bool may_move_in_index(const client::Table& table, Bytes before, Bytes after) {
+  const store::RowShape& shape = table.shape();
+  const auto may_change = [&](const meta::OrderedIndex::Part& part) {
+    return before.empty() ? !shape.column(part.column).in_key : !same_value(shape, before, after, part.column);
+  };
+  return std::ranges::any_of(table.definition().ordered, [&](const meta::OrderedIndex& index) {
+    return std::ranges::any_of(index.parts, may_change);
+  });
+}
+
 Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table) {
   std::map<TableId, meta::Action> actions;
   std::set<TableId> changed;

@@ -23,6 +23,10 @@ struct UpdateEffect {
 };
 UpdateEffect effect_of_update(Transaction& x, const client::Table& table, Bytes before, Bytes after);
 
+// A new place in an ordered index may lie in a range that another transaction has locked, so such a write can wait.
+// An empty `before` stands for any row with the same primary key.
+bool may_move_in_index(const client::Table& table, Bytes before, Bytes after);
+
 // The other tables that deletes or updates may change. Nothing: the outcome can depend on the order of the rows, in a
 // way that BatchOrder does not notice.
 using Reach = std::optional<std::set<TableId>>;

@@ -36,11 +36,13 @@ teardown() { close_session; }
   for name in plain prepared later; do DB=$name gives 2 'SELECT database()' "$name"; done
 }
 
-@test "the writes of a transaction travel with its next request" {
-  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT, KEY (n)); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)'
+@test "the writes of a transaction travel with its next request, unless they change an index" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)'
   [ "$(trips 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; UPDATE t SET n = n + 2 WHERE id = 2; DELETE FROM t WHERE id = 3;
               INSERT INTO t VALUES (3, 7); COMMIT')" = 4 ]
   gives 2 'SELECT n FROM t ORDER BY id' '3;6;7'
+  on 1 'CREATE INDEX n ON t (n)'
+  [ "$(trips 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; COMMIT')" = 3 ]
 }
 
 @test "an update by key with constants takes one round trip, and answers as InnoDB does" {
