@@ -152,8 +152,8 @@ add_library(ndb_no_memory MODULE process/no_memory.cc)  # and whose memory runs 
 set_target_properties(ndb_shim ndb_no_memory PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET default
                       POSITION_INDEPENDENT_CODE ON)
 
-# tests/cli and tests/process: shell tests (bats) with the real programs. Those under "# bats test_tags=long" run as
-# <name>_long. They mostly wait, so they start first.
+# tests/cli, tests/engine and tests/process: shell tests (bats) with the real programs. Those under "# bats test_tags=long"
+# run as <name>_long. They mostly wait, so they start first.
 find_program(BATS bats)
 function(ndb_shell_test name file tags)
   add_test(NAME ${name} COMMAND ${BATS} --timing --filter-tags ${tags} ${file})
@@ -168,12 +168,13 @@ function(ndb_shell_test name file tags)
   endif()
 endfunction()
 if(BATS)
-  file(GLOB bats_files CONFIGURE_DEPENDS cli/*.bats process/*.bats)
+  file(GLOB bats_files CONFIGURE_DEPENDS cli/*.bats engine/*.bats process/*.bats)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bats_files})
   foreach(f IN LISTS bats_files)
     get_filename_component(n ${f} NAME_WE)
     get_filename_component(d ${f} DIRECTORY)
     get_filename_component(d ${d} NAME)
+    string(REPLACE engine_engine engine name ${d}_${n})
     file(READ ${f} text)
     string(REGEX MATCHALL "\n@test " all "${text}")
     string(REGEX MATCHALL "\n# bats test_tags=long" long "${text}")
@@ -183,13 +184,13 @@ if(BATS)
       set(long ${all})
     endif()
     if(all GREATER long)
-      ndb_shell_test(${d}_${n} ${f} !long)
+      ndb_shell_test(${name} ${f} !long)
     endif()
     if(long GREATER 0)
-      ndb_shell_test(${d}_${n}_long ${f} long)
+      ndb_shell_test(${name}_long ${f} long)
     endif()
   endforeach()
-  set_property(TEST cli_engine_sql APPEND PROPERTY LABELS quick)
+  set_property(TEST engine_sql APPEND PROPERTY LABELS quick)
 endif()
 
 # The rules of the tree, a test each (scripts/check --only RULE).

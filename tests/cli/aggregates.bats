@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Aggregates in the data nodes, from ndb-sql and from MariaDB: when they are used, and that no result shows it.
 load cluster
-load engine
+load ../engine/engine
 
 setup_file() { start_sql --sql-servers=1; }
 teardown_file() { stop_sql; }

@@ -2,8 +2,8 @@
 # An operator finds the cause of an incident and ends it (drills.py), with two SQL servers and two workers on each node.
 # shellcheck disable=SC2016
 load cluster
-load engine
-load engine_applications
+load ../engine/engine
+load ../engine/engine_applications
 load sql_server
 
 setup_file() { start_sql --sql-servers=2 --set=DataMemory=32M --set=MaxNoOfExecutionThreads=4; }

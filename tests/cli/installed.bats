@@ -25,11 +25,11 @@ compile() {
   [[ $(pkg-config --libs ndb) != *raft* ]]
 }
 
-@test "every header path of release 1.0.1 compiles" {
+@test "every header path of releases 1.0.1 to 1.2.0 compiles" {
   # errors.def is a table, which expects its macro.
   sed 's/.*/#include "&"/; /\.def/s/.*/#define NDB_ERROR(...)\n&\n#undef NDB_ERROR/' \
-    "$ROOT/tests/fixtures/api/headers-1.0.1.txt" >"$BATS_TEST_TMPDIR/all.cc"
-  [ "$(grep -c include "$BATS_TEST_TMPDIR/all.cc")" -eq 56 ]
+    "$ROOT/tests/fixtures/api"/headers-*.txt >"$BATS_TEST_TMPDIR/all.cc"
+  [ "$(grep -c include "$BATS_TEST_TMPDIR/all.cc")" -eq 110 ]
   compile -fsyntax-only "$BATS_TEST_TMPDIR/all.cc"
 }
 

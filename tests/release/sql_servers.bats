@@ -2,8 +2,8 @@
 # A cluster moves from the programs in NDB_OLD_BIN to those in NDB_BIN under SQL traffic. SQL server 1 is new, and 2 stays old.
 # scripts/try-upgrade runs it.
 load ../cli/cluster
-load ../cli/engine
-load ../cli/engine_traffic
+load ../engine/engine
+load ../engine/engine_traffic
 load ../cli/sql_server
 load replace
 

@@ -187,8 +187,8 @@ TEST_CASE("only the difference that a step makes is written to the index") {
   s.add(Op::update, 8, patch(1, Value::of_int(90))).add(Op::update, 9, patch(1, Value::of_int(80)));
   CHECK(s.reads() == Said{"read_exclusive 8", "read_exclusive 9"});
   CHECK(s.writes({row(8, 80), row(9, 90)}) == Said{"insert 7", "update 7", "update 8", "update 9", "remove number 80",
-                                                   "remove number 90", "insert number 51 -> 7", "insert number 80 -> 9",
-                                                   "insert number 90 -> 8"});
+                                                   "remove number 90", "insert number 51 -> 7", "insert number 90 -> 8",
+                                                   "insert number 80 -> 9"});
   Step gone;
   gone.add(Op::insert, 7, row(7, 50)).add(Op::remove, 7);
   CHECK(gone.reads().empty());

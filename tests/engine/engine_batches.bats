@@ -1,0 +1,207 @@
+#!/usr/bin/env bats
+# The round trips of a statement grow with its batches, and its locks stay those of reading row by row.
+# tests/sql and engine_random.bats compare the answers with InnoDB's.
+load ../cli/cluster
+load engine
+load engine_compare
+
+setup_file() {
+  start_sql
+  on 1 "CREATE DATABASE shop; USE shop; $(<"$SQL_FILES/include/shop.sql")"
+  export DB=shop
+}
+teardown_file() { stop_sql; }
+teardown() { close_session; }
+
+# within TRIPS STATEMENTS
+within() {
+  local taken
+  taken=$(trips "$2")
+  ((taken >= 1 && taken <= $1)) || { echo "$taken round trips instead of $1: ${2:0:200}" && false; }
+}
+
+# writes_within TRIPS STATEMENT
+writes_within() {
+  for level in 'READ COMMITTED' 'REPEATABLE READ'; do within "$1" "SET TRANSACTION ISOLATION LEVEL $level; BEGIN; $2; ROLLBACK"; done
+}
+
+rows_read() {
+  on 1 "FLUSH STATUS; $1; SHOW SESSION STATUS LIKE 'Rows_read'" | tail -n 1 | cut -f 2
+}
+
+@test "a read by a unique key and an increment by key take one round trip" {
+  within 1 "SELECT * FROM users WHERE email = 'U77'"
+  within 1 "SELECT * FROM users WHERE email = 'nobody'"
+  within 1 'UPDATE users SET n = n + 1 WHERE id = 2000'
+  gives 2 "SELECT n FROM users WHERE email = 'u2000'" 3
+  fails 1 'UPDATE users SET n = n * 2000000000 WHERE id = 2000' 1264
+  within 2 'BEGIN; SELECT n FROM users WHERE id = 1999 FOR UPDATE; UPDATE users SET n = n + 1 WHERE id = 1999; COMMIT'
+}
+
+@test "a page over a join reads only its own rows" {
+  for order in 'o.id DESC' 'o.state'; do
+    page="SELECT o.id, email FROM orders o LEFT JOIN users u ON u.id = o.user ORDER BY $order LIMIT 20"
+    within 5 "$page"
+    (($(rows_read "$page") <= 41))
+  done
+  page='SELECT o.id, note FROM users u JOIN orders o ON o.user = u.id ORDER BY o.state LIMIT 3'
+  (($(rows_read "$page") <= 7))
+  [ "$(on 1 "$page; SELECT @@optimizer_join_limit_pref_ratio" | tail -n 1)" = 0 ]
+  within 6 'SELECT id, (SELECT count(*) FROM orders WHERE user = u.id) FROM users u ORDER BY id LIMIT 50'
+  sorted='SELECT o.id, line FROM orders o LEFT JOIN items ON ord = o.id AND line = 1 ORDER BY total, o.id'
+  cmp <(on 1 "SET sort_buffer_size = 4096; $sorted") <(on 1 "SET ndb_shortcuts = OFF; $sorted") # the sort is in a file
+  within 15 'SELECT * FROM users u LEFT JOIN orders o ON o.id = u.id ORDER BY u.note LIMIT 100'
+}
+
+@test "subqueries and joins take a few round trips for thousands of keys" {
+  within 40 'SELECT count(*) FROM users u WHERE NOT EXISTS (SELECT 1 FROM orders WHERE user = u.id AND total > u.n)'
+  within 60 'SELECT sum((SELECT total FROM orders WHERE id = u.id * 2)) FROM users u'
+  within 20 'SELECT sum((SELECT count(*) FROM items WHERE line = u.id)) FROM users u WHERE id < 200'
+  within 40 'SELECT sum(line) FROM users u STRAIGHT_JOIN orders o ON o.user = u.id STRAIGHT_JOIN items ON ord = o.id'
+  writes_within 30 'SELECT sum(total) FROM users u STRAIGHT_JOIN orders o ON o.user = u.id WHERE u.id < 300 FOR UPDATE'
+}
+
+@test "the data nodes evaluate expressions, and send few rows for DISTINCT and the top rows" {
+  (($(rows_read 'SELECT DISTINCT state FROM orders') < 6))
+  (($(rows_read "SELECT id FROM users WHERE note LIKE '%1_34%' OR id % 1000 = 1") < 20))
+  (($(rows_read 'SELECT id FROM orders ORDER BY total DESC, id LIMIT 5') < 800))
+  sums="SELECT month(made), sum(total * state) FROM orders WHERE made > '2020-02-01' GROUP BY 1"
+  [ "$(on 1 "FLUSH STATUS; $sums; SHOW STATUS WHERE variable_name LIKE 'Handler_read%' AND value > 0" | grep -c Handler)" = 0 ]
+  gives 1 "SELECT count(*) FROM orders WHERE made > '2020-02-01'" "$(rows_read "$sums")"
+}
+
+@test "writes to tables with constraints go in batches" {
+  writes_within 20 'UPDATE orders SET total = total + 1 WHERE id <= 1000'
+  writes_within 80 'UPDATE orders SET user = user + 1 WHERE id <= 1000' # a request reads few parents that may be wide
+  writes_within 5 'INSERT INTO users (id) SELECT seq FROM seq_3001_to_4000'
+  writes_within 30 'UPDATE orders SET total = -1 WHERE total >= 0 ORDER BY id LIMIT 1000'
+  writes_within 80 "UPDATE users SET email = concat('x', email) WHERE id <= 500"
+  writes_within 40 'UPDATE users u JOIN orders o ON o.user = u.id SET total = -u.id WHERE u.id <= 300'
+  writes_within 30 'DELETE FROM orders WHERE id <= 500'
+}
+
+@test "UPDATE and DELETE read a list of keys in batches" {
+  keys=$(seq -s , 2001 3 2600)
+  writes_within 6 "UPDATE orders SET total = 0 WHERE id IN ($keys)"
+  writes_within 20 "DELETE FROM orders WHERE id IN ($keys)"
+  writes_within 20 "UPDATE orders SET total = 0 WHERE user IN ($(seq -s , 200))"
+  writes_within 40 "UPDATE users SET n = 1 WHERE email IN ($(seq -f "'u%g'" -s , 200))" # TEXT makes batches small
+}
+
+@test "upserts, REPLACE and IGNORE go in batches" {
+  rows=$(seq 1901 2100 | sed "s/.*/(&, 'u&', 5, '')/" | paste -sd ,)
+  writes_within 40 "INSERT INTO users VALUES $rows ON DUPLICATE KEY UPDATE n = n + VALUES(n)"
+  writes_within 40 "INSERT IGNORE INTO users VALUES $rows"
+  writes_within 10 "REPLACE INTO items VALUES $(seq -f '(%g, 1)' -s , 901 1100)"
+  writes_within 25 'INSERT IGNORE INTO items SELECT id, 1 FROM orders WHERE id BETWEEN 901 AND 1100'
+}
+
+# bats test_tags=long
+@test "upserts with computed keys, and of groups, go in batches" {
+  script=$(statements_of long/upserts-of-queries)
+  on 1 "$(grep -E '^CREATE TABLE (in_|sums)' <<<"$script")"
+  mapfile -t upserts < <(grep 'ON DUPLICATE KEY' <<<"$script")
+  mapfile -t staged < <(grep -w stage <<<"$script" | paste -d ' ' - -)
+  [ "${#upserts[@]} ${#staged[@]}" = '15 4' ]
+  for write in "${upserts[@]}" "${staged[@]}"; do
+    # The engine sees the next rows of another engine's table only in an intermediate result.
+    [[ ! $write =~ FROM\ (seq_|in_.*WHERE|stage) ]] || write=${write/sums SELECT/sums SELECT SQL_BUFFER_RESULT}
+    writes_within 100 "${write%;}"
+  done
+}
+
+@test "a table that refers to itself is written in batches" {
+  mapfile -t tree < <(statements_of self-references)
+  on 1 "${tree[0]}"
+  writes_within 40 "${tree[1]} UPDATE tree SET up = 1"
+  writes_within 80 "${tree[1]/INSERT/INSERT IGNORE} DELETE FROM tree ORDER BY id DESC"
+}
+
+@test "parents are replaced, and change their keys, in batches" {
+  script=$(statements_of changed-parents --case 'with CASCADE')
+  on 1 "${script%%BEGIN;*}"
+  mapfile -t writes < <(sed -n '/^BEGIN;/ { n; p }' <<<"$script")
+  for n in 0 1 2 3; do writes_within 100 "${writes[n]%;}"; done
+}
+
+# loads_in_batches FILE CASE TRIPS
+loads_in_batches() {
+  rows=$BATS_TEST_TMPDIR/rows
+  rm -f "$rows"
+  mapfile -t steps < <(statements_of "$1" --case "$2")
+  table=${steps[*]:1:2}
+  on 1 "${steps[0]} $table"
+  for way in IGNORE REPLACE; do writes_within "$3" "LOAD DATA INFILE '$rows' $way INTO TABLE loaded"; done
+  run on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv
+  [ "$output" = "$(on 1 "$table LOAD DATA INFILE '$rows' REPLACE INTO TABLE loaded" -vv --init-command='SET ndb_shortcuts = OFF')" ]
+}
+
+@test "LOAD DATA skips and replaces rows in batches" {
+  loads_in_batches loads 'CHAR(9) UNIQUE' 150
+}
+
+# bats test_tags=long
+@test "LOAD DATA also batches wide rows, and rows without a primary key" {
+  loads_in_batches long/loads 'note TEXT' 600 # a request locks few rows that may be wide
+  loads_in_batches long/loads 'id INT UNIQUE' 150
+}
+
+@test "a batch fails at the row at which InnoDB would, although a later row makes room" {
+  fails 1 "UPDATE users SET email = concat('u', id + 1) WHERE id > 1990 ORDER BY id" 1062 "'u1992'"
+  fails 1 "INSERT INTO users (id, email) VALUES (3001, 'u3001'), (3002, 'u5'), (6, 'x')" 1062 "'u5'"
+  fails 1 "INSERT INTO users (id, email) SELECT 2005 - seq, concat('u', 2005 - seq) FROM seq_1_to_9" 1062 "'2000'"
+  printf '3001\tu3001\n7\tx\n' >"$BATS_TEST_TMPDIR/rows"
+  fails 1 "LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE users (id, email)" 1062 "'7'"
+  fails 1 'DELETE FROM users WHERE id > 1890 ORDER BY id DESC' 1451
+  gives 2 "SELECT count(*) FROM users WHERE email = concat('u', id)" 2000
+}
+
+@test "a transaction reads a parent once, unless it may have gone since" {
+  within 5 'BEGIN; INSERT INTO items VALUES (7, 7); INSERT INTO items VALUES (7, 8); INSERT INTO items VALUES (7, 9); ROLLBACK'
+  for end in 'ROLLBACK TO s' 'DELETE FROM orders WHERE id = 9001' 'ROLLBACK; BEGIN'; do
+    fails 1 "BEGIN; INSERT INTO items VALUES (7, 7); SAVEPOINT s; INSERT INTO orders (id) VALUES (9001);
+             INSERT INTO items VALUES (9001, 1); $end; SELECT n FROM users WHERE id = 1 FOR UPDATE;
+             INSERT INTO items VALUES (9001, 2)" 1452
+  done
+}
+
+@test "a statement does not wait for a row that it has only foreseen, and locks those that it uses" {
+  open_session 2
+  say 'BEGIN; SELECT id FROM orders WHERE user = 3 FOR UPDATE'
+  update='UPDATE users u STRAIGHT_JOIN orders o FORCE INDEX (user) ON o.user = u.id SET total = 1 WHERE u.id < 9'
+  for level in 'READ COMMITTED' 'REPEATABLE READ'; do
+    on 1 "SET TRANSACTION ISOLATION LEVEL $level; BEGIN; $update AND reverse(email) <> '3u'"
+    fails 1 "SET innodb_lock_wait_timeout = 1; SET TRANSACTION ISOLATION LEVEL $level; BEGIN; $update" 1205
+  done
+  say "$update"
+  fails 1 'SET innodb_lock_wait_timeout = 1; INSERT INTO orders (id, user) VALUES (9000, 7)' 1205
+}
+
+@test "LIMIT locks only its own rows, and two statements can ignore the same duplicates" {
+  open_session 2
+  say 'SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; SELECT id FROM users ORDER BY id LIMIT 30 FOR UPDATE'
+  gives 1 'SELECT id FROM users ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED' '31;32'
+  ignore="INSERT IGNORE INTO users (id, email) VALUES (100, 'u100'), (101, 'new'), (5000, 'u102'), (103, 'u103')"
+  say "$ignore"
+  gives 1 "$ignore; SELECT row_count()" 0
+}
+
+@test "upserts of the same rows on two servers lose no update" {
+  on 1 'CREATE TABLE tally (id INT PRIMARY KEY, name INT UNIQUE, n INT)'
+  rows=$(seq 20 | sed 's/.*/(i * 5 + &, i * 5 + &, 1)/' | paste -sd ,)
+  upsert="INSERT INTO tally VALUES $rows ON DUPLICATE KEY UPDATE n = n + 1"
+  retried="FOR i IN 1..40 DO BEGIN DECLARE again BOOL; DECLARE CONTINUE HANDLER FOR 1213 SET again = 1;
+           REPEAT SET again = 0; $upsert; UNTIL NOT again END REPEAT; END; END FOR"
+  on 2 "$retried" --delimiter=// 3>&- &
+  on 1 "$retried" --delimiter=//
+  wait $!
+  gives 1 'SELECT sum(n) FROM tally' 1600
+}
+
+@test "the optimiser knows a rare value from a common one, and other engines keep their plans" {
+  estimate() { on 1 "EXPLAIN SELECT * FROM orders FORCE INDEX (state) WHERE state = $1" | cut -f 9; }
+  (($(estimate 1) < 1000 && $(estimate 0) > 7000))
+  on 1 'CREATE TABLE local (KEY (user)) ENGINE=InnoDB SELECT * FROM orders LIMIT 500'
+  gives 1 "SELECT @@join_cache_level, @@optimizer_switch LIKE '%,mrr=off,%'" '2 1'
+  [[ $(on 1 'EXPLAIN SELECT * FROM users u STRAIGHT_JOIN local l ON l.user = u.n') != *'join buffer'* ]]
+}

@@ -1,0 +1,43 @@
+#!/usr/bin/env bats
+# The scripts of the package mariadb-plugin-ndb, on a directory that stands for the root.
+load ../cli/cluster
+
+setup() {
+  export DPKG_ROOT=$BATS_TEST_TMPDIR
+  SOURCE=$BATS_TEST_DIRNAME/../..
+  OPTIONS=$DPKG_ROOT/etc/mysql/mariadb.conf.d
+  mkdir -p "$OPTIONS" "$DPKG_ROOT"/{data,plugins}
+  echo "!includedir $OPTIONS" >"$OPTIONS/../my.cnf"
+  sed 's/^#default/default/' "$SOURCE/mariadb/ndb.cnf" >"$OPTIONS/ndb.cnf"
+  {
+    grep -v '^{' "$SOURCE/ansible/roles/sql_server/templates/ndb_inventory.cnf.j2"
+    printf '%s\n' 'max_connections = 77' 'enforce-storage-engine="ndb"' '  skip-ndb-rewriter' 'ndb_durable = ON'
+  } >"$OPTIONS/ndb_inventory.cnf"
+  cp -r "$OPTIONS" "$DPKG_ROOT/before"
+}
+teardown() { :; }
+
+script() { sh "$SOURCE/debian/mariadb-plugin-ndb.$1" "$2"; }
+start_without_engine() {
+  "$BIN/mariadb/server/usr/sbin/mariadbd" --defaults-file="$OPTIONS/../my.cnf" --basedir="$BIN/mariadb/server/usr" \
+    --user="$(id -un)" --datadir="$DPKG_ROOT/data" --tmpdir=. --plugin-dir="$DPKG_ROOT/plugins" --innodb-log-file-size=4M \
+    --bootstrap <<<"SELECT @@default_storage_engine, @@max_connections INTO OUTFILE '$DPKG_ROOT/settings';"
+}
+
+@test "MariaDB starts with its other options after the engine is removed, and a new installation restores all" {
+  run start_without_engine
+  [[ $status != 0 && $output == *'unknown variable'* ]]
+  for action in remove abort-install; do [ -z "$(script postrm "$action" 2>&1)" ]; done
+  start_without_engine
+  [ "$(cat "$DPKG_ROOT/settings")" = $'InnoDB\t77' ]
+  script preinst install
+  diff -r "$DPKG_ROOT/before" "$OPTIONS"
+}
+
+@test "an upgrade changes no option, and a removal only names those in the operator's own files" {
+  script postrm upgrade
+  diff -r "$DPKG_ROOT/before" "$OPTIONS"
+  echo 'ndb_connections = 2' >"$OPTIONS/own.cnf"
+  [[ $(script postrm remove 2>&1) == *'own.cnf:1:ndb_connections = 2' ]]
+  grep -x 'ndb_connections = 2' "$OPTIONS/own.cnf"
+}

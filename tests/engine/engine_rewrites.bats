@@ -1,0 +1,113 @@
+#!/usr/bin/env bats
+# Nobody sees a table while it is half filled or half emptied: copies, CREATE .. SELECT, DROP and TRUNCATE PARTITION.
+load ../cli/cluster
+load engine
+load engine_beside
+load engine_traffic
+
+setup_file() { start_sql --sql-servers=2 --set=DataMemory=16M; }
+teardown_file() { stop_sql; }
+setup() { new_database; }
+teardown() {
+  close_session
+  on 2 "DROP DATABASE $DB"
+}
+
+# until_state SERVER STATE
+until_state() { until_true gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = '$2'" 1; }
+
+listed_table() {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id % 2) (PARTITION even VALUES IN (0), PARTITION odd VALUES IN (1));
+        INSERT INTO t VALUES (1), (2), (3), (4)"
+}
+
+@test "a snapshot from during any change shows all rows, or fails" {
+  python3 "$BATS_TEST_DIRNAME/snapshots_beside.py" "$DB" "$(socket_of 1)" "$(socket_of 2)"
+}
+
+@test "a dump on another server fails, rather than miss the rows of a CREATE .. SELECT" {
+  open_session 1
+  say "DO GET_LOCK('pause', 600)"
+  begin 1 "CREATE TABLE t (id INT PRIMARY KEY) SELECT seq id FROM seq_1_to_9 WHERE seq < 9 OR GET_LOCK('pause', 600)"
+  until_state 1 'User lock'
+  fails 2 "SET lock_wait_timeout = 0; SELECT * FROM t" 1205
+  mariadb-dump --no-defaults --socket="$(socket_of 2)" --single-transaction "$DB" >"$DIR/dump" 2>&1 3>&- &
+  dump=$!
+  until_waiting 2
+  say "DO RELEASE_LOCK('pause')"
+  outcome
+  if wait "$dump"; then false; fi
+  grep -q 1412 "$DIR/dump"
+  gives 2 "SELECT count(*) FROM t" 9
+}
+
+@test "the client library reads a copy in no snapshot until it has its final name" {
+  ndb-sql --database="$DB" -e 'CREATE TABLE "t#sql-copy" (id INT PRIMARY KEY, n INT UNIQUE)'
+  for rows in true 'id = 1' 'n = 1'; do
+    run ndb-sql --database="$DB" -e "START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT * FROM \"t#sql-copy\" WHERE $rows"
+    [[ $status -ne 0 && $output == *'after the snapshot began'* ]]
+  done
+  ndb-sql --database="$DB" -e 'ALTER TABLE "t#sql-copy" RENAME TO t; START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT * FROM t'
+}
+
+@test "DROP and TRUNCATE PARTITION work in a table that fills most of the memory" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, raw VARBINARY(1000)) PARTITION BY RANGE (id)
+        (PARTITION a VALUES LESS THAN (501), PARTITION b VALUES LESS THAN (1101), PARTITION c VALUES LESS THAN MAXVALUE)"
+  for i in {0..9}; do on 1 "INSERT INTO t SELECT seq + $i * 1000, repeat('r', 1000) FROM seq_1_to_1000"; done
+  gives 1 "ALTER TABLE t TRUNCATE PARTITION b; SELECT count(*) FROM t" 9400
+  gives 2 "ALTER TABLE t DROP PARTITION a; SELECT count(*) FROM t" 8900
+  gives 1 "ALTER TABLE t DROP PARTITION c; SELECT count(*) FROM t" 0
+}
+
+@test "DROP PARTITION waits for another server's transaction, and deletes its rows too" {
+  listed_table
+  open_session 2
+  say "BEGIN; INSERT INTO t VALUES (5), (6)"
+  begin 1 "ALTER TABLE t DROP PARTITION odd"
+  until_waiting 1
+  say COMMIT
+  outcome
+  gives 2 "SELECT id FROM t ORDER BY id" "2;4;6"
+}
+
+@test "a statement that outlasts DROP PARTITION on another server writes no row into that partition" {
+  listed_table
+  open_session 2
+  odd="6 + GET_LOCK('pause', 600)"
+  for write in "INSERT INTO t VALUES ($odd)" "BEGIN; INSERT INTO t VALUES ($odd), (8); COMMIT"; do
+    say "DO GET_LOCK('pause', 600)"
+    begin 2 "$write"
+    until_state 2 'User lock'
+    on 1 "ALTER TABLE t DROP PARTITION odd"
+    say "DO RELEASE_LOCK('pause')"
+    outcome
+    [[ $OUTCOME == 'ERROR 1213'* ]]
+    gives 1 "SELECT id FROM t ORDER BY id; ALTER TABLE t ADD PARTITION (PARTITION odd VALUES IN (1))" "2;4"
+  done
+  say "DO GET_LOCK('pause', 600)"
+  begin 2 "INSERT INTO t VALUES ($odd)"
+  until_state 2 'User lock'
+  on 1 "ALTER TABLE t ADD PARTITION (PARTITION negative VALUES IN (-1))"
+  say "DO RELEASE_LOCK('pause')"
+  outcome
+  gives 1 "SELECT id FROM t ORDER BY id" "2;4;7"
+}
+
+@test "KILL and the death of the server leave the rows of a partition, and no lock" {
+  listed_table
+  for fault in query server; do
+    open_session 1
+    say "BEGIN; SELECT count(*) FROM t"
+    begin 1 "ALTER TABLE t DROP PARTITION odd"
+    until_waiting 1
+    gives 2 "SELECT count(*) FROM t" 4
+    case $fault in
+      query) on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE info LIKE 'ALTER%'")" ;;
+      server) kill_server sql/1 ;;
+    esac
+    outcome
+    [[ $OUTCOME == ERROR* ]]
+    close_session
+    gives 2 "REPLACE INTO t VALUES (1); SELECT count(*) FROM t" 4
+  done
+}

@@ -1,0 +1,47 @@
+#!/usr/bin/env bats
+# An SQL server in front of a cluster that demands certificates.
+load ../cli/cluster
+load engine
+
+setup_file() {
+  export CA=$BATS_FILE_TMPDIR/ca
+  ndb-cert init --dir="$CA"
+  ndb-cert node 1 49 --host=localhost --dir="$CA"
+  ndb-cert client admin --role=operator --dir="$CA"
+  ndb-cert client sql --role=application --read=staff.rooms --write='shop.*' --schema='shop.*' --dir="$CA"
+  export NDB_TLS_SEARCH_PATH=$CA:$CA/admin
+  start_sql --nodes=1 --set=RequireTls=1 --sql-servers=1
+  echo "ndb_tls_search_path = $CA/sql" >>"$DIR/box/sql/servers.cnf"
+  ndb-sql -e 'CREATE DATABASE staff; CREATE TABLE staff.pay (id INT PRIMARY KEY); INSERT INTO staff.pay VALUES (1)'
+  ndb-sandbox stop
+  ndb-sandbox start
+}
+teardown_file() { stop_sql; }
+
+@test "an application's certificate lets the server define and write the tables that it names, and no others" {
+  on 1 "CREATE DATABASE shop; CREATE TABLE shop.t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT, UNIQUE (note(9)));
+        INSERT INTO shop.t (note) VALUES (repeat('x', 50000)); ALTER TABLE shop.t ADD n INT DEFAULT 5, ADD KEY (n)"
+  gives 1 'SELECT id, length(note) FROM shop.t WHERE n = 5' '1 50000'
+  gives 1 'SELECT node_id FROM ndbinfo.nodes' 1
+  fails 1 'SELECT * FROM staff.pay' 1296
+  fails 1 'INSERT INTO staff.pay VALUES (2)' 1296
+  fails 1 'CREATE TABLE staff.other (id INT PRIMARY KEY)' 1296
+  fails 1 'ALTER TABLE shop.t ALGORITHM=INPLACE, REORGANIZE PARTITION' 1296
+}
+
+@test "a server copies from a table that it may read but not lock" {
+  ndb-sql -e 'CREATE TABLE staff.rooms (id INT PRIMARY KEY); INSERT INTO staff.rooms VALUES (1), (2)'
+  on 1 'CREATE DATABASE IF NOT EXISTS shop; CREATE TABLE shop.rooms (id INT PRIMARY KEY)'
+  gives 1 'BEGIN; INSERT INTO shop.rooms SELECT * FROM staff.rooms; SELECT row_count(); COMMIT' 2
+}
+
+@test "a certificate that is confined to one database shares no object, and reads no shared account" {
+  ndb-sql -e 'CREATE DATABASE IF NOT EXISTS mysql; CREATE TABLE mysql.ndb_accounts (id INT PRIMARY KEY)'
+  [[ $(on 1 'CREATE DEFINER = root@localhost VIEW shop.v AS SELECT 1; SHOW WARNINGS') == *'other servers do not get this change'* ]]
+  gives 1 "SELECT is_shared FROM information_schema.ndb_objects WHERE object_name = 'v'" NO
+  fails 1 'CREATE USER eve; GRANT NDB_STORED_USER ON *.* TO eve' 1296
+  run ndb-sql --ndb-tls-search-path="$CA/sql" -e 'SELECT * FROM mysql.ndb_accounts'
+  [[ $status -eq 1 && $output == *"right 'read'"* ]]
+  run ndb-sql --ndb-tls-search-path="$CA/sql" -e 'CREATE TABLE IF NOT EXISTS mysql.ndb_objects (id INT PRIMARY KEY)'
+  [ "$status" -eq 1 ]
+}

@@ -1,0 +1,83 @@
+#!/usr/bin/env bats
+# Each wait ends with the error of its cause, and load is never reported as a deadlock.
+load ../cli/cluster
+load engine
+load engine_beside
+
+setup_file() { start_sql; }
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 0), (2, 0)"
+  open_session 1
+}
+teardown() { close_session; }
+
+times_out() { fails 2 "SET innodb_lock_wait_timeout = 3600, max_statement_time = 0.1; $1" 1969; }
+# many_sessions SERVER SESSIONS TABLES
+many_sessions() { python3 "$BATS_TEST_DIRNAME/many_sessions.py" "$(socket_of "$1")" "$DB" "${@:2}" | tee -a /dev/stderr; }
+pool_size() { on "$1" "SHOW GLOBAL STATUS LIKE 'Ndb_connections'" | cut -f 2; }
+
+@test "max_statement_time ends a wait for a row, a range, a retry, a table lock or a job with its own error" {
+  [ "$(say "BEGIN; UPDATE t SET n = 1")" = "" ]
+  times_out "UPDATE t SET n = 2 WHERE id = 1"
+  times_out "INSERT INTO t VALUES (3, 0)"
+  times_out "SET ndb_isolation_levels = OFF; INSERT INTO t VALUES (1, 0)"
+  times_out "BEGIN; INSERT INTO t VALUES (3, 0)"
+  times_out "SELECT * FROM t WHERE id > 0 FOR UPDATE"
+  times_out "SET ndb_isolation_levels = OFF; UPDATE t SET n = 2 WHERE id = 1"
+  times_out "LOCK TABLES t WRITE"
+  times_out "ALTER TABLE t MODIFY n BIGINT"
+  [ "$(say "ROLLBACK; LOCK TABLES t WRITE")" = "" ]
+  times_out "SELECT * FROM t"
+  times_out "DROP TABLE t"
+}
+
+@test "max_statement_time ends a wait for another server's named lock as it ends one for a local lock" {
+  [ "$(say "SELECT GET_LOCK('name', 0)")" = 1 ]
+  statement="SET max_statement_time = 0.1; SELECT GET_LOCK('name', 3600)"
+  diff <(on 1 "$statement" 2>&1) <(on 2 "$statement" 2>&1)
+}
+
+@test "a wait for the row of a sequence obeys both timeouts" {
+  on 1 "CREATE SEQUENCE s"
+  cd "$BATS_TEST_TMPDIR"
+  exec {holder}> >(ndb-sql --format=tsv >held 2>&1 3>&-)
+  echo "BEGIN; SELECT 'locked' FROM $DB.s FOR UPDATE;" >&"$holder"
+  until_true grep -qx locked held
+  times_out "SELECT NEXTVAL(s)"
+  fails 2 "SET innodb_lock_wait_timeout = 0; SELECT NEXTVAL(s)" 1205
+  exec {holder}>&-
+  gives 2 "SELECT NEXTVAL(s)" 1
+}
+
+@test "a statement that copies from a table does not retry because of a READ lock on it" {
+  on 1 "CREATE TABLE kept LIKE t"
+  [ "$(say "LOCK TABLES t READ")" = "" ]
+  [ "$(trips "REPLACE INTO kept SELECT * FROM t")" -lt 20 ]
+  [ "$(trips "LOCK TABLES t READ, kept WRITE; REPLACE INTO kept SELECT * FROM t; UNLOCK TABLES")" -lt 20 ]
+  gives 2 "SELECT count(*) FROM kept" 2
+}
+
+@test "connections grow with the sessions, and sessions that end make room" {
+  [ "$(many_sessions 1 130 5)" = "130 committed" ]
+  size=$(pool_size 1)
+  [ "$size" -ge 2 ]
+  until_true gives 1 "SELECT count(*) FROM information_schema.processlist WHERE db = '$DB'" 2
+  [ "$(many_sessions 1 130 2)" = "130 committed" ]
+  [ "$(pool_size 1)" = "$size" ]
+}
+
+# bats test_tags=long
+@test "1,000 sessions are each in a transaction and in a join of five tables, and 100 in one of 61" {
+  [ "$(many_sessions 1 1000 5)" = "1000 committed" ]
+  [ "$(many_sessions 1 100 61)" = "100 committed" ]
+}
+
+# bats test_tags=long
+@test "a statement that finds all scans of its connection in use says so" {
+  [ "$(pool_size 2)" = 1 ] || skip "the server has started with several connections"
+  outcomes=$(many_sessions 2 70 120)
+  [[ $outcomes == *" committed"*" error 1297 "*"too many open scans"* ]]
+  [[ $outcomes != *"error 1213"* ]]
+}
