@@ -1,6 +1,6 @@
 // Hashes. `key_hash` is frozen: it decides where every row is stored, on disk and across versions (test vectors in
-// tests/unit/base/base_hash_test.cc). It is XXH3 with 64 bits and seed 0. `crc32c` is the Castagnoli polynomial, computed by
-// the processor's instruction if it has one; frames, redo records and small blocks carry it.
+// tests/unit/base/base_hash_test.cc). It is XXH3 with 64 bits and seed 0. `crc32c` is the Castagnoli polynomial,
+// computed by the processor's instruction if it has one; frames, redo records and small blocks carry it.
 #pragma once
 #include <cstdint>
 

@@ -1,7 +1,7 @@
 // A table's AUTO_INCREMENT counter, which all clients share (docs/decisions/0041-one-counter.md).
 //
-// A change takes one round trip to the worker that holds the counter (txn/commit/counters.h), and the changes of concurrent
-// threads leave in one frame. Below meta::kLevelWithCounters, it takes a durable transaction instead.
+// A change takes one round trip to the worker that holds the counter (txn/commit/counters.h), and the changes of
+// concurrent threads leave in one frame. Below meta::kLevelWithCounters, it takes a durable transaction instead.
 #pragma once
 #include "client/cluster.h"
 #include "wire/counter.h"

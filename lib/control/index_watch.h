@@ -1,9 +1,9 @@
 // Declares new ordered indexes ready. It runs beside the leader of the metadata log.
 //
-// Every replica builds a new index in the background (txn/maintenance/index_builder.h), and every data node names in its heartbeats
-// the tables with indexes that are not complete there. When no node that is up names a table any more, the log entry
-// IndexesReady lets clients read through its indexes. A node that joins builds its indexes while it is filled, so it
-// never lacks one for long; until it has it, it answers `not_ready`, and clients try again.
+// Every replica builds a new index in the background (txn/maintenance/index_builder.h), and every data node names in
+// its heartbeats the tables with indexes that are not complete there. When no node that is up names a table any more,
+// the log entry IndexesReady lets clients read through its indexes. A node that joins builds its indexes while it is
+// filled, so it never lacks one for long; until it has it, it answers `not_ready`, and clients try again.
 #pragma once
 #include "control/leader.h"
 #include "control/member.h"

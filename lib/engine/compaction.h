@@ -1,4 +1,5 @@
-// One step of compaction, as the owners of slots see it: which slots to move, and when to stop (txn/maintenance/compactor.h).
+// One step of compaction, as the owners of slots see it: which slots to move, and when to stop
+// (txn/maintenance/compactor.h).
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,4 +1,5 @@
-// Look-ups (client/reads/lookups.h) that lock what a cursor would lock for each key, in a few round trips for all of them.
+// Look-ups (client/reads/lookups.h) that lock what a cursor would lock for each key, in a few round trips for all of
+// them.
 #pragma once
 #include "handler/transaction.h"
 

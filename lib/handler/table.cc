@@ -103,7 +103,8 @@ Result<bool> Table::put(std::optional<Bytes> old_key, Bytes image, const WriteOp
   return f ? Result<bool>(f) : true;
 }
 
-// False: IGNORE leaves the row out. REPLACE removes the rows with its unique values; it overwrites the one with its key.
+// False: IGNORE leaves the row out. REPLACE removes the rows with its unique values; it overwrites the one with its
+// key.
 Result<bool> Table::resolve(std::optional<Bytes> old_key, Bytes image, const WriteOptions& options) {
   const bool replaces = options.conflict == OnConflict::replace;
   const ConflictProbe::Search search{image, old_key.value_or(""), client::Lock::exclusive, replaces, options.numbered};

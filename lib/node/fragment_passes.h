@@ -1,6 +1,6 @@
-// A worker's part of the passes of alterations (client/constraints/row_pass.h): the fragments whose primary it has, one after the
-// other. It scans their keys in place, runs the batches as transactions of its own, and reports to the management
-// servers, one of which ends the pass. A fragment's new primary begins it again.
+// A worker's part of the passes of alterations (client/constraints/row_pass.h): the fragments whose primary it has, one
+// after the other. It scans their keys in place, runs the batches as transactions of its own, and reports to the
+// management servers, one of which ends the pass. A fragment's new primary begins it again.
 //
 // Its speed follows the clients and the job's pace in the same way as a reorganisation's (reorg/pace.h).
 #pragma once

@@ -1,5 +1,6 @@
-// Runs the transactions of passes (client/constraints/pass_batch.h) at this worker's own coordinator, without a link in between.
-// They are ordinary transactions, so failovers, reorganisations, epochs and snapshots treat them like those of clients.
+// Runs the transactions of passes (client/constraints/pass_batch.h) at this worker's own coordinator, without a link in
+// between. They are ordinary transactions, so failovers, reorganisations, epochs and snapshots treat them like those of
+// clients.
 #pragma once
 #include <functional>
 #include <map>

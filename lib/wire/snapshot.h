@@ -13,8 +13,8 @@ enum class SnapshotStep : std::uint8_t {
   // and the image; 0 bytes = there was no such row
   read = 3,
   end = 4,
-  // To the worker 0 of a keeper (txn/reads/keeper.h). `snapshot`: KeepFlags; `argument`: the client's view. With kList, the
-  // epochs that it uses follow, a u64 each. Answer: with kOpen, a u64 epoch and a u64 view
+  // To the worker 0 of a keeper (txn/reads/keeper.h). `snapshot`: KeepFlags; `argument`: the client's view. With kList,
+  // the epochs that it uses follow, a u64 each. Answer: with kOpen, a u64 epoch and a u64 view
   keep = 5,
 };
 

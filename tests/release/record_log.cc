@@ -1,5 +1,5 @@
-// Records random metadata logs with the rules of one release, for tests/unit/log/log_recorded_test.cc. It is compiled with
-// that release's sources in $S, its random commands, and its libraries in $B:
+// Records random metadata logs with the rules of one release, for tests/unit/log/log_recorded_test.cc. It is compiled
+// with that release's sources in $S, its random commands, and its libraries in $B:
 //
 //   g++ -std=c++20 -I$S/lib -I$S/tests -Itests tests/release/record_log.cc tests/sim/rare_command.cc
 //       $S/tests/sim/random_command.cc -L$B -lndb_meta -lndb_wire -lndb_base -lxxhash -lfmt -o record_log

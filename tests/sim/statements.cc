@@ -1,6 +1,6 @@
-// Workload `statements`: random transactions run on two copies of a schema, buffered on one and row by row on the other,
-// while nodes fail. Each is repeated until it has a final result. Both copies must give the same counts, blame the same
-// rows for the same errors, and hold the same rows.
+// Workload `statements`: random transactions run on two copies of a schema, buffered on one and row by row on the
+// other, while nodes fail. Each is repeated until it has a final result. Both copies must give the same counts, blame
+// the same rows for the same errors, and hold the same rows.
 #include "application.h"
 #include "front_end.h"
 

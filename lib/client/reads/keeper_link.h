@@ -1,5 +1,5 @@
-// A client's talk with its keeper (txn/reads/keeper.h). One call is under way at a time, so a new snapshot serves all who
-// have asked since the last call, and a list of the epochs in use is exact. It also shows that the keeper is alive.
+// A client's talk with its keeper (txn/reads/keeper.h). One call is under way at a time, so a new snapshot serves all
+// who have asked since the last call, and a list of the epochs in use is exact. It also shows that the keeper is alive.
 #pragma once
 #include <map>
 #include <optional>

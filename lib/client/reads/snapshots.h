@@ -1,5 +1,6 @@
 // A client's snapshots: it gets them from a keeper, reads rows by key in them, and closes them. A scan names its
-// snapshot in ScanOptions. Below meta::kLevelWithIsolation it opens them at every worker itself (txn/reads/snapshots.h).
+// snapshot in ScanOptions. Below meta::kLevelWithIsolation it opens them at every worker itself
+// (txn/reads/snapshots.h).
 //
 //   SnapshotId s = m.snapshots().open();
 //   ... until !opening(s); if failure(s), only close(s) is left ...
