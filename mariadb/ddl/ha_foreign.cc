@@ -6,11 +6,21 @@
 namespace ndb::mariadb {
 namespace {
 
+// With the parent's columns as the parent spells them.
+meta::ForeignKey as_shown(const meta::Catalog& catalog, meta::ForeignKey key) {
+  const meta::Table* parent = catalog.table(key.parent);
+  for (std::string& name : key.parent_columns) {
+    const int column = parent != nullptr ? parent->column(name) : -1;
+    if (column >= 0) name = parent->columns[static_cast<std::size_t>(column)].name;
+  }
+  return key;
+}
+
 std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key) {
   const TableName parent = parent_of(catalog, child, key);
   const std::string database =
       parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".";
-  return schema::foreign_key_clause(child, key, database + quoted_name(parent.table));
+  return schema::foreign_key_clause(child, as_shown(catalog, key), database + quoted_name(parent.table));
 }
 
 constexpr enum_fk_option kOptions[] = {FK_OPTION_NO_ACTION, FK_OPTION_RESTRICT, FK_OPTION_CASCADE, FK_OPTION_SET_NULL};
@@ -42,15 +52,16 @@ FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::T
   info->referenced_table = text(parent.table);
   info->delete_method = kOptions[static_cast<int>(key.on_delete)];
   info->update_method = kOptions[static_cast<int>(key.on_update)];
-  info->referenced_key_name = text("PRIMARY");
   const meta::Table* referred = catalog.table(key.parent);
+  info->referenced_key_name = referred != nullptr ? text("PRIMARY") : nullptr;
+  const meta::ForeignKey shown = as_shown(catalog, key);
   const auto parts = static_cast<uint>(key.columns.size());
   for (uint i = 0; i < parts; i++) {
     const meta::Column& column = child.columns[key.columns[i]];
     info->foreign_fields.push_back(text(column.name), thd->mem_root);
     if (column.nullable) info->set_nullable(thd, false, i, parts);
     if (i >= key.parent_columns.size()) continue;
-    info->referenced_fields.push_back(text(key.parent_columns[i]), thd->mem_root);
+    info->referenced_fields.push_back(text(shown.parent_columns[i]), thd->mem_root);
     const int other = referred == nullptr ? -1 : referred->column(key.parent_columns[i]);
     if (other >= 0 && referred->columns[static_cast<std::size_t>(other)].nullable)
       info->set_nullable(thd, true, i, parts);
@@ -157,12 +168,11 @@ bool ha_ndb::get_foreign_dup_key(char* table_name, uint table_bytes, char* key_n
 
 char* ha_ndb::get_foreign_key_create_info() {
   const auto catalog = dictionary().catalog();
-  std::vector<std::string> constraints;
-  for (std::size_t i = 0; catalog && i < definition().foreign.size(); i++)
-    constraints.push_back(constraint_text(**catalog, definition(), definition().foreign[i]));
-  std::sort(constraints.begin(), constraints.end());
+  std::vector<meta::ForeignKey> keys;
+  if (catalog) keys = definition().foreign;
+  std::ranges::sort(keys, {}, &meta::ForeignKey::name);
   std::string text;
-  for (const std::string& constraint : constraints) text += ",\n  " + constraint;
+  for (const meta::ForeignKey& key : keys) text += ",\n  " + constraint_text(**catalog, definition(), key);
   return my_strdup(PSI_NOT_INSTRUMENTED, text.c_str(), MYF(0));
 }
 

@@ -48,6 +48,18 @@ std::string with_new_names(Virtual_column_info& expression, const Alter_info& st
   return text;
 }
 
+bool allows_copy(const THD* thd, const Alter_info& statement) {
+  return !insists_on_online(thd, statement) && statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_DEFAULT;
+}
+
+// A column that is no longer generated keeps its values, too.
+bool has_same_expression(const Field& old, const Field& field, const Alter_info& statement) {
+  if (field.vcol_info == nullptr) return true;
+  if (old.vcol_info == nullptr) return false;
+  const std::string expression = expression_of(*field.vcol_info);
+  return expression == with_new_names(*old.vcol_info, statement) || expression == expression_of(*old.vcol_info);
+}
+
 // DEFAULT(column) in a generated column changes its value with that default.
 bool may_change_generated_values(const TABLE& form, const Alter_info& statement) {
   if ((statement.flags & (ALTER_CHANGE_COLUMN | ALTER_CHANGE_COLUMN_DEFAULT)) == 0) return false;
@@ -98,12 +110,13 @@ std::string OnlineChange::reason_in_column(const Field& old, const Field& field,
   const auto reason = [&](const char* what) {
     return fmt::format("only a copy can {} column '{}'", what, field.field_name.str);
   };
-  if (!is_stored(field)) return {};
-  if (!is_stored(old) ||
-      (field.vcol_info != nullptr &&
-       (old.vcol_info == nullptr || (expression_of(*field.vcol_info) != with_new_names(*old.vcol_info, statement_) &&
-                                     expression_of(*field.vcol_info) != expression_of(*old.vcol_info)))))
-    return reason("compute");
+  if (!is_stored(field)) {
+    const bool keeps_type = conversion_of(old, field, old_.in_use->variables.sql_mode) == Conversion::none;
+    if (!keeps_type && allows_copy(old_.in_use, statement_)) return reason("test the values of");
+    const bool keeps_values = keeps_type && has_same_expression(old, field, statement_);
+    return keeps_values || !is_used_by_rule(field) ? "" : reason("compute what depends on");
+  }
+  if (!is_stored(old) || !has_same_expression(old, field, statement_)) return reason("compute");
   if (field.unireg_check == Field::NEXT_NUMBER && old.unireg_check != Field::NEXT_NUMBER) return reason("number");
   const Conversion conversion = conversion_of(old, field, old_.in_use->variables.sql_mode);
   const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
@@ -121,6 +134,8 @@ bool OnlineChange::lowers_counter() const {
 
 std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   THD* thd = old_.in_use;
+  if (altered_.s->sequence != nullptr && old_.s->sequence == nullptr)
+    return "a table cannot become a sequence in place";
   // Whoever insists on an online change gets an error for a value that does not fit, whatever the sql_mode.
   const bool insists = insists_on_online(thd, statement_);
   Field** next = altered_.field;

@@ -17,7 +17,7 @@ TableName name_of_open(const TABLE& table) { return TableName::of_path(table.s->
 // Of record[0].
 bool is_in_partition(TABLE& table, std::size_t partition) {
   const Strictness quiet(table.in_use, Strictness::silent);
-  compute_generated_columns(table);
+  compute_virtual_columns(table);
   return partition_of(table) == partition;
 }
 

@@ -31,7 +31,7 @@ Failure empty_partitions(TABLE& table, const meta::Table& t, const std::vector<b
   if (!t.children.empty()) return unsupported("emptying partitions of a table that foreign keys refer to");
   const Strictness quiet(table.in_use, Strictness::silent);
   const auto goes = [&] {
-    compute_generated_columns(table);
+    compute_virtual_columns(table);
     const std::optional<std::size_t> partition = partition_of(table);
     return partition && partitions[*partition];
   };

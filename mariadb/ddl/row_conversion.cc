@@ -19,11 +19,11 @@ RowConversion::RowConversion(TABLE& altered, const Alter_info& statement) : alte
 
 void RowConversion::convert() {
   for (Copy_field& copy : copies_) copy.do_copy(&copy);
-  compute_generated_columns(altered_);
+  if (altered_.vfield != nullptr) altered_.update_virtual_fields(altered_.file, VCOL_UPDATE_FOR_WRITE);
 }
 
-void compute_generated_columns(TABLE& form) {
-  if (form.vfield != nullptr) form.update_virtual_fields(form.file, VCOL_UPDATE_FOR_WRITE);
+void compute_virtual_columns(TABLE& form) {
+  if (form.vfield != nullptr) form.update_virtual_fields(form.file, VCOL_UPDATE_FOR_READ);
 }
 
 }  // namespace ndb::mariadb

@@ -28,6 +28,7 @@ class Strictness {
   Abort_on_warning_instant_set aborts_;
 };
 
-void compute_generated_columns(TABLE& form);
+// Stored columns keep their values, which may depend on the session that wrote them.
+void compute_virtual_columns(TABLE& form);
 
 }  // namespace ndb::mariadb

@@ -1,5 +1,7 @@
 #include "excuses.h"
 
+#include <algorithm>
+
 #include "object_statements.h"
 #include "statement_hooks.h"
 

@@ -88,7 +88,7 @@ std::uint64_t hash_of_statement(const THD& thd) {
 }
 
 // MariaDB has freed the parsed names by now, so the text has to tell. Only plain words look the same there in every
-// character set. FLUSH PRIVILEGES names no account, but may bring any.
+// character set. FLUSH PRIVILEGES names no account, but may bring any. ALTER TABLE may bring its table's triggers.
 std::function<bool(const ObjectName&)> objects_named_in(const THD& thd) {
   const auto words_of = [](std::string text) {
     std::ranges::replace_if(
@@ -96,9 +96,11 @@ std::function<bool(const ObjectName&)> objects_named_in(const THD& thd) {
     return ' ' + lowered(std::move(text)) + ' ';
   };
   return [=, text = words_of({thd.query(), thd.query_length()}),
-          all = thd.lex->sql_command == SQLCOM_FLUSH](const ObjectName& object) {
-    const std::string word = words_of(object.name);
-    return all || object.name.empty() || std::ranges::count(word, ' ') > 2 || text.find(word) != std::string::npos;
+          command = thd.lex->sql_command](const ObjectName& object) {
+    const auto table = command == SQLCOM_ALTER_TABLE ? table_of_trigger(object.database, object.name) : std::nullopt;
+    const std::string word = words_of(table.value_or(object.name));
+    return command == SQLCOM_FLUSH || object.name.empty() || std::ranges::count(word, ' ') > 2 ||
+           text.find(word) != std::string::npos;
   };
 }
 

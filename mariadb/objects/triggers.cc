@@ -105,20 +105,30 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catal
   return {};
 }
 
-// TRUNCATE, a rebuild and a copy also give the name to a table with another id.
-bool Triggers::was_dropped(TableId table, const meta::Catalog& catalog) {
+void Triggers::read_journal(const meta::Catalog& catalog) {
   for (std::vector<meta::SchemaEvent> events; !(events = events_from(next_event_, catalog)).empty();) {
     for (const meta::SchemaEvent& e : events) {
       if (e.before && !e.after && !is_copy(*e.before.table)) dropped_[e.before->id] = e.before->name;
       if (e.before && e.after && is_copy(*e.before.table)) {
         const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
         const auto last = std::find_if(dropped_.rbegin(), dropped_.rend(), is_original);
-        if (last != dropped_.rend()) dropped_.erase(last->first);
+        if (last == dropped_.rend() || is_copy(*e.after.table)) continue;
+        replaced_by_[last->first] = e.after->id;
+        dropped_.erase(last->first);
       }
     }
     next_event_ = events.back().number + 1;
   }
-  return dropped_.contains(table);
+}
+
+// TRUNCATE, a rebuild and a copy give the name to a table with another id. A copy may also take a new name.
+const meta::Table* Triggers::successor_of(TableId table, const TableName& name, const meta::Catalog& catalog) {
+  read_journal(catalog);
+  for (std::size_t steps = replaced_by_.size(); steps > 0 && replaced_by_.contains(table); steps--)
+    table = replaced_by_.at(table);
+  const meta::Table* copy = catalog.table(table);
+  if (copy != nullptr && copy->owner == 0) return copy;
+  return dropped_.contains(table) ? nullptr : find_table(catalog, name);
 }
 
 ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& catalog) {
@@ -131,8 +141,7 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
     if (t == nullptr || t->owner != 0) {
       if (catalog.table(was.in_cluster() + std::string(meta::kCopySuffix)) != nullptr)
         continue;  // it may take the name
-      t = find_table(catalog, was);
-      if (t != nullptr && was_dropped(subject->second.table, catalog)) t = nullptr;
+      t = successor_of(subject->second.table, was, catalog);
       if (t != nullptr) subject->second.table = t->id;
     }
     if (t == nullptr || TableName::of(*t).database != trigger.database) {

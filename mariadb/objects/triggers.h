@@ -25,12 +25,14 @@ class Triggers final : public LocalObjects {
     std::string version;  // of the trigger
   };
   void note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog);
-  bool was_dropped(TableId table, const meta::Catalog& catalog);
+  void read_journal(const meta::Catalog& catalog);
+  const meta::Table* successor_of(TableId table, const TableName& name, const meta::Catalog& catalog);
 
   THD* thd_;
   std::map<ObjectName, Subject> subjects_;
   std::uint64_t next_event_ = 1;            // of the journal of definitions
   std::map<TableId, std::string> dropped_;  // with their names
+  std::map<TableId, TableId> replaced_by_;  // a copy
 };
 
 }  // namespace ndb::mariadb

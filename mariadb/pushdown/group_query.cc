@@ -28,6 +28,12 @@ bool is_average(Item& item) {
   return item.type() == Item::SUM_FUNC_ITEM && static_cast<Item_sum&>(item).sum_func() == Item_sum::AVG_FUNC;
 }
 
+bool is_around_aggregate(Item& item) { return item.with_sum_func() && item.type() != Item::SUM_FUNC_ITEM; }
+
+bool computes_with_aggregates(const Query& query) {
+  return query.having != nullptr || std::ranges::any_of(items_of(*query.select), is_around_aggregate);
+}
+
 // A client and a derived table get a value in its own type. Subqueries, variables and other tables get every digit.
 bool rounds_its_result(const JOIN& join) {
   return join.unit->derived != nullptr || dynamic_cast<const select_send*>(join.result) != nullptr;
@@ -39,16 +45,18 @@ bool may_round_averages(JOIN& join, const Query& query) {
   if (std::ranges::none_of(items_of(*query.select), is_average)) return false;
   const bool stores_finished_groups = join.need_tmp && (join.simple_group || query.group_by == nullptr);
   if (stores_finished_groups) return true;
+  // Read as a double, an average in a temporary table comes from the decimal quotient, and any other from its sum.
+  if (join.need_tmp && computes_with_aggregates(query)) return true;
   return !rounds_its_result(join) && std::ranges::any_of(items_of(join.fields_list), is_average);
 }
 
 // The expressions around aggregate functions read their parts from a temporary table, whose columns have no boolean
 // type. JSON would show 1 for true.
 bool may_lose_booleans(const Query& query) {
-  const auto is_around = [](Item& i) { return i.with_sum_func() && i.type() != Item::SUM_FUNC_ITEM; };
-  const auto is_boolean = [&](Item& i) { return !is_around(i) && !i.const_item() && i.type_handler()->is_bool_type(); };
-  return (query.having != nullptr || std::ranges::any_of(items_of(*query.select), is_around)) &&
-         std::ranges::any_of(items_of(*query.select), is_boolean);
+  const auto is_boolean = [&](Item& i) {
+    return !is_around_aggregate(i) && !i.const_item() && i.type_handler()->is_bool_type();
+  };
+  return computes_with_aggregates(query) && std::ranges::any_of(items_of(*query.select), is_boolean);
 }
 
 // MariaDB leaves room for 22 more digits in a sum, and cuts off what then exceeds 65.

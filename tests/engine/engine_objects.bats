@@ -60,6 +60,17 @@ shown() {
   [ "$(($(trips) - before))" -eq 1 ]
 }
 
+@test "triggers join the cluster with their table, and follow a copy that takes another name" {
+  on 1 'CREATE TABLE t (n INT) ENGINE=InnoDB; CREATE TRIGGER raising BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 1;
+        ALTER TABLE t ENGINE=NDB'
+  gives 2 'INSERT INTO t VALUES (10); SELECT max(n) FROM t' 11
+  on 2 'ALTER TABLE t ENGINE=InnoDB; ALTER TABLE t ENGINE=NDB'
+  gives 1 'INSERT INTO t VALUES (20); SELECT max(n) FROM t' 21
+  on 1 'ALTER TABLE t ADD CHECK (n > 0), RENAME u'
+  gives 1 'INSERT INTO u VALUES (30); SELECT max(n) FROM u' 31
+  gives 2 'INSERT INTO u VALUES (40); SELECT max(n) FROM u' 41
+}
+
 @test "triggers follow their table, and objects go with their database" {
   on 1 "$OBJECTS"
   on 2 'RENAME TABLE t TO u'

@@ -98,3 +98,19 @@ SQL
   new_database
   fails 1 'CREATE TABLE computed (n INT AS (1))' 1235 'only virtual columns'
 }
+
+@test "a table does not become a sequence" {
+  new_database
+  on 1 'CREATE SEQUENCE s; CREATE TABLE t SELECT * FROM s LIMIT 0'
+  fails 1 'ALTER TABLE t SEQUENCE = 1' 1235
+  gives 2 'SELECT count(*) FROM t' 0
+}
+
+@test "foreign keys are shown in the order of their names, with what their parent has" {
+  new_database
+  on 1 'CREATE TABLE p (a INT KEY);
+        CREATE TABLE c (b INT KEY, CONSTRAINT f_a FOREIGN KEY (b) REFERENCES p (A), CONSTRAINT f FOREIGN KEY (b) REFERENCES p (a))'
+  [[ $(on 2 'SHOW CREATE TABLE c' | tr -d '`') == *'CONSTRAINT f F'*'CONSTRAINT f_a F'*'p (a)'* ]]
+  gives 1 "SET foreign_key_checks = 0; DROP TABLE p; SELECT DISTINCT unique_constraint_name
+           FROM information_schema.referential_constraints WHERE constraint_schema = '$DB'" NULL
+}

@@ -81,3 +81,17 @@ pool_size() { on "$1" "SHOW GLOBAL STATUS LIKE 'Ndb_connections'" | cut -f 2; }
   [[ $outcomes == *" committed"*" error 1297 "*"too many open scans"* ]]
   [[ $outcomes != *"error 1213"* ]]
 }
+
+@test "a write into a locked range times out in its own statement, and its transaction goes on" {
+  on 1 'CREATE INDEX n ON t (n); CREATE TABLE log (id INT PRIMARY KEY)'
+  say 'BEGIN; SELECT * FROM t FORCE INDEX (n) WHERE n > 800 FOR UPDATE'
+  for write in 'UPDATE t SET n = 900 WHERE id = 2' 'DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (2, 900)'; do
+    run mariadb --no-defaults --socket="$(socket_of 2)" --force "$DB" <<SQL
+SET innodb_lock_wait_timeout = 1; DELETE FROM log; BEGIN; INSERT INTO log VALUES (1);
+$write;
+SELECT id FROM t WHERE id = 1 FOR UPDATE; INSERT INTO log VALUES (2); COMMIT;
+SQL
+    [[ $output == *'ERROR 1205 (HY000) at line 2'* ]]
+    gives 2 'SELECT id FROM log ORDER BY id' '1;2'
+  done
+}

@@ -20,3 +20,10 @@ SET time_zone = '+00:00';
 --case a stored column follows the default that it uses
 CREATE TABLE t (a INT DEFAULT 2, v INT AS (a * DEFAULT(a)) VIRTUAL, s INT AS (a * DEFAULT(a)) STORED, KEY (v));
 INSERT INTO t (a) VALUES (10); ALTER TABLE t MODIFY a INT DEFAULT 3; SELECT * FROM t WHERE v = 30;
+
+--case an average that is read as a double
+CREATE TABLE thirds (id INT PRIMARY KEY, g INT, n INT);
+INSERT INTO thirds VALUES (1,1,1), (2,1,0), (3,1,0), (4,2,2), (5,2,0), (6,2,0);
+SELECT CAST(AVG(n) AS DOUBLE) FROM thirds GROUP BY g + 0 ORDER BY 1;
+SELECT g, FLOOR(AVG(n) * 3e0) FROM thirds GROUP BY g ORDER BY 2;
+SELECT g FROM thirds GROUP BY g HAVING AVG(n) * 3e0 >= 1;

@@ -1,0 +1,26 @@
+-- ALTER TABLE computes a stored column again exactly when InnoDB does.
+--case partitions go by the stored values, whatever the session's time zone
+CREATE TABLE v (a TIMESTAMP, h DATE AS (DATE(a)) STORED) PARTITION BY RANGE COLUMNS (h)
+  (PARTITION a VALUES LESS THAN ('2020-01-02'), PARTITION b VALUES LESS THAN (MAXVALUE));
+SET time_zone = '+00:00';
+INSERT INTO v (a) VALUES ('2020-01-01 10:00'), ('2020-01-02 02:00');
+SET time_zone = '-05:00';
+ALTER TABLE v DROP PARTITION a;
+SELECT h FROM v;
+CREATE TABLE w (i INT, a TIMESTAMP, h DATE AS (DATE(a)) STORED) PARTITION BY LIST (i) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2));
+SET time_zone = '+00:00'; INSERT INTO w (i, a) VALUES (2, '2020-01-02 02:00'); SET time_zone = '-05:00';
+ALTER TABLE w CONVERT PARTITION a TO TABLE y;
+SELECT h FROM w;
+
+--case a virtual column behind a stored one changes its type
+CREATE TABLE y (a DECIMAL(5,2), v DECIMAL(5,2) AS (a) VIRTUAL, s DECIMAL(6,2) AS (v * 2) STORED);
+INSERT INTO y (a) VALUES (1.25);
+ALTER TABLE y MODIFY v INT AS (a) VIRTUAL;
+SELECT * FROM y;
+
+--case a narrower virtual column must fit the rows
+CREATE TABLE t (a INT, v INT AS (a) VIRTUAL);
+INSERT INTO t (a) VALUES (100000);
+--error 1264
+ALTER TABLE t MODIFY v SMALLINT AS (a) VIRTUAL;
+SELECT * FROM t;
