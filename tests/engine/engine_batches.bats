@@ -114,13 +114,13 @@ rows_read() {
   mapfile -t tree < <(statements_of self-references)
   on 1 "${tree[0]}"
   writes_within 40 "${tree[1]} UPDATE tree SET up = 1"
-  writes_within 80 "${tree[1]/INSERT/INSERT IGNORE} DELETE FROM tree ORDER BY id DESC"
+  writes_within 80 "${tree[1]/INTO tree SELECT/IGNORE INTO tree SELECT SQL_BUFFER_RESULT} DELETE FROM tree ORDER BY id DESC"
 }
 
 @test "parents are replaced, and change their keys, in batches" {
   script=$(statements_of changed-parents --case 'with CASCADE')
   on 1 "${script%%BEGIN;*}"
-  mapfile -t writes < <(sed -n '/^BEGIN;/ { n; p }' <<<"$script")
+  mapfile -t writes < <(sed -n '/^BEGIN;/ { n; s/SELECT seq/SELECT SQL_BUFFER_RESULT seq/; p }' <<<"$script")
   for n in 0 1 2 3; do writes_within 100 "${writes[n]%;}"; done
 }
 

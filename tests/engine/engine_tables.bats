@@ -44,7 +44,7 @@ plan_of() { on 1 "EXPLAIN $1" | cut -f 6,10 | tr '\t' ' '; }
   open_session 1
   [ "$(say "CREATE TEMPORARY TABLE w LIKE t; INSERT INTO w (u, n) VALUES ('a', 3), ('b', 1), ('c', 2);
             SELECT LAST_INSERT_ID(); SELECT id FROM w ORDER BY n DESC")" = "1;1;3;2" ]
-  [[ $(say "SHOW CREATE TABLE w") == *"CREATE TEMPORARY TABLE"*"ENGINE=ndbcluster AUTO_INCREMENT=4"* ]]
+  [[ $(say "SHOW CREATE TABLE w") == *"CREATE TEMPORARY TABLE"*"ENGINE=InnoDB AUTO_INCREMENT=4"* ]]
   [[ $(say "INSERT INTO w (u) VALUES ('a')") == *"Duplicate entry 'a' for key 'u'" ]]
   fails 1 "SELECT * FROM w" 1146
   gives 2 "SHOW TABLES" t
