@@ -8,6 +8,7 @@
 #include "ha_ndb.h"
 #include "schema/server_image.h"
 #include "sequence_state.h"
+#include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -247,10 +248,19 @@ class SequenceHandler final : public ha_ndb {
       if (Failure f = reserve().follow(row_.value(), moved)) return f;
       return reserve().install(sequence), Failure{};
     }
+    if (alters && may_draw_) after_statement(ha_thd(), [this] { install_again(); });
     const bool keeps_place = alters && !restarts(written, sequence);
     return reserve().renew(row_.value(), may_draw_ ? 1 : 0, [&](SequenceState& state) {
       keeps_place ? state.take_options(written) : void(state = written);
     });
+  }
+
+  // ALTER SEQUENCE ends by installing its own state, and under LOCK TABLES no begin_statement() corrects that.
+  void install_again() {
+    SEQUENCE& sequence = *table_share->sequence;
+    sequence.write_lock(table);
+    SCOPE_EXIT([&] { sequence.write_unlock(table); });
+    if (!reserve().is_empty()) reserve().install(sequence);
   }
 
   // ALTER SEQUENCE has overwritten its list of clauses by now.

@@ -75,6 +75,9 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
     dropped_partitions_ = *named;
   }
   reorganises_partitions_ = (statement.partition_flags & ALTER_PARTITION_REORGANIZE) != 0;
+  constexpr ulong kMovesRows = ALTER_PARTITION_ADD | ALTER_PARTITION_DROP | ALTER_PARTITION_COALESCE |
+                               ALTER_PARTITION_REORGANIZE | ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT;
+  only_moves_rows_ = (statement.partition_flags & kMovesRows) != 0;
   path_ = TableName::of_path(path);
   return create(std::move(result), first_new_key);
 }
@@ -94,6 +97,18 @@ TableName TableCopy::name() const {
   TableName name = TableName::of(old_);
   name.table += meta::kCopySuffix;
   return name;
+}
+
+// MariaDB's copy has computed them again, perhaps in another time zone. Its partition engine would not have.
+void TableCopy::restore_stored_columns(TABLE& copy) const {
+  if (!only_moves_rows_ || copy.vfield == nullptr) return;
+  for (Field** field = copy.vfield; *field != nullptr; field++) {
+    if (!(*field)->stored_in_db()) continue;
+    Copy_field value;
+    value.set(*field, source_.field[(*field)->field_index], false);
+    value.do_copy(&value);
+  }
+  compute_virtual_columns(copy);
 }
 
 bool TableCopy::leaves_out(TABLE& copy) const {

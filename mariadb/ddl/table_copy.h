@@ -38,6 +38,7 @@ class TableCopy {
   bool stays_in_cluster() const { return !path_.table.empty(); }
   TableName name_at(const char* path) const;  // in the cluster, of MariaDB's table with this path
   bool is_at(const char* path) const { return stays_in_cluster() && path_.is(TableName::of_path(path)); }
+  void restore_stored_columns(TABLE& copy) const;
   bool leaves_out(TABLE& copy) const;  // its record[0], which has lost its partition
   Failure exchange(const TableName& name);
 
@@ -55,6 +56,7 @@ class TableCopy {
   meta::Table result_;
   std::vector<bool> dropped_partitions_;
   bool reorganises_partitions_ = false;
+  bool only_moves_rows_ = false;  // between partitions
 };
 
 }  // namespace ndb::mariadb

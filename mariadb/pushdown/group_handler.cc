@@ -138,7 +138,7 @@ class GroupHandler final : public group_by_handler {
       if (const int error = put(*sum.argument, groups_->extreme(group, sum.place, &scratch))) return error;
       return field_conv(&result, sum.argument->field), 0;
     }
-    const std::string text = with_point(*groups_->text(group, sum.place), sum.scale);
+    const std::string text = with_point(groups_->text(group, sum.place).value(), sum.scale);
     my_decimal number;
     str2my_decimal(0, text.data(), text.size(), &my_charset_latin1, &number);
     if (kind != Item_sum::AVG_FUNC) return result.store_decimal(&number), 0;

@@ -11,7 +11,11 @@ TableWriter& ha_ndb::writer() {
 }
 
 int ha_ndb::write_row(const uchar* record) {
-  if (is_copy_ && TableCopy::of(ha_thd())->leaves_out(*table)) return 0;
+  if (is_copy_) {
+    const TableCopy& copy = *TableCopy::of(ha_thd());
+    copy.restore_stored_columns(*table);
+    if (copy.leaves_out(*table)) return 0;
+  }
   return writer().insert(record);
 }
 

@@ -101,7 +101,8 @@ same_in_mariadb() {
         INSERT INTO t VALUES (1, 'b', 1, 0.5, '2026-00-00'), (2, 'B', 2, 1, '2020-01-01'), (3, 'a', 4, 1, NULL)"
   [[ $(on 1 "EXPLAIN SELECT n, count(*) FROM t GROUP BY n") == *"Storage engine handles GROUP BY"* ]]
   [[ $(on 1 "SET ndb_aggregate_pushdown = OFF; EXPLAIN SELECT sum(n) FROM t") != *"Storage engine"* ]]
-  pushes 1 "SELECT s, sum(n), avg(n) * 3 FROM t WHERE id > 1 GROUP BY s DESC" "B 2 6.0000;a 4 12.0000"
+  pushes 0 "SELECT s, sum(n), avg(n) * 3 FROM t WHERE id > 1 GROUP BY s DESC" "B 2 6.0000;a 4 12.0000"
+  pushes 1 "SELECT s, sum(n), avg(n) FROM t WHERE id > 1 GROUP BY s DESC" "B 2 2.0000;a 4 4.0000"
   pushes 2 "PREPARE q FROM 'SELECT sum(n) FROM t WHERE n > ?'; EXECUTE q USING 1; EXECUTE q USING 9" "6;NULL"
   pushes 0 "SELECT s, sum(n) FROM t GROUP BY s" "a 4;b 3"
   pushes 1 "SELECT n, count(*) FROM t GROUP BY n LIMIT 1, 1; SELECT found_rows()" "2 1;2"

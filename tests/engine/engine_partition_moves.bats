@@ -141,3 +141,19 @@ ALTER TABLE u ROW_FORMAT=DEFAULT; ALTER TABLE t ${MOVES[0]}; SELECT * FROM u;
 END
   [ "$(grep -c ERROR "$DIR/innodb")" -eq 2 ]
 }
+
+@test "rows keep their stored columns when they move in another time zone" {
+  like innodb <<'SQL'
+CREATE TABLE w (a TIMESTAMP, h DATE AS (DATE(a)) STORED, s TEXT AS (concat(a)) STORED, v INT AS (day(h)), KEY (v))
+  PARTITION BY LIST (day(h)) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2, 3, 4));
+SET time_zone = '+00:00';
+INSERT INTO w (a) VALUES ('2020-01-01 02:00'), ('2020-01-02 02:00'), ('2020-01-03 02:00');
+SET time_zone = '-05:00';
+ALTER TABLE w CONVERT PARTITION a TO TABLE y;
+SELECT * FROM w ORDER BY a; SELECT * FROM y;
+ALTER TABLE w REORGANIZE PARTITION b INTO (PARTITION c VALUES IN (2), PARTITION d VALUES IN (3));
+ALTER TABLE w CONVERT TABLE y TO PARTITION a VALUES IN (1);
+SELECT * FROM w ORDER BY a; SELECT v FROM w WHERE v = 2;
+SQL
+  gives 2 'SELECT v FROM w ORDER BY a' '1;2;3'
+}

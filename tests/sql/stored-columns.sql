@@ -7,10 +7,6 @@ INSERT INTO v (a) VALUES ('2020-01-01 10:00'), ('2020-01-02 02:00');
 SET time_zone = '-05:00';
 ALTER TABLE v DROP PARTITION a;
 SELECT h FROM v;
-CREATE TABLE w (i INT, a TIMESTAMP, h DATE AS (DATE(a)) STORED) PARTITION BY LIST (i) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2));
-SET time_zone = '+00:00'; INSERT INTO w (i, a) VALUES (2, '2020-01-02 02:00'); SET time_zone = '-05:00';
-ALTER TABLE w CONVERT PARTITION a TO TABLE y;
-SELECT h FROM w;
 
 --case a virtual column behind a stored one changes its type
 CREATE TABLE y (a DECIMAL(5,2), v DECIMAL(5,2) AS (a) VIRTUAL, s DECIMAL(6,2) AS (v * 2) STORED);
