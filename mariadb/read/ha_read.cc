@@ -1,6 +1,7 @@
 // The handler's calls that read. They go to the statement's TableReader.
 #include "ha_ndb.h"
 #include "pushdown.h"
+#include "table_copy.h"
 
 namespace ndb::mariadb {
 
@@ -15,6 +16,9 @@ TableReader& ha_ndb::reader() {
 // ---- the whole table
 
 int ha_ndb::rnd_init(bool) {
+  // MariaDB's copy reads no generated column, but a TableCopy needs them to move rows between partitions.
+  const bool is_copied = table->vfield != nullptr && TableCopy::of(ha_thd()) != nullptr;
+  if (is_copied && ha_thd()->lex->alter_info.partition_flags != 0) table->use_all_columns();
   reader().begin_scan();
   return 0;
 }
