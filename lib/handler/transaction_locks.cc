@@ -97,7 +97,7 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
   bool refused = false;
   std::vector<Key> behind_refusal;  // the owner may go on to wait for the refused key, and must not hold these then
   const bool keeps_order = locking.wait == client::Wait::refuse && can_unlock();
-  const Failure failure = client_->execute([&](Error e, Bytes image) {
+  Failure failure = client_->execute([&](Error e, Bytes image) {
     const std::size_t i = results++ - earlier;
     if (i >= keys.size()) return;
     if (e == Error::lock_timeout && locking.wait == client::Wait::refuse) refused = true;
