@@ -28,22 +28,24 @@ inline void clear_buffers(std::initializer_list<Writer*> buffers, std::size_t mo
 
 enum class LockMode : std::uint8_t { shared, exclusive };
 
-// How many operations rely on a lock. wire::kUnlock cancels one of them.
+// How many operations rely on a lock, in each mode. wire::kUnlock cancels one of them.
 class Grants {
  public:
-  void add() {
-    if (!is_pinned()) count_++;
+  void add(LockMode mode) {
+    if (of(mode) != kPinned) of(mode)++;
   }
-  void cancel() {
-    if (any() && !is_pinned()) count_--;
+  void cancel(LockMode mode) {
+    if (of(mode) != 0 && of(mode) != kPinned) of(mode)--;
   }
-  void pin() { count_ = kPinned; }  // the lock stays until its transaction ends
-  bool is_pinned() const { return count_ == kPinned; }
-  bool any() const { return count_ != 0; }
+  void pin() { exclusive_ = kPinned; }  // the lock stays until its transaction ends
+  bool is_pinned() const { return exclusive_ == kPinned || shared_ == kPinned; }
+  bool any() const { return exclusive_ != 0 || shared_ != 0; }
+  bool any_exclusive() const { return exclusive_ != 0; }
 
  private:
   static constexpr std::uint8_t kPinned = UINT8_MAX;  // also for a count that has overflowed
-  std::uint8_t count_ = 1;
+  std::uint8_t& of(LockMode mode) { return mode == LockMode::shared ? shared_ : exclusive_; }
+  std::uint8_t shared_ = 0, exclusive_ = 0;
 };
 
 // A row that a branch holds.
@@ -53,8 +55,8 @@ struct Touched {
   std::uint64_t hash = 0;
   std::uint32_t change = kNone;  // offset of its change in Branch::changes
   LockMode mode = LockMode::exclusive;
-  bool inserted = false;  // the stored row is this branch's own uncommitted insert
-  bool removed = false;
+  bool inserted : 1 = false;  // the stored row is this branch's own uncommitted insert
+  bool removed : 1 = false;
   Grants grants;
   static constexpr std::uint32_t kNone = UINT32_MAX;
 };

@@ -132,6 +132,21 @@ TEST_CASE("unlock: it cancels one read, and leaves written rows and the locks of
   CHECK(w.b("SELECT count(*) FROM t") == "21 ");
 }
 
+TEST_CASE("unlock: a lock that was upgraded becomes shared again") {
+  Stock w;
+  client::Transaction x = w.begin();
+  for (const std::uint64_t k : {0u, 1u, 2u, 3u, 4u}) w.add(x, k, Lock::shared);
+  for (const std::uint64_t k : {0u, 1u, 2u, 2u, 3u, 3u, 4u, 6u, 7u}) w.add(x, k, Lock::exclusive);
+  for (const std::uint64_t k : {6u, 7u}) w.add(x, k, Lock::shared);
+  REQUIRE_FALSE(x.remove(w.table, {{Value::of_uint(4)}}));
+  REQUIRE_FALSE(x.execute());
+  for (const char* left : {"rrWWW.rr....", "rrrrW.rr....", "rrrrW.rr...."}) {
+    for (std::uint64_t k = 0; k < 12; k++) w.add(x, k, Lock::exclusive, wire::kUnlock);
+    REQUIRE_FALSE(x.execute());
+    CHECK(w.locks() == left);
+  }
+}
+
 TEST_CASE("own writes: a read of the first row does not fetch all that the transaction has changed") {
   Stock w(4000);
   const auto read_twice = [&](const std::string& query) {

@@ -327,7 +327,7 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   if (const Progress p = lock(id, ref, mode, &i); p != Progress::done) return p;
   branch.touched[i].hash = op.hash;
   const Progress progress = read_held(id, branch.touched[i], op.hash);
-  if (progress == Progress::pending) branch.touched[i].grants.cancel();  // the read will lock the row again
+  if (progress == Progress::pending) branch.touched[i].grants.cancel(mode);  // the read will lock the row again
   return progress;
 }
 
@@ -335,9 +335,9 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   Branch& branch = branches_[id];
   if (branch.attempts()) return fail(branch, Error::bad_message);  // it would invalidate the savepoints
   if (const store::RowRef ref = branch.replica->rows.find(key, op.hash)) {
-    locks_.unlock(id, branch.replica->rows.row(ref)->lock);
+    locks_.unlock(id, branch.replica->rows.row(ref)->lock, mode_of(op));
   } else {
-    ranges_.unlock_key(id, key);
+    ranges_.unlock_key(id, key, mode_of(op));
   }
   if (branch.replica->ranged != 0) ranges_.wake_behind(id);
   return succeed(branch);
@@ -403,9 +403,10 @@ Progress Operations::insert(std::uint32_t id, const Operation& op, Bytes key, By
   std::size_t i = 0;
   if (const store::RowRef ref = rows.find(key, op.hash)) {
     const std::uint32_t held = rows.row(ref)->lock;
-    if (branch.replica->ranged != 0 && ranges_.blocks_row(id, held == 0 ? LockMode::shared : LockMode::exclusive))
+    const bool stays = held == 0 || (branch.is_patient() && locks_.owner(held) == 0);  // sharers cannot remove it
+    if (branch.replica->ranged != 0 && ranges_.blocks_row(id, stays ? LockMode::shared : LockMode::exclusive))
       return blocked(id, op);
-    if (held == 0) return fail_existing(branch);
+    if (stays) return fail_existing(branch);
     if (locks_.owner(held) == id) {
       Touched& t = locks_.owned(held);
       if (!t.removed) return fail_existing(branch);

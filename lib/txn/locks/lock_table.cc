@@ -10,6 +10,7 @@ std::size_t LockTable::touch(Branch& branch, store::RowRef row, std::uint32_t lo
   t.row = row;
   t.lock = lock;
   t.mode = mode;
+  t.grants.add(mode);
   constexpr std::size_t kCopiedMax = 16384;  // beyond that it never moves again; unused pages cost nothing
   if (branch.touched.size() == kCopiedMax) branch.touched.reserve(limits::kRowLocksMax);
   branch.touched.push_back(t);
@@ -81,14 +82,14 @@ LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, Loc
   Lock& l = locks_[n];
   if (l.owner == id) {
     *touched = l.touched;
-    regrant(id, *touched);
+    regrant(id, *touched, mode);
     return Grant::granted;
   }
   if (l.owner == 0) {
     const std::size_t mine = find_shared(id, n);
     if (mine != SIZE_MAX) {
       if (mode == LockMode::shared || l.shared == 1) {
-        regrant(id, mine);
+        regrant(id, mine, mode);
         if (mode == LockMode::exclusive) upgrade(id, n, mine);
         *touched = mine;
         return Grant::granted;
@@ -103,17 +104,21 @@ LockTable::Grant LockTable::acquire(std::uint32_t id, store::RowRef row_ref, Loc
 }
 
 // One more operation relies on a lock that the branch holds.
-void LockTable::regrant(std::uint32_t id, std::size_t touched) {
+void LockTable::regrant(std::uint32_t id, std::size_t touched, LockMode mode) {
   Branch& branch = branches_[id];
   Touched& t = branch.touched[touched];
   if (branch.attempts()) branch.attempt->regrants.push_back({touched, t.mode, t.grants});
-  t.grants.add();
+  t.grants.add(mode);
 }
 
 void LockTable::restore(std::uint32_t id, const Attempt::Regrant& before) {
   Touched& t = branches_[id].touched[before.touched];
   t.grants = before.grants;
-  if (t.mode == before.mode) return;
+  if (t.mode != before.mode) downgrade(id, t);
+}
+
+// The owner becomes the only sharer.
+void LockTable::downgrade(std::uint32_t id, Touched& t) {
   Lock& l = locks_[t.lock];
   NDB_CHECK(l.owner == id);
   NDB_CHECK(t.change == Touched::kNone);
@@ -124,14 +129,18 @@ void LockTable::restore(std::uint32_t id, const Attempt::Regrant& before) {
   grant_waiters(t.lock);
 }
 
-void LockTable::unlock(std::uint32_t id, std::uint32_t n) {
+void LockTable::unlock(std::uint32_t id, std::uint32_t n, LockMode mode) {
   if (n == 0) return;
   const std::size_t place = locks_[n].owner == id ? locks_[n].touched : find_shared(id, n);
   if (place == SIZE_MAX) return;
   std::vector<Touched>& touched = branches_[id].touched;
   Touched& t = touched[place];
-  t.grants.cancel();
-  if (t.grants.any() || t.inserted) return;
+  t.grants.cancel(mode);
+  if (t.grants.any_exclusive() || t.inserted) return;
+  if (t.grants.any()) {
+    if (t.mode == LockMode::exclusive) downgrade(id, t);
+    return;
+  }
   NDB_CHECK(t.change == Touched::kNone);
   release(id, t, false);
   t = touched.back();
@@ -193,11 +202,11 @@ void LockTable::grant_waiters(std::uint32_t n) {
     if (l.shared == 0) l.granted = context_.now;
     if (branch.wait_mode == LockMode::shared) {
       share(id, n);
-      branch.touched.back().grants.cancel();
+      branch.touched.back().grants = {};
     } else if (l.shared == 0) {
       l.owner = id;
       l.touched = static_cast<std::uint32_t>(touch(branch, l.row, n, LockMode::exclusive));
-      branch.touched.back().grants.cancel();
+      branch.touched.back().grants = {};
     } else {
       const std::size_t mine = l.shared == 1 ? find_shared(id, n) : SIZE_MAX;
       if (mine == SIZE_MAX) break;

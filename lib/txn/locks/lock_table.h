@@ -28,9 +28,9 @@ class LockTable {
   Grant acquire(std::uint32_t id, store::RowRef row, LockMode mode, std::size_t* touched);
   // `row_goes`: the caller removes the row right after, so waiters start over with a new look-up.
   void release(std::uint32_t id, Touched& t, bool row_goes);
-  // Cancels one grant of the lock, if the branch holds it. After the last one, the lock is released, and the last entry
-  // of Branch::touched fills the gap.
-  void unlock(std::uint32_t id, std::uint32_t lock);
+  // Cancels one grant of the lock, if the branch holds it. After the last exclusive one, the lock becomes shared. After
+  // the last of all, it is released, and the last entry of Branch::touched fills the gap.
+  void unlock(std::uint32_t id, std::uint32_t lock, LockMode mode);
   void restore(std::uint32_t id, const Attempt::Regrant& before);  // REQUIRES: later changes of the row are undone
 
   // ---- by store::Row::lock, where 0 is a row without a lock
@@ -102,7 +102,8 @@ class LockTable {
   void unshare(std::uint32_t id, std::uint32_t lock);
   std::size_t find_shared(std::uint32_t id, std::uint32_t lock) const;
   void upgrade(std::uint32_t id, std::uint32_t lock, std::size_t touched);
-  void regrant(std::uint32_t id, std::size_t touched);
+  void downgrade(std::uint32_t id, Touched& t);
+  void regrant(std::uint32_t id, std::size_t touched, LockMode mode);
   void enqueue(std::uint32_t id, std::uint32_t lock, LockMode mode);
   void grant_waiters(std::uint32_t lock);
   void free(std::uint32_t lock);

@@ -165,10 +165,8 @@ bool RangeLocks::lock_key(std::uint32_t id, Bytes key, LockMode mode) {
   State& own = state_of(id);
   const std::optional<KeyLock> before = own.key_lock(identity);
   KeyLock lock{mode};
-  if (before) {
-    lock = {std::max(before->mode, mode), before->grants};
-    lock.grants.add();
-  }
+  if (before) lock = {std::max(before->mode, mode), before->grants};
+  lock.grants.add(mode);
   own.set_key_lock(identity, lock);
   if (branches_[id].attempts()) own.key_undo.push_back({branches_[id].results_count, identity, before});
   return true;
@@ -331,13 +329,14 @@ void RangeLocks::release(std::uint32_t id, std::uint32_t serial) {
   wake_behind(id);
 }
 
-void RangeLocks::unlock_key(std::uint32_t id, Bytes key) {
+void RangeLocks::unlock_key(std::uint32_t id, Bytes key, LockMode mode) {
   State* own = find(id);
   if (own == nullptr) return;
   const std::string identity = branches_[id].replica->table.shape.identity(key);
   std::optional<KeyLock> lock = own->key_lock(identity);
   if (!lock) return;
-  lock->grants.cancel();
+  lock->grants.cancel(mode);
+  if (!lock->grants.any_exclusive()) lock->mode = LockMode::shared;
   if (!lock->grants.any()) lock.reset();
   own->set_key_lock(identity, lock);
 }
