@@ -6,6 +6,7 @@ namespace ndb::client {
 namespace {
 
 constexpr Time kFirstLockPause = 200 * kMicrosecond, kLongestLockPause = 20 * kMillisecond;
+constexpr std::size_t kRoundsBeforeReads = 4;  // most drains are over by then, and need no further round
 
 std::vector<const meta::Node*> nodes_in_sync(const meta::Catalog& c) {
   std::vector<const meta::Node*> nodes;
@@ -28,6 +29,7 @@ void LockRequest::ask(ClientMachine& machine) {
     return calls_.push_back(machine.calls().start({node, 0, wire::Type::table_lock, std::string(body.view())}));
   }
   view_ = catalog->view;
+  if (catalog->feature_level >= wire::kLevelWithReadsInDrain) body.u8(admits_reads_ ? 1 : 0);
   for (const meta::Node* node : nodes) {
     for (WorkerId worker = 0; worker < node->workers; worker++)
       calls_.push_back(machine.calls().start({node->id, worker, wire::Type::table_users, std::string(body.view())}));
@@ -67,7 +69,13 @@ std::optional<Failure> LockRequest::take_users(ClientMachine& machine) {
     gone = gone && users.gone != 0;
     newest = std::max<Version>(newest, users.version);
   }
-  if (gone && complete) return Failure{};
+  if (gone && complete) {
+    if (!std::exchange(admits_reads_, false)) return Failure{};
+    attempts_ = 0;
+    return std::nullopt;
+  }
+  const bool excludes_reads = std::ranges::count(tables_, meta::TableLockMode::write, &meta::LockedTable::mode) != 0;
+  admits_reads_ = excludes_reads && attempts_ >= kRoundsBeforeReads;
   obstacle_ = {Error::lock_timeout, "an open transaction uses the table"};
   const auto catalog = machine.catalog();
   const auto lock = catalog->locks.find(id_);

@@ -28,6 +28,7 @@ class LockRequest {
   const meta::TableLockId id_;
   const std::vector<meta::LockedTable> tables_;
   bool proposed_ = false;
+  bool admits_reads_ = false;  // in this round, because earlier transactions may need them (txn/locks/table_gate.h)
   std::vector<CallId> calls_;
   View view_ = 0;         // of the catalog from which the workers were chosen
   Version has_lock_ = 0;  // a catalog of this version or a later one knows whether the lock still holds

@@ -59,6 +59,16 @@ waits() { fails 2 "SET lock_wait_timeout = 0; $1" 1205; }
   [ "$OUTCOME" = 16 ]
 }
 
+@test "a transaction for which a write lock waits can still read the table" {
+  open_session 2
+  [ "$(say "BEGIN; UPDATE t SET n = 1 WHERE id = 1")" = "" ]
+  begin 1 "LOCK TABLES t WRITE; SELECT sum(n) FROM t"
+  until_true waits "SELECT * FROM t"
+  [ "$(say "SELECT sum(n) FROM t; SELECT n FROM t WHERE id IN (2, 3); UPDATE t SET n = 2; COMMIT")" = "1;0;0" ]
+  outcome
+  [ "$OUTCOME" = 16 ]
+}
+
 @test "KILL ends both kinds of waits" {
   open_session 1
   [ "$(say "LOCK TABLES t WRITE")" = "" ]

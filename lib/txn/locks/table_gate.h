@@ -2,6 +2,9 @@
 //
 // When a worker learns of a lock, it notes the transactions that use its tables: the *users*. They may go on, and no
 // other one gets in. The lock is the owner's once every worker has said, in one view, that its users are gone.
+//
+// A user's reads without locks belong to no transaction, and go to any worker. So an owner that has to wait for users
+// lets all such reads in, and shuts them out again with its last question.
 #pragma once
 #include <map>
 #include <set>
@@ -31,6 +34,7 @@ class TableGate {
     Version since = 0;
     std::map<TableId, bool> tables;  // true: others may not read it
     std::set<TxnId> users;
+    bool admits_reads = false;
     bool excludes(std::uint64_t session, TableId table, wire::Op op, const meta::Catalog& c) const;
   };
   void follow_catalog();
