@@ -7,6 +7,7 @@
 #include "guard.h"
 #include "ha_ndb.h"
 #include "schema/server_image.h"
+#include "sequence_lock.h"
 #include "sequence_state.h"
 #include "statement_hooks.h"
 
@@ -74,10 +75,11 @@ class SequenceRow {
   std::string key_ = std::string(meta::kHiddenKeyBytes, '\0');
 };
 
-// The values that this server has drawn in advance. MariaDB's lock of the sequence guards it.
+// The values that this server has drawn in advance. Its lock guards them.
 class Reserve final : public Handler_share {
  public:
-  std::size_t statements = 0;  // that may draw
+  SequenceLock lock;
+  std::atomic<std::size_t> statements = 0;  // that may draw
 
   // Gives back what is unused, lets `change` act on the cluster's state, and draws anew.
   Failure renew(const SequenceRow& row, std::size_t wanted, const std::function<void(SequenceState&)>& change = {}) {
@@ -155,7 +157,7 @@ class SequenceHandler final : public ha_ndb {
         return server_error(ER_TRG_ON_VIEW_OR_TEMP_TABLE, table_share->table_name.str);
       if (type != F_WRLCK) {
         file_.unlock(*table_share);
-        return end_statement();
+        return type == F_UNLCK ? end_statement() : await_read_lock();
       }
       if (Failure failure = file_.lock(thd, *table_share, *known_)) return failure;
       return begin_statement(*thd);
@@ -186,7 +188,8 @@ class SequenceHandler final : public ha_ndb {
     return run([&] { return row_.value().write(SequenceState::of_record(*table)); });
   }
   int update_first_row(const uchar*) override {
-    return run([&] { return write_change(SequenceState::of_record(*table)); });
+    return run(
+        [&] { return reserve().lock.run_locked([&] { return write_change(SequenceState::of_record(*table)); }); });
   }
 
   enum_alter_inplace_result check_if_supported_inplace_alter(TABLE*, Alter_inplace_info*) override {
@@ -205,18 +208,28 @@ class SequenceHandler final : public ha_ndb {
         kReported);
   }
 
-  // REQUIRES: the sequence is locked.
   Reserve& reserve() {
+    lock_shared_ha_data();
+    SCOPE_EXIT([&] { unlock_shared_ha_data(); });
     if (table_share->ha_share == nullptr) table_share->ha_share = new Reserve;
     return *static_cast<Reserve*>(table_share->ha_share);
   }
 
+  // MariaDB takes it around each read of the row. While it initialises the sequence, it holds the lock already.
+  Failure await_read_lock() {
+    if (table_share->sequence->initialized != SEQUENCE::SEQ_READY_TO_USE) return {};
+    return reserve().lock.run(*table, [] { return Failure{}; });
+  }
+
   Failure begin_statement(const THD& thd) {
-    SEQUENCE& sequence = *table_share->sequence;
+    const SEQUENCE& sequence = *table_share->sequence;
     const enum_sql_command command = thd.lex->sql_command;
     if (sequence.initialized != SEQUENCE::SEQ_READY_TO_USE || command == SQLCOM_ALTER_TABLE) return {};
-    sequence.write_lock(table);
-    SCOPE_EXIT([&] { sequence.write_unlock(table); });
+    return reserve().lock.run(*table, [&] { return install_first_value(command); });
+  }
+
+  Failure install_first_value(enum_sql_command command) {
+    SEQUENCE& sequence = *table_share->sequence;
     if (command == SQLCOM_ALTER_SEQUENCE) {  // it starts from the first value that is not cached
       auto state = row_.value().read();
       if (state) state->take_options(SequenceState(*state)), state->install(sequence);
@@ -232,10 +245,11 @@ class SequenceHandler final : public ha_ndb {
   // Values that cannot go back leave a gap.
   Failure end_statement() {
     if (!std::exchange(may_draw_, false)) return {};
-    SEQUENCE& sequence = *table_share->sequence;
-    sequence.write_lock(table);
-    SCOPE_EXIT([&] { sequence.write_unlock(table); });
-    if (--reserve().statements == 0 && !reserve().is_empty()) (void)reserve().renew(row_.value(), 0);
+    if (--reserve().statements != 0) return {};
+    (void)reserve().lock.run(*table, [&] {
+      if (reserve().statements != 0 || reserve().is_empty()) return Failure{};
+      return reserve().renew(row_.value(), 0);
+    });
     return {};
   }
 

@@ -5,6 +5,7 @@
 #include "client/cluster.h"
 #include "client/core.h"
 #include "client/own_node_id.h"
+#include "client/reads/table_lock_wait.h"
 #include "client/side_table.h"
 
 namespace ndb::client {
@@ -68,6 +69,7 @@ struct Batch::State {
         if (std::ranges::any_of(flying, same_row)) break;  // it could overtake that one
         const Handle h = m.open(0, intent);
         if (h == kNoHandle) break;
+        if (m.acts_for_sql_server()) core->name_user(m.user(h));
         Bytes all = bytes.view();
         m.add(h, o.op, o.table, o.hash, all.substr(o.key, o.payload - o.key), all.substr(o.payload, o.end - o.payload));
         core->answer(h).ready = false;
@@ -182,45 +184,47 @@ Scan::~Scan() {
 void Scan::keep_going() { core_->poll(); }
 
 Result<bool> Scan::next(Bytes* image) {
-  while (true) {
-    if (rows_.size() - at_ >= sizeof(std::uint32_t)) {
-      const std::uint32_t n = load<std::uint32_t>(rows_.data() + at_);
-      if (rows_.size() - at_ - sizeof n < n) return Failure{Error::bad_message, {}};
-      *image = Bytes(rows_).substr(at_ + sizeof n, n);
-      at_ += sizeof n + n;
-      return true;
-    }
-    ScanState state = ScanState::running;
-    Error error = Error::ok;
-    bool got = false, has_waited = false;
-    const bool arrived =
-        core_->exchange([](ClientMachine&) {}, true,
-                        [&] {
-                          ClientMachine& m = core_->machine();
-                          Bytes rows;
-                          std::uint32_t count = 0;
-                          state = m.scans().state(scan_);
-                          error = m.scans().error(scan_);
-                          got = m.scans().batch(scan_, &rows, &count);
-                          if (got) {  // at once: another thread may step the machine, which then discards batches
-                            rows_.assign(rows);
-                            m.scans().drop(scan_);
-                          }
-                          const bool waits = !got && state == ScanState::running;
-                          if (waits && !std::exchange(has_waited, true)) core_->scan_waits++;
-                          return !waits;
-                        });
-    if (!arrived) return Failure{Error::cancelled, "interrupted"};
-    if (!got) {
-      if (state == ScanState::finished) return false;
-      temporary_ = is_temporary(error);
-      Failure failure{error, {}};
-      core_->with([&](ClientMachine& m) { failure = blame_node_id(failure, m.catalog().get(), m.options().node); });
-      return failure;
-    }
-    at_ = 0;
-    core_->with([](ClientMachine&) {});  // the next one is in flight meanwhile
+  while (rows_.size() - at_ < sizeof(std::uint32_t)) {
+    Result<bool> more = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return await_batch(); });
+    temporary_ = !more && is_temporary(more.error());
+    if (!more || !*more) return more;
   }
+  const std::uint32_t n = load<std::uint32_t>(rows_.data() + at_);
+  if (rows_.size() - at_ - sizeof n < n) return Failure{Error::bad_message, {}};
+  *image = Bytes(rows_).substr(at_ + sizeof n, n);
+  at_ += sizeof n + n;
+  return true;
+}
+
+// Fills rows_. False: the scan has finished.
+Result<bool> Scan::await_batch() {
+  Result<bool> more = Failure{Error::cancelled, "interrupted"};
+  bool has_waited = false;
+  const auto has_outcome = [&] {
+    Scans& scans = core_->machine().scans();
+    Bytes rows;
+    std::uint32_t count = 0;
+    if (scans.batch(scan_, &rows, &count)) {  // at once: another thread may step the machine, which discards batches
+      rows_.assign(rows);
+      at_ = 0;
+      scans.drop(scan_);
+      more = true;
+    } else if (scans.state(scan_) == ScanState::finished) {
+      more = false;
+    } else if (scans.state(scan_) == ScanState::failed) {
+      const ClientMachine& m = core_->machine();
+      more = blame_node_id({scans.error(scan_), {}}, m.catalog().get(), m.options().node);
+    } else if (scans.take_refusal(scan_)) {
+      more = Error::lock_timeout;
+    } else {
+      if (!std::exchange(has_waited, true)) core_->scan_waits++;
+      return false;
+    }
+    return true;
+  };
+  core_->exchange([](ClientMachine&) {}, true, has_outcome);
+  if (more && *more) core_->with([](ClientMachine&) {});  // the next one is in flight meanwhile
+  return more;
 }
 
 }  // namespace ndb::client

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "client/reads/table_lock_wait.h"
 #include "client/retry.h"
 #include "meta/rights.h"
 #include "store/domain.h"
@@ -197,15 +198,17 @@ Result<bool> Cluster::read_row(const Table& t, Bytes key, std::string* image, st
     auto found = read_row(*t.near_copy_, key, image, flags);
     if (found.ok() || (found.error() != Error::no_such_table && copy_serves())) return found;
   }
-  Transaction x = begin();
-  if (Failure f = x.add(wire::Op::read, t, key, {}, flags)) return f;
-  bool found = false;
-  Failure failed = x.send(wire::kCommit, [&](Error e, Bytes row) {
-    found = e == Error::ok;
-    if (found) image->assign(row);
+  return detail::read_when_unlocked(*core_, *this, [&]() -> Result<bool> {
+    Transaction x = begin();
+    if (Failure f = x.add(wire::Op::read, t, key, {}, flags)) return f;
+    bool found = false;
+    Failure failed = x.send(wire::kCommit, [&](Error e, Bytes row) {
+      found = e == Error::ok;
+      if (found) image->assign(row);
+    });
+    if (failed && failed.error != Error::no_such_row) return failed;
+    return found;
   });
-  if (failed && failed.error != Error::no_such_row) return failed;
-  return found;
 }
 
 Transaction Cluster::begin() { return Transaction(core_); }

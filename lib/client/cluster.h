@@ -332,6 +332,7 @@ class Scan {
  private:
   friend class Cluster;
   explicit Scan(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
+  Result<bool> await_batch();
   std::shared_ptr<detail::Core> core_;
   ScanHandle scan_ = kNoScan;
   std::string rows_;
@@ -442,6 +443,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   friend class Lookups;
   friend class Numbers;
   friend class Retry;
+  friend class Scan;
   friend class SideTable;
   friend class Snapshot;
   friend class TableLocker;

@@ -149,6 +149,11 @@ void Core::poll() {
   leave(lock);
 }
 
+void Core::test_conditions() {
+  Lock lock(mutex_);
+  send(lock);
+}
+
 // Releases the lock. If nobody drives, a waiting thread takes over, and sends what is left.
 void Core::leave(Lock& lock) {
   if (!pumping_ && waiters_ == nullptr && machine_.wants_flush()) {

@@ -53,8 +53,10 @@ struct ReadView {
 
 struct NumberBlock {  // of AUTO_INCREMENT: [next, end) belong to this client
   std::uint64_t next = 0, end = 0, used = 0;
-  std::uint64_t skipped = 0;  // between given numbers, since another client last moved the counter
-  std::uint64_t passed = 0;   // the counter will never be lower, even after a restart
+  std::uint64_t skipped = 0;               // between given numbers, since another client last moved the counter
+  std::uint64_t passed = 0;                // the counter will never be lower, even after a restart
+  std::atomic<bool> is_refilling = false;  // a thread asks the cluster for numbers (block_lock.h)
+  bool has_waiters = false;
 };
 
 // For what a destructor does with a connection, which may be broken.
@@ -97,7 +99,8 @@ class Core {
     return ask_and_wait(ask, f, kNever, may_stop);
   }
 
-  void poll();  // takes what has arrived, without waiting
+  void poll();             // takes what has arrived, without waiting
+  void test_conditions();  // one may have become true outside the machine
 
   // REQUIRES: inside with() or in a wait()'s condition.
   ClientMachine& machine() { return machine_; }

@@ -1,6 +1,6 @@
 #include "client/numbers.h"
 
-#include "client/core.h"
+#include "client/block_lock.h"
 #include "meta/features.h"
 #include "meta/numbering.h"
 
@@ -42,8 +42,9 @@ std::uint64_t Numbers::first_number(const meta::Catalog& catalog) const {
 Failure Numbers::fill(Value* value) {
   const bool given = !value->is_null();
   if (given && !fits(*value)) return {};
-  const std::lock_guard lock(cluster_.core_->numbers_mutex);
-  detail::NumberBlock& n = cluster_.core_->numbers[table_.side().id()];
+  detail::BlockLock lock(*cluster_.core_, table_.side().id());
+  if (Failure failure = lock.await_refill(cluster_)) return failure;
+  detail::NumberBlock& n = lock.block();
   if (given && value->u < n.next) return {};
   auto catalog = given ? nullptr : cluster_.catalog();
   meta::Numbering numbering = given ? meta::Numbering{} : meta::numbering_of(*catalog);
@@ -51,7 +52,7 @@ Failure Numbers::fill(Value* value) {
   const std::uint64_t wanted = given ? value->u : numbering.first_from(n.next);
   std::uint64_t skips = n.used == 0 || !given ? 0 : wanted - n.next;
   if (wanted >= n.end) {
-    if (!given) cluster_.refresh();  // a client that has been idle knows an old catalog
+    if (!given) lock.refill([&] { cluster_.refresh(); });  // a client that has been idle knows an old catalog
     catalog = cluster_.catalog();
     if (!given) numbering = meta::numbering_of(*catalog);
     // Without these, each row of a sparse import would wait for the disk.
@@ -62,7 +63,7 @@ Failure Numbers::fill(Value* value) {
     if (given && wanted < change.least) change.count = 0;
     if (given) change.flags |= wire::CounterChange::kUnlessPassed;
     if (may_be_volatile(table_, column_, count)) change.flags |= wire::CounterChange::kVolatile;
-    const Result<std::uint64_t> before = counter_.change(change);
+    const Result<std::uint64_t> before = lock.refill([&] { return counter_.change(change); });
     if (!before) return before.failure();
     if (!given && change.after(*before) == UINT64_MAX)
       return {Error::value_out_of_range, "table '" + table_.name() + "' has no AUTO_INCREMENT numbers left"};
@@ -87,17 +88,18 @@ Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t bl
   if (has_holder && block <= 1) {
     const Result<std::uint64_t> before = counter_.change(change);
     if (!before) return before.failure();
-    const std::lock_guard lock(cluster_.core_->numbers_mutex);
-    std::uint64_t& passed = cluster_.core_->numbers[table_.side().id()].passed;
+    const detail::BlockLock lock(*cluster_.core_, table_.side().id());
+    std::uint64_t& passed = lock.block().passed;
     passed = std::max(passed, change.after(*before));
     return change.first(*before);
   }
-  const std::lock_guard lock(cluster_.core_->numbers_mutex);
-  detail::NumberBlock& n = cluster_.core_->numbers[table_.side().id()];
+  detail::BlockLock lock(*cluster_.core_, table_.side().id());
+  if (Failure failure = lock.await_refill(cluster_)) return failure;
+  detail::NumberBlock& n = lock.block();
   if (change.first(n.next) >= n.end || change.after(n.next) > n.end) {
     wire::CounterChange larger = change;
     larger.count = std::max({+change.count, block, has_holder ? 1 : grown_block(n)});
-    const Result<std::uint64_t> before = counter_.change(larger);
+    const Result<std::uint64_t> before = lock.refill([&] { return counter_.change(larger); });
     if (!before) return before.failure();
     if (*before != n.end) n.next = *before;
     n.end = larger.after(*before);
@@ -109,8 +111,9 @@ Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t bl
 
 Failure Numbers::raise(std::uint64_t least, std::uint64_t most) {
   {
-    const std::lock_guard lock(cluster_.core_->numbers_mutex);
-    detail::NumberBlock& n = cluster_.core_->numbers[table_.side().id()];
+    detail::BlockLock lock(*cluster_.core_, table_.side().id());
+    if (Failure failure = lock.await_refill(cluster_)) return failure;
+    detail::NumberBlock& n = lock.block();
     n.next = std::max(n.next, std::min(least, n.end));
     if (least <= n.passed) return {};
   }
@@ -121,22 +124,22 @@ Failure Numbers::raise(std::uint64_t least, std::uint64_t most) {
 }
 
 bool Numbers::has_passed(std::uint64_t least) {
-  const std::lock_guard lock(cluster_.core_->numbers_mutex);
-  return least <= cluster_.core_->numbers[table_.side().id()].passed;
+  const detail::BlockLock lock(*cluster_.core_, table_.side().id());
+  return least <= lock.block().passed;
 }
 
 Result<std::uint64_t> Numbers::peek(bool in_block) {
   if (in_block) {
-    const std::lock_guard lock(cluster_.core_->numbers_mutex);
-    if (const detail::NumberBlock& n = cluster_.core_->numbers[table_.side().id()]; n.next < n.end) return n.next;
+    const detail::BlockLock lock(*cluster_.core_, table_.side().id());
+    if (const detail::NumberBlock& n = lock.block(); n.next < n.end) return n.next;
   }
   const Result<std::uint64_t> next = counter_.peek();
   return next ? std::max(*next, first_number(*cluster_.catalog())) : next;
 }
 
 void Numbers::give_up_block() {
-  const std::lock_guard lock(cluster_.core_->numbers_mutex);
-  detail::NumberBlock& n = cluster_.core_->numbers[table_.side().id()];
+  const detail::BlockLock lock(*cluster_.core_, table_.side().id());
+  detail::NumberBlock& n = lock.block();
   n.next = n.end;
 }
 

@@ -51,6 +51,64 @@ pool_size() { on "$1" "SHOW GLOBAL STATUS LIKE 'Ndb_connections'" | cut -f 2; }
   gives 2 "SELECT NEXTVAL(s)" 1
 }
 
+# id_of STATEMENT: the session of server 2 that runs it.
+id_of() { on 2 "SELECT id FROM information_schema.processlist WHERE info LIKE '$1'" | grep .; }
+count_waits() { ndb-sql --format=tsv -e "SELECT sum(val) FROM ndbinfo.counters WHERE counter_name = 'LOCK_WAITS'" | tail -n 1; }
+has_waited() { [ "$(count_waits)" -gt "$1" ]; }
+
+@test "a statement behind one that waits for a sequence obeys KILL and both timeouts" {
+  on 1 "CREATE SEQUENCE s"
+  cd "$BATS_TEST_TMPDIR"
+  exec {holder}> >(ndb-sql --format=tsv >held 2>&1 3>&-)
+  echo "BEGIN; SELECT 'locked' FROM $DB.s FOR UPDATE;" >&"$holder"
+  until_true grep -qx locked held
+  before=$(count_waits)
+  on 2 "SET innodb_lock_wait_timeout = 600; SELECT NEXTVAL(s)" >first 3>&- &
+  first=$!
+  until_true has_waited "$before"
+  times_out "SELECT NEXTVAL(s)"
+  times_out "SELECT * FROM s"
+  fails 2 "SET innodb_lock_wait_timeout = 0; SELECT NEXTVAL(s)" 1205
+  begin 2 "DO NEXTVAL(s)"
+  until_true id_of 'DO NEXTVAL%'
+  on 2 "KILL QUERY $(id_of 'DO NEXTVAL%')"
+  outcome
+  [[ $OUTCOME == "ERROR 1317 "* ]]
+  echo "ROLLBACK;" >&"$holder"
+  exec {holder}>&-
+  wait "$first"
+  [ "$(<first)" = 1 ]
+}
+
+is_paused() { gives 2 "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" 1; }
+
+# overtaken SETTINGS QUERY: server 1 locks t after the query has opened it, and before it reads it.
+overtaken() {
+  say "UNLOCK TABLES; DO GET_LOCK('pause', 3600)"
+  begin 2 "SET $1; SELECT if(GET_LOCK('pause', 3600), ($2), 0) FROM seq_1_to_2"
+  until_true is_paused >/dev/null
+  [ "$(say "LOCK TABLES t WRITE; DO RELEASE_LOCK('pause')")" = "" ]
+}
+
+@test "a read that a table lock overtakes waits for it, and ends with the error of its cause" {
+  on 1 "CREATE TABLE other LIKE t"
+  for level in READ-UNCOMMITTED REPEATABLE-READ; do
+    for query in "SELECT n FROM t WHERE id = seq" "SELECT sum(n + seq) FROM t"; do
+      overtaken "tx_isolation = '$level', innodb_lock_wait_timeout = 1, autocommit = 0; DELETE FROM other" "$query"
+      outcome
+      [[ $OUTCOME == "ERROR 1205 "* ]] || { echo "$level: $query: $OUTCOME" && false; }
+    done
+  done
+  overtaken "innodb_lock_wait_timeout = 3600" "$query"
+  on 2 "KILL QUERY $(id_of 'SELECT if%')"
+  outcome
+  [[ $OUTCOME == "ERROR 1317 "* ]]
+  overtaken "innodb_lock_wait_timeout = 3600" "$query"
+  say "UNLOCK TABLES"
+  outcome
+  [ "$OUTCOME" = "2;4" ]
+}
+
 @test "a statement that copies from a table does not retry because of a READ lock on it" {
   on 1 "CREATE TABLE kept LIKE t"
   [ "$(say "LOCK TABLES t READ")" = "" ]

@@ -78,6 +78,15 @@ void Scans::drop(ScanHandle h) {
   if (s.state == ScanState::running) scans_ready_.push_back(h);
 }
 
+bool Scans::take_refusal(ScanHandle h) {
+  Scan& s = *scans_[h];
+  NDB_CHECK(s.state == ScanState::running);
+  s.owner_takes_refusals = context_.for_sql_server;
+  if (s.error != Error::lock_timeout || !s.owner_takes_refusals) return false;
+  s.error = Error::ok;
+  return true;
+}
+
 void Scans::close(ScanHandle h) {
   Scan& s = *scans_[h];
   s.used = false;
@@ -424,6 +433,7 @@ void Scans::scan_failed(Scan& s, Error e) {
 void Scans::scan_pauses(Scan& s, Time now, Error e) {
   s.error = e;
   context_.counts.retries++;
+  if (e == Error::lock_timeout && s.owner_takes_refusals) s.deadline = 0;
   if (s.deadline == 0) s.deadline = deadline_after(now, context_.options.deadline);
   if (now >= s.deadline) return scan_failed(s, e);
   s.attempts = static_cast<std::uint16_t>(std::min(s.attempts + 1, 1000));

@@ -82,6 +82,9 @@ class Scans {
   std::uint64_t rows(ScanHandle s) const { return scans_[s]->rows; }
   std::uint64_t scanned(ScanHandle s) const { return scans_[s]->scanned; }  // rows that nodes looked at
   bool was_interrupted(ScanHandle s) const { return scans_[s]->interrupted; }
+  // In an SQL server: whether a table lock has refused the running scan since the last call. An owner that asks
+  // bounds that wait itself (table_lock_wait.h).
+  bool take_refusal(ScanHandle s);
   void close(ScanHandle s);  // at any time
 
   // ---- for the machine
@@ -142,6 +145,7 @@ class Scans {
   };
   struct Scan {
     bool used = false, interrupted = false;
+    bool owner_takes_refusals = false;
     ScanHandle handle = 0;
     std::uint32_t requests = 0;  // of all scans that have had this handle
     ScanState state = ScanState::running;

@@ -1,12 +1,34 @@
 #include "client/reads/snapshot.h"
 
 #include "client/core.h"
+#include "client/reads/table_lock_wait.h"
 #include "client/side_table.h"
 
 namespace ndb::client {
 
 namespace {
 Failure snapshot_is_closed() { return {Error::txn_aborted, "the snapshot is closed"}; }
+
+Result<Snapshots::Images> read_once(detail::Core& core, SnapshotId snapshot, const Table& t,
+                                    std::span<const std::string> keys) {
+  std::vector<Snapshots::Key> hashed;
+  hashed.reserve(keys.size());
+  for (const std::string& key : keys) {
+    if (!t.shape().valid_key(key)) return {Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"};
+    hashed.push_back({t.shape().hash(key), key});
+  }
+  ReadId id = 0;
+  std::optional<Result<Snapshots::Images>> images;
+  core.exchange([&](ClientMachine& m) { id = m.snapshots().read(snapshot, t.id(), std::move(hashed)); }, true,
+                [&] {
+                  Snapshots& all = core.machine().snapshots();
+                  if (!images && all.answered(id)) images = all.take(id);
+                  return images.has_value();
+                });
+  if (!images) core.with([&](ClientMachine& m) { m.snapshots().cancel(id); });
+  return std::move(images).value_or(Error::cancelled);
+}
+
 }  // namespace
 
 Snapshot Cluster::snapshot_on_demand() {
@@ -56,22 +78,7 @@ void Snapshot::close() {
 
 Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<const std::string> keys) {
   if (Failure f = fix()) return f;
-  std::vector<Snapshots::Key> hashed;
-  hashed.reserve(keys.size());
-  for (const std::string& key : keys) {
-    if (!t.shape().valid_key(key)) return {Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"};
-    hashed.push_back({t.shape().hash(key), key});
-  }
-  ReadId id = 0;
-  std::optional<Result<Snapshots::Images>> images;
-  core_->exchange([&](ClientMachine& m) { id = m.snapshots().read(id_, t.id(), std::move(hashed)); }, true,
-                  [&] {
-                    Snapshots& all = core_->machine().snapshots();
-                    if (!images && all.answered(id)) images = all.take(id);
-                    return images.has_value();
-                  });
-  if (!images) core_->with([&](ClientMachine& m) { m.snapshots().cancel(id); });
-  return std::move(images).value_or(Error::cancelled);
+  return detail::read_when_unlocked(*core_, Cluster(core_), [&] { return read_once(*core_, id_, t, keys); });
 }
 
 Result<bool> Snapshot::read_key(const Table& t, Bytes key, std::string* image) {

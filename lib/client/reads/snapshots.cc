@@ -251,6 +251,7 @@ Failure Snapshots::advance(Read& r, Part& p, Time now) {
       const bool has_moved = e == Error::node_failure || e == Error::stale_view;
       if (has_moved && r.moment == nullptr) return {Error::snapshot_interrupted, {}};
       if (has_moved) context_.refresh();
+      if (e == Error::lock_timeout && context_.for_sql_server) return answer.failure();  // table_lock_wait.h
       if (may_resend(e) && pause(p.retries, now)) return {};
       return answer.failure();
     }
