@@ -1,7 +1,7 @@
 // Inserts that give way to a row with the same primary key, or with the same value in a unique index.
 #include "client/cluster.h"
 #include "client/numbers.h"
-#include "client/constraints/unique_key.h"
+#include "client/constraints/conflict_search.h"
 #include "meta/features.h"
 
 namespace ndb::client {
@@ -19,14 +19,26 @@ std::optional<std::uint16_t> generated_column(const Table& t, Values row) {
                                                                                                    : std::nullopt;
 }
 
-// Locks the row that keeps `image` from being inserted: by its key, else by the first unique index that has one.
-Result<bool> lock_rival(Transaction& x, const Table& t, Bytes image, Lock lock, std::string* rival) {
+Result<bool> read_holder(Transaction& x, const Table& t, KeyId key, const ConflictSearch& search, std::string* row) {
   store::KeyBuffer buffer;
-  Result<bool> found = x.read_key(t, t.shape().key_of(image, buffer), rival, lock);
-  for (std::size_t i = 0; found && !*found && i < t.unique().size(); i++) {
-    if (const auto values = unique_values(t, i, image)) found = x.read_unique(t, i, *values, rival, lock);
-  }
-  return found;
+  if (key == kPrimaryKeyId) return x.read_key(t, t.shape().key_of(search.image, buffer), row, search.lock);
+  const auto values = unique_values(t, key - 1, search.image);
+  if (!values) return false;
+  return x.read_unique(t, key - 1, *values, row, search.lock);
+}
+
+// Locks and reads the row that keeps `image` from being inserted.
+Result<bool> lock_rival(Transaction& x, const Table& t, Bytes image, Lock lock, std::string* rival) {
+  const ConflictSearch search{.image = image, .lock = lock};
+  const auto conflict = find_conflict(t, all_keys_of(t), search, [&](KeyId key) -> Result<KeyHolders> {
+    const Result<bool> found = read_holder(x, t, key, search, rival);
+    if (!found) return found.failure();
+    if (!*found) return KeyHolders();
+    store::KeyBuffer buffer;
+    return KeyHolders{std::string(t.shape().key_of(*rival, buffer))};
+  });
+  if (!conflict) return conflict.failure();
+  return conflict->has_value();
 }
 
 }  // namespace

@@ -1,21 +1,13 @@
 #include "handler/conflict_probe.h"
 
-#include <numeric>
-
 #include "handler/row_source.h"
 
 namespace ndb::handler {
 
 using client::Lock;
 
-const std::vector<std::uint16_t>& columns_of_key(const meta::Table& table, KeyId key) {
-  NDB_CHECK(key <= table.unique.size());
-  return key == kPrimaryKeyId ? table.primary_key : table.unique[key - 1].columns;
-}
-
-ConflictProbe::ConflictProbe(Transaction& x, const client::Table& table) : x_(x), table_(table), keys_(own_keys()) {
-  std::iota(keys_.begin(), keys_.end(), kPrimaryKeyId);
-}
+ConflictProbe::ConflictProbe(Transaction& x, const client::Table& table)
+    : x_(x), table_(table), keys_(all_keys_of(table)) {}
 
 void ConflictProbe::set_keys(std::vector<KeyId> keys) {
   for (const KeyId key : keys) NDB_CHECK(key < own_keys());
@@ -79,23 +71,20 @@ Result<ConflictProbe::Holders> ConflictProbe::read_holders(KeyId key, const Sear
 }
 
 Result<std::optional<Conflict>> ConflictProbe::find(const Search& search) {
-  NDB_CHECK(!search.image.empty());
-  const store::RowShape& shape = table_.shape();
+  return find_conflict(table_, keys_, search, [&](KeyId key) { return read_holders(key, search); });
+}
+
+Result<bool> ConflictProbe::share_key(KeyId key, Bytes image) {
+  NDB_CHECK(key < own_keys());
   store::KeyBuffer buffer;
-  const Bytes new_key = shape.key_of(search.image, buffer);
-  const auto is_replaced = [&](Bytes key) { return !search.old_key.empty() && shape.same_key(search.old_key, key); };
-  for (const KeyId key : keys_) {
-    if (key == kPrimaryKeyId && (search.unique_only || is_replaced(new_key))) continue;
-    if (std::ranges::count(columns_of_key(table_.definition(), key), search.fresh_column) != 0) continue;
-    const Result<Holders> holders = read_holders(key, search);
-    if (!holders) return holders.failure();
-    for (const std::string& holder : *holders) {
-      if (is_replaced(holder)) continue;
-      if (key != kPrimaryKeyId && shape.same_key(holder, new_key)) continue;
-      return std::optional(Conflict{key, holder});
-    }
-  }
-  return std::optional<Conflict>();
+  const std::optional<std::string> encoded =
+      key == kPrimaryKeyId ? std::string(table_.shape().key_of(image, buffer)) : unique_key(table_, key - 1, image);
+  if (!encoded) return false;
+  if (!own_holders(key, *encoded).empty()) return true;
+  bool exists = false;
+  const Transaction::Key wanted{&table_of(key), *encoded, Lock::shared};
+  if (Failure f = x_.lock({&wanted, 1}, {}, [&](std::size_t, Bytes row) { exists = !row.empty(); })) return f;
+  return exists;
 }
 
 Failure ConflictProbe::name_index(Failure failure, Bytes image) {

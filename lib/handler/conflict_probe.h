@@ -5,22 +5,17 @@
 //
 //   add(row) .. add(row)  ──▶  lock_added()  ──▶  forecast(row) or find(row) for each, without a round trip
 #pragma once
-#include "client/constraints/unique_key.h"
+#include "client/constraints/conflict_search.h"
 #include "handler/transaction.h"
 
 namespace ndb::handler {
 
+using client::columns_of_key;
+using client::Conflict;
 using client::is_duplicate;
-
-using KeyId = std::size_t;  // the primary key, and then the table's unique indexes
-inline constexpr KeyId kPrimaryKeyId = 0;
-inline KeyId unique_key_id(std::size_t index) { return index + 1; }
-const std::vector<std::uint16_t>& columns_of_key(const meta::Table& table, KeyId key);
-
-struct Conflict {
-  KeyId key;
-  std::string primary_key;  // of the row that has it
-};
+using client::KeyId;
+using client::kPrimaryKeyId;
+using client::unique_key_id;
 
 class ConflictProbe {
  public:
@@ -33,14 +28,10 @@ class ConflictProbe {
   const std::vector<KeyId>& keys() const { return keys_; }
 
   // ---- one row
-  struct Search {
-    Bytes image;
-    Bytes old_key{};                         // of the row that the image replaces, which is no conflict
-    client::Lock lock = client::Lock::none;  // for the conflicting row; an absent one may still appear afterwards
-    bool unique_only = false;
-    int fresh_column = -1;  // has a newly generated value, so its keys are not tested
-  };
+  using Search = client::ConflictSearch;
   Result<std::optional<Conflict>> find(const Search& search);  // the first one
+  // Takes a shared lock on one key of the image; for a unique value, not on its row. False: no row has that key.
+  Result<bool> share_key(KeyId key, Bytes image);
   // Adds the index's name to a unique_violation, if this image or one of the transaction's first rows still shows it.
   Failure name_index(Failure failure, Bytes image = {});
 
@@ -66,8 +57,7 @@ class ConflictProbe {
     client::Table table;
     std::vector<std::uint16_t> columns;  // of the child
   };
-  // The primary keys of the rows that have a key. There are several only while a violation is undetected.
-  using Holders = std::set<std::string>;
+  using Holders = client::KeyHolders;
 
   // The parents' keys are numbered behind the table's own.
   std::size_t own_keys() const { return 1 + table_.unique().size(); }

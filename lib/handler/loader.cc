@@ -83,7 +83,11 @@ Result<Verdict> Loader::finish() {
 Result<Verdict> Loader::insert_unprobed(NewRow row) {
   const bool ignores = writer_.policy().on_conflict == OnConflict::ignore;
   const WriteKind kind = ignores ? WriteKind::skippable : WriteKind::independent;
-  return buffer_.write({.table = &writer_.table(), .kind = kind, .image = std::move(row.image), .origin = row.origin});
+  return buffer_.write({.table = &writer_.table(),
+                        .kind = kind,
+                        .image = std::move(row.image),
+                        .origin = row.origin,
+                        .conflict_lock = writer_.conflict_lock()});
 }
 
 Result<Verdict> Loader::insert_or_skip(const NewRow& row, const RowWriter::NextRows& next) {

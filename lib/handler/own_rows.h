@@ -74,9 +74,12 @@ class OwnRows {
   // The rows between two places of an ordered index; without an index, in the order of their identities. It takes
   // logarithmic time for itself, and for each change since the last call.
   Cursor scan(const store::SortOrder* order, store::SortPlace first, store::SortPlace last, bool descending);
-  // By the description of a scan: the sort key up to which the transaction has changed all its committed rows.
-  // A rollback begins a new map.
-  using ShadowedPrefixes = std::map<std::string, std::string>;
+  // For shadowed_prefix.h, by the description of a scan. A rollback begins a new map.
+  struct Prefix {
+    std::string last;  // sort key
+    std::uint64_t rows = 0;
+  };
+  using ShadowedPrefixes = std::map<std::string, Prefix>;
   std::shared_ptr<ShadowedPrefixes> shadowed_prefixes();
   // The primary keys of those that have this key in a unique index. Several only while a violation is undetected.
   std::set<std::string> with(const client::Table& table, std::size_t index, Bytes key);

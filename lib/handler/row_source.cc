@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/constraints/unique_key.h"
+#include "meta/features.h"
 
 namespace ndb::handler {
 
@@ -14,8 +15,7 @@ constexpr std::size_t kRowsUninterrupted = 64;
 constexpr std::size_t kLockedBeforeOverlap = 1024;
 constexpr std::uint32_t kBatchesAhead = 12;
 constexpr std::size_t kOwnRowsTogether = 256;
-constexpr std::size_t kShadowedRowsMin = 16;  // fewer are not worth remembering
-constexpr int kStartsMax = 8;                 // of a scan whose first rows change their order before they are locked
+constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
 }  // namespace
 
 void RowSource::Queue::push(Bytes image) {
@@ -309,7 +309,9 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   const bool has_level = x_.reads_moments() || x_.options().lock_wait;
   if (locks() && has_level) options_.columns.clear();  // no later read brings the whole row
   if (locks() && x_.locks_ranges() && locking_.wait != client::Wait::skip) {
-    pieces_.emplace(x_, table_, skip_shadowed_prefix(), locking_.to_end || !sorted_ ? nullptr : order_);
+    Result<client::ScanOptions> rest = skip_shadowed_prefix(true);
+    if (!rest) return rest.failure();
+    pieces_.emplace(x_, table_, std::move(*rest), locking_.to_end || !sorted_ ? nullptr : order_);
     open_own_rows();
     piece_ = 0;
     if (Failure f = scan_next_piece()) return f;
@@ -357,7 +359,9 @@ Failure RowSource::start_scan() {
   piece_ = locked_ = granted_ = 0;
   if (locks() && locking_.reads_all) options_.parallel = std::max(options_.parallel, kBatchesAhead);
   const bool is_repeatable = x_.locks_ranges() && !reads_newest();
-  auto s = is_repeatable ? committed_.scan(table_, skip_shadowed_prefix()) : committed_.scan(table_, options_);
+  const Result<client::ScanOptions> rest = skip_shadowed_prefix(is_repeatable);
+  if (!rest) return rest.failure();
+  auto s = committed_.scan(table_, *rest);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
   scan_over_ = false;
@@ -543,7 +547,8 @@ void RowSource::take_committed(Bytes image) {
   store::KeyBuffer key;
   const bool is_shadowed = own_keys_.contains(table_.shape(), table_.shape().key_of(image, key));
   if (!is_shadowed) shadowed_.reset();
-  if (shadowed_) extend_shadowed_prefix(image);
+  if (shadowed_ && shadowed_->lock() != locking_.lock) shadowed_.reset();
+  if (shadowed_) shadowed_->extend(*order_, image);
   if (sorted_ && !own_.at_end()) {
     store::SortBuffer buffer;
     const Bytes sort_key = order_->sort_key(image, buffer);
@@ -581,38 +586,24 @@ bool RowSource::merge_own_rows() {
   return true;
 }
 
-// The options for the data nodes. A transaction that takes row after row from a queue would otherwise fetch all that it
-// has deleted, each time. REQUIRES: a snapshot or a range lock keeps the scanned rows until the transaction ends.
-client::ScanOptions RowSource::skip_shadowed_prefix() {
-  NDB_CHECK(x_.locks_ranges());
-  client::ScanOptions options = options_;
-  OwnRows* changed = x_.changed(table_.id());
-  if (changed == nullptr || !options.range) return options;
-  client::RangeOptions& range = *options.range;
-  Writer scan;
-  scan.u64(range.index);
-  scan.put(locking_.lock);
-  for (const bool flag : {range.behind_first, range.behind_last, range.descending}) scan.put(flag);
-  for (const std::string* bytes : {&range.first, &range.last, &options.filter}) scan.bytes32(*bytes);
-  shadowed_ = ShadowedPrefix{changed->shadowed_prefixes(), std::string(scan.view()), locking_.lock};
-  const auto prefix = shadowed_->known->find(shadowed_->scan);
-  if (prefix == shadowed_->known->end()) return options;
-  shadowed_->rows = kShadowedRowsMin;
-  if (range.descending) {
-    range.last = prefix->second;
-    range.behind_last = false;
-  } else {
-    range.first = prefix->second;
-    range.behind_first = true;
-  }
-  return options;
+// Whether the scan meets the changed rows as they will stay committed, and not as they were before they were locked.
+bool RowSource::sees_own_rows_as_locked() const {
+  if (x_.has_collected()) return false;
+  return reads_newest() || !x_.has_written_since_moment();
 }
 
-void RowSource::extend_shadowed_prefix(Bytes image) {
-  if (locking_.lock != shadowed_->lock) return shadowed_.reset();
-  if (++shadowed_->rows < kShadowedRowsMin) return;
-  store::SortBuffer buffer;
-  (*shadowed_->known)[shadowed_->scan] = order_->sort_key(image, buffer);
+// The options for the data nodes.
+Result<client::ScanOptions> RowSource::skip_shadowed_prefix(bool is_stable) {
+  client::ScanOptions rest = options_;
+  OwnRows* changed = x_.changed(table_.id());
+  if (changed == nullptr || !rest.range) return rest;
+  if (!is_stable) {
+    if (!sees_own_rows_as_locked()) return rest;
+    if (x_.cluster().catalog()->feature_level < meta::kLevelWithAggregates) return rest;
+  }
+  ShadowedPrefix& prefix = shadowed_.emplace(*changed, options_, locking_.lock, is_stable);
+  if (Failure failure = prefix.skip(committed_, table_, &rest)) return failure;
+  return rest;
 }
 
 }  // namespace ndb::handler

@@ -10,6 +10,7 @@
 
 #include "handler/locking.h"
 #include "handler/range_pieces.h"
+#include "handler/shadowed_prefix.h"
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
 #include "store/filter.h"
@@ -81,12 +82,6 @@ class RowSource {
     std::string until;      // their last sort key; empty = all that are left
     std::string committed;  // the image that follows them, if any
   };
-  struct ShadowedPrefix {  // the transaction has changed all committed rows of the scan so far
-    std::shared_ptr<OwnRows::ShadowedPrefixes> known;
-    std::string scan;  // its key in there
-    client::Lock lock = client::Lock::none;
-    std::size_t rows = 0;
-  };
 
   Failure found(const Result<bool>& found);
   Failure set_options(client::ScanOptions options, bool sorted);
@@ -111,8 +106,8 @@ class RowSource {
   Failure lock_ahead();
   bool matches(Bytes image);
   void open_own_rows();
-  client::ScanOptions skip_shadowed_prefix();
-  void extend_shadowed_prefix(Bytes image);
+  bool sees_own_rows_as_locked() const;
+  Result<client::ScanOptions> skip_shadowed_prefix(bool is_stable);
   Result<bool> bring_up_to_date();
   void take_committed(Bytes image);
   bool has_own_until(Bytes sort_key) const;

@@ -22,11 +22,20 @@ void RowWriter::set_policy(const WritePolicy& policy) {
   if (refers_to_itself_ && !BatchOrder::can_follow(definition())) policy_.late_inserts = policy_.late_changes = false;
 }
 
+// A transaction that has left a row out relies on its duplicate, as InnoDB's does.
+client::Lock RowWriter::conflict_lock() const {
+  if (policy_.on_conflict == OnConflict::replace) return client::Lock::exclusive;
+  if (policy_.on_conflict == OnConflict::fail) return client::Lock::none;
+  if (!x_.options().lock_wait) return client::Lock::none;  // without a level, inserts wait for shared locks
+  const bool commits_next = buffer_.is_autocommit() && !policy_.inserts_many;
+  return commits_next ? client::Lock::none : client::Lock::shared;
+}
+
 Write RowWriter::make(Write::Operation operation, Bytes before, const RowOrigin& origin) {
   Write write{.operation = operation, .table = &table_, .origin = origin};
   store::KeyBuffer buffer;
   if (!before.empty()) write.old_key = table_.rows().shape().key_of(before, buffer);
-  if (policy_.on_conflict == OnConflict::replace) write.conflict_lock = client::Lock::exclusive;
+  if (operation != Write::Operation::remove) write.conflict_lock = conflict_lock();
   return write;
 }
 

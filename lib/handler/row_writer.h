@@ -41,6 +41,7 @@ class RowWriter {
   const WritePolicy& policy() const { return policy_; }
   void set_policy(const WritePolicy& policy);
   bool can_probe() const;
+  client::Lock conflict_lock() const;  // for its writes
   bool refers_to_itself() const { return refers_to_itself_; }
 
   // Results are those of WriteBuffer::write(). REQUIRES: the transaction has locked the row `before`.

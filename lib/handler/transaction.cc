@@ -134,6 +134,7 @@ Failure Transaction::add_patch(const client::Table& table, Bytes key, Bytes patc
 
 void Transaction::note(const client::Table& table, Bytes key, Bytes image) {
   collected_++;
+  has_written_ = true;
   with_rules_ = with_rules_ || table.definition().has_insert_rules() || !table.definition().children.empty();
   collected_bytes_ += image.size();
   if (marks_.empty()) return changed_.try_emplace(table.id(), table).first->second.set_for_good(key, image);
@@ -247,7 +248,9 @@ Result<Epoch> Transaction::fix_moment() {
 }
 
 void Transaction::end_statement() {
-  if (!locks_ranges()) moment_.reset();
+  if (locks_ranges()) return;
+  moment_.reset();
+  has_written_ = has_collected();
 }
 
 CommittedRows Transaction::values_of(const client::Table& table, Bytes image, bool locked) {

@@ -50,6 +50,7 @@ class Transaction {
   // The moment that reads without locks see. It is independent of begin() and end(); the first such read chooses it.
   Result<Epoch> fix_moment();
   bool has_moment() const { return moment_ != nullptr && moment_->epoch() != 0; }
+  bool has_written_since_moment() const { return has_moment() && has_written_; }  // it may say yes in vain
   void end_statement();  // below repeatable_read, the next one gets a new moment
 
   // ---- begin and end
@@ -211,8 +212,9 @@ class Transaction {
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
   bool has_levels_ = false;                          // the cluster is known to be at meta::kLevelWithIsolation
   bool has_deferred_ = false;
-  bool with_rules_ = false;  // some are for a table with rules
-  bool keys_given_ = false;  // some insert a row with another key
+  bool has_written_ = false;  // since end_statement() last dropped a moment
+  bool with_rules_ = false;   // some are for a table with rules
+  bool keys_given_ = false;   // some insert a row with another key
   std::set<std::pair<TableId, std::string>> absent_;
   std::map<TableId, bool> lockable_;
   client::TransactionOptions options_;

@@ -34,7 +34,8 @@ struct Write {
   std::string image{};    // empty for a delete
   std::string patch{};    // UpdateEffect::patch
   RowOrigin origin{};
-  client::Lock conflict_lock = client::Lock::none;  // for a row that has one of its keys
+  // If another row has one of its keys: an exclusive lock is for that row, and a shared one only for the key.
+  client::Lock conflict_lock = client::Lock::none;
 
   bool is_insert() const { return operation == Operation::insert; }
   bool is_ordered() const { return kind == WriteKind::ordered || kind == WriteKind::cascading; }

@@ -21,10 +21,29 @@ bool needs_conflict_search(const Write& write, Error error) {
   if (write.operation == Write::Operation::remove) return false;
   if (error == Error::no_parent_row) return true;
   if (!is_duplicate(error)) return false;
-  if (write.conflict_lock != client::Lock::none) return true;
+  if (write.conflict_lock == client::Lock::exclusive) return true;
   const meta::Table& table = write.table->rows().definition();
   const bool may_cascade = !write.is_insert() && !table.children.empty();
   return may_cascade || !table.unique.empty();
+}
+
+// Sets Refusal::duplicate_key, and takes the write's conflict_lock.
+Failure find_duplicate_key(Refusal& refusal) {
+  const Write& write = refusal.write;
+  ConflictProbe& probe = write.table->conflicts();
+  const bool shares_key = write.conflict_lock == client::Lock::shared;
+  refusal.duplicate_key.reset();
+  if (needs_conflict_search(write, refusal.failure.error)) {
+    const auto found = probe.find({write.image, write.old_key, shares_key ? client::Lock::none : write.conflict_lock});
+    if (!found) return found.failure();
+    if (const std::optional<Conflict>& conflict = *found) refusal.duplicate_key = conflict->key;
+  } else if (is_duplicate(refusal.failure.error)) {
+    refusal.duplicate_key = kPrimaryKeyId;
+  }
+  if (!shares_key || !refusal.duplicate_key) return {};
+  const Result<bool> exists = probe.share_key(*refusal.duplicate_key, write.image);
+  if (exists && !*exists) refusal.duplicate_key.reset();
+  return exists.failure();
 }
 
 }  // namespace
@@ -222,16 +241,7 @@ Result<Verdict> WriteBuffer::send_alone(Write write) {
 Result<Verdict> WriteBuffer::diagnose(const Write& write, const Failure& failure) {
   NDB_CHECK(is_violation(failure.error));
   Refusal refusal{write, failure};
-  if (!needs_conflict_search(write, failure.error)) {
-    if (is_duplicate(failure.error)) refusal.duplicate_key = kPrimaryKeyId;
-    return Verdict(std::move(refusal));
-  }
-  const Failure unknown = attempt([&] {
-    const auto found = write.table->conflicts().find({write.image, write.old_key, write.conflict_lock});
-    if (const std::optional<Conflict>& conflict = *found) refusal.duplicate_key = conflict->key;
-    return found.failure();
-  });
-  if (unknown) return unknown;
+  if (Failure unknown = attempt([&] { return find_duplicate_key(refusal); })) return unknown;
   return Verdict(std::move(refusal));
 }
 

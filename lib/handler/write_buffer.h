@@ -41,6 +41,7 @@ class WriteBuffer {
   // ---- statements and transactions
   void begin_statement(bool autocommit);  // REQUIRES: the last one has ended
   Failure end_statement();                // within a transaction; a rollback must follow a failure
+  bool is_autocommit() const { return !needs_savepoint_; }
   void roll_back_statement();
   Failure prepare();                  // sends all writes, so that only the commit itself can fail
   Failure commit(bool durable);       // end_transaction() must follow

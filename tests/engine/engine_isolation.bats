@@ -252,6 +252,7 @@ in_order() {
       in_order "$level" "UPDATE t SET body = '' WHERE k = 250" "$batch" "$(seq -s';' -f 'DELETE FROM t WHERE k = %g' 260 10 320)"
     done
   done
+  in_order "$level" "DELETE FROM t WHERE k = 320" "DELETE FROM t WHERE k IN ($old) ORDER BY k DESC" "DELETE FROM t WHERE k = 250"
   later=$(seq -s';' -f 'INSERT INTO t (k) VALUES (%g)' 252 258)
   in_order "$level" "$(row 251)" "INSERT INTO t (k) VALUES $new" "$later"
   in_order "$level" "$(row 251)" "INSERT IGNORE INTO t (k) VALUES $new, (260)" "$later; DELETE FROM t WHERE k = 260"
@@ -286,5 +287,52 @@ locked_rows() { comm -23 <(seq 10 10 1000 | sort) <(on 2 "SELECT k FROM t FOR UP
   for change in "UPDATE queue SET n = 1" "DELETE FROM queue WHERE k < 2990"; do
     taken=$(($(trips "BEGIN; $change; $reads ROLLBACK") - $(trips "BEGIN; $change; ROLLBACK")))
     ((taken <= 2 * usual)) || { echo "$change: $taken round trips instead of $usual" && false; }
+  done
+}
+
+@test "without range locks, a read skips the transaction's deletes, and finds a row that appears among them" {
+  on 1 "CREATE TABLE queue (k INT PRIMARY KEY); INSERT INTO queue SELECT 2 * seq FROM seq_1_to_3000"
+  for read in "READ COMMITTED:LIMIT 1" "READ COMMITTED:DESC LIMIT 1 FOR UPDATE" "REPEATABLE READ:LIMIT 1 FOR UPDATE SKIP LOCKED"; do
+    start="SET TRANSACTION ISOLATION LEVEL ${read%:*}; BEGIN"
+    first="SELECT k FROM queue ORDER BY k ${read#*:}"
+    reads=$(for _ in {1..50}; do echo "$first;"; done)
+    change="DELETE FROM queue WHERE k IN ($(seq -s, 2 2 2998), $(seq -s, 3002 2 6000))"
+    usual=$(trips "$start; $reads ROLLBACK")
+    taken=$(($(trips "$start; $change; $reads ROLLBACK") - $(trips "$start; $change; ROLLBACK")))
+    ((taken <= 5 * usual / 2)) || { echo "$read: $taken round trips instead of $usual" && false; }
+    [[ $read == READ* ]] || continue
+    says "$start; $change; $first; $first" "3000;3000"
+    on 2 "INSERT INTO queue VALUES (1001), (5001)"
+    says "$first; $first; ROLLBACK" "[15]001;[15]001"
+    on 2 "DELETE FROM queue WHERE k IN (1001, 5001)"
+  done
+}
+
+# locks_after ENGINE STATEMENTS: the rows that others can still lock exclusively, and those that they can share.
+locks_after() {
+  on 1 "CREATE OR REPLACE TABLE few (k INT PRIMARY KEY, u INT, n INT, UNIQUE (u)) ENGINE = $1;
+        INSERT INTO few SELECT seq, seq, seq FROM seq_1_to_6"
+  say "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; $2"
+  on 1 "SELECT 'free', n FROM few FOR UPDATE SKIP LOCKED; SELECT 'shared', n FROM few LOCK IN SHARE MODE SKIP LOCKED"
+  say ROLLBACK
+}
+
+@test "READ COMMITTED leaves InnoDB's locks after an upgrade, a join buffer and INSERT IGNORE" {
+  for statements in "SELECT n FROM few WHERE k IN (2, 3) LOCK IN SHARE MODE; DELETE FROM few WHERE concat(n) = '3'" \
+    "SELECT n FROM seq_1_to_2 STRAIGHT_JOIN few ON concat(n) = concat(seq) FOR UPDATE" \
+    "INSERT IGNORE INTO few VALUES (2, 20, 0)" "INSERT IGNORE INTO few VALUES (20, 2, 0)" \
+    "INSERT IGNORE INTO few VALUES (2, 20, 0), (4, 40, 0), (5, 50, 0)"; do
+    locks_after InnoDB "$statements" >theirs
+    locks_after NDB "$statements" >ours
+    diff theirs ours || { echo "$statements" && false; }
+  done
+}
+
+@test "INSERT IGNORE keeps its duplicate from being deleted, but not from being ignored by others" {
+  for values in "(10, NULL)" "(1, 10)"; do
+    says "BEGIN; INSERT IGNORE INTO t (k, u) VALUES $values" ""
+    waits "DELETE FROM t WHERE k = 10"
+    passes "INSERT IGNORE INTO t (k, u) VALUES ${values/(1,/(2,}"
+    says ROLLBACK ""
   done
 }
