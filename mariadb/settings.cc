@@ -156,13 +156,15 @@ bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
 bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }
 bool shares_locks(THD* thd) { return THDVAR(thd, share_locks) != 0; }
 
-bool names_stop_word_table(THD* thd) {
+std::string stop_word_table(THD* thd) {
   for (const std::string_view name : {"innodb_ft_user_stopword_table", "innodb_ft_server_stopword_table"}) {
     sys_var* variable = find_sys_var(thd, name.data(), name.size(), true);
-    String table;
-    if (variable != nullptr && variable->val_str(&table, thd, OPT_DEFAULT, &null_clex_str) != nullptr) return true;
+    if (variable == nullptr) continue;
+    String buffer;
+    if (const String* table = variable->val_str(&buffer, thd, OPT_DEFAULT, &null_clex_str))
+      return {table->ptr(), table->length()};
   }
-  return false;
+  return {};
 }
 
 meta::FullTextIndex fulltext_rules(THD* thd) {

@@ -188,7 +188,8 @@ struct FullTextIndex {
   std::uint8_t shortest = 3, longest = 84;  // characters of the words that it holds
   bool skips_stop_words = true;
   TableId table = 0;
-  FullTextIndex as_defined() const { return {name, columns, shortest, longest, skips_stop_words}; }
+  std::vector<std::string> stop_words{};  // in place of the built-in ones, in UTF-8
+  FullTextIndex as_defined() const { return {name, columns, shortest, longest, skips_stop_words, 0, stop_words}; }
   friend bool operator==(const FullTextIndex&, const FullTextIndex&) = default;
 };
 

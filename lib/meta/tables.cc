@@ -6,6 +6,7 @@
 #include "meta/listed.h"
 #include "meta/names.h"
 #include "meta/recent.h"
+#include "meta/word_table.h"
 #include "base/work.h"
 
 namespace ndb::meta {
@@ -35,7 +36,7 @@ std::size_t text_bytes_of(const Table& t) {
     for (const std::string& member : c.members) bytes += sizeof(std::uint32_t) + member.size();
   }
   for (const Check& c : t.checks) bytes += c.expression.size();
-  return bytes + t.comment.size() + t.server_image.size() + t.server_rule.size();
+  return bytes + t.comment.size() + t.server_image.size() + t.server_rule.size() + stop_word_bytes(t);
 }
 
 bool lacks_a_parent(const Table& t) {

@@ -26,6 +26,9 @@ std::string wrong_text_index(const Table& t, const FullTextIndex& index) {
       return fmt::format("column \"{}\" holds no text", c.name);
     if (c.collation != t.columns[index.columns.front()].collation) return "its columns have different collations";
   }
+  for (const std::string& word : index.stop_words) {
+    if (word.size() > limits::kMetaTextBytesMax) return "a stop word is too long";
+  }
   const Table hidden = word_table(t, index);
   if (same_name(hidden.name, side_table(t).name)) return "its name is reserved";
   if (auto wrong = wrong_hidden_name(t, hidden.name); !wrong.empty()) return "the name of its table " + wrong;
@@ -33,6 +36,16 @@ std::string wrong_text_index(const Table& t, const FullTextIndex& index) {
 }
 
 }  // namespace
+
+std::size_t stop_word_bytes(const std::string& word) { return sizeof(std::uint32_t) + word.size(); }
+
+std::size_t stop_word_bytes(const Table& t) {
+  std::size_t bytes = 0;
+  for (const FullTextIndex& index : t.fulltext) {
+    for (const std::string& word : index.stop_words) bytes += stop_word_bytes(word);
+  }
+  return bytes;
+}
 
 Table word_table(const Table& t, const FullTextIndex& index) {
   Table hidden;
@@ -57,6 +70,8 @@ Failure check_fulltext(const Table& t) {
   if (t.fulltext.empty()) return {};
   if (t.fulltext.size() > kFullTextIndexesMax || t.owner != 0)
     return definition::bad(fmt::format("a table takes at most {} full-text indexes", kFullTextIndexesMax));
+  if (stop_word_bytes(t) > kStopWordBytesMax)
+    return definition::bad(fmt::format("the stop words of a table take at most {} bytes", kStopWordBytesMax));
   std::set<std::string> names;
   for (const UniqueIndex& index : t.unique) names.insert(lowered(index.name));
   for (const OrderedIndex& index : t.ordered) names.insert(lowered(index.name));

@@ -11,6 +11,10 @@ namespace ndb::meta {
 inline constexpr std::uint16_t kWordColumn = 0, kRowKeyColumn = 1, kWordCountColumn = 2;
 inline constexpr std::uint32_t kWordKeyBytesMax = 255;
 inline constexpr std::size_t kFullTextIndexesMax = 16;
+inline constexpr std::size_t kStopWordBytesMax = 256u << 10;  // of all indexes of a table, by stop_word_bytes()
+
+std::size_t stop_word_bytes(const std::string& word);  // with its length
+std::size_t stop_word_bytes(const Table& t);
 
 Table word_table(const Table& t, const FullTextIndex& index);  // without id and distribution
 bool is_word_table(const Table& t);

@@ -36,8 +36,12 @@ WordRules::WordRules(const meta::Table& t, const meta::FullTextIndex& index)
   const meta::Collation collation = t.columns[index.columns.front()].collation;
   collator_ = collation == meta::Collation::none ? nullptr : &Collator::of(collation);
   is_latin1_ = charset_of(collation) == meta::Charset::latin1;
-  for (const Bytes word : kStopWords) {
-    if (index.skips_stop_words) stop_keys_.push_back(key_of(word));
+  if (!index.skips_stop_words) return;
+  for (const std::string& word : index.stop_words) {
+    if (collator_ == nullptr || valid_text(charset_of(collation), word)) stop_keys_.push_back(key_of(word));
+  }
+  if (index.stop_words.empty()) {
+    for (const Bytes word : kStopWords) stop_keys_.push_back(key_of(word));
   }
   std::ranges::sort(stop_keys_);
 }

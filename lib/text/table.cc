@@ -204,7 +204,7 @@ bool parse_fulltext(const Value& o, meta::Table* t, Failure* why) {
     meta::FullTextIndex& f = t->fulltext.emplace_back();
     return get(v, "name", &f.name, why) && parse_key(v, "columns", *t, &f.columns, why) &&
            get_number(v, "shortest", &f.shortest, why) && get_number(v, "longest", &f.longest, why) &&
-           get(v, "skips_stop_words", &f.skips_stop_words, why);
+           get(v, "skips_stop_words", &f.skips_stop_words, why) && get_list(v, "stop_words", &f.stop_words, why);
   });
 }
 
@@ -563,6 +563,7 @@ void write_definition(Json& json, const meta::Table& t, const meta::TableIdentit
     for (const meta::FullTextIndex& f : t.fulltext) {
       write_names(json.object().member("name", f.name), "columns", t.names(f.columns));
       json.member("shortest", unsigned{f.shortest}).member("longest", unsigned{f.longest});
+      if (!f.stop_words.empty()) write_names(json, "stop_words", f.stop_words);
       json.member("skips_stop_words", f.skips_stop_words).end_object();
     }
     json.end_array();

@@ -10,6 +10,7 @@
 #include "sequence.h"
 #include "settings.h"
 #include "sql/ddl/table_options.h"
+#include "stop_words.h"
 #include "store/long_value.h"
 #include "store/text.h"
 
@@ -266,19 +267,34 @@ Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const 
   return parts;
 }
 
-// One that stays keeps its rules, whatever InnoDB's variables say by now.
-void add_fulltext(const std::string& name, const std::vector<meta::OrderedIndex::Part>& parts, const Original* original,
-                  meta::Table* t) {
-  meta::FullTextIndex index = settings::fulltext_rules(current_thd);
-  for (std::size_t i = 0; original != nullptr && i < original->table.fulltext.size(); i++) {
-    if (original->table.fulltext[i].name == name) index = original->table.fulltext[i].as_defined();
+// The index that has this name after the alteration. Null: it is new.
+const meta::FullTextIndex* former_fulltext(const Original& original, std::string name) {
+  for (const Alter_rename_key& rename : items_of(current_thd->lex->alter_info.alter_rename_key_list)) {
+    if (!same_identifier(rename.new_name.str, name.c_str())) continue;
+    name = view_of(rename.old_name);
+    break;
   }
-  if (index.name.empty() && index.skips_stop_words && settings::names_stop_word_table(current_thd))
-    warn(current_thd, fmt::format("index '{}' skips the built-in stop words, not those of InnoDB's table", name));
+  for (const meta::FullTextIndex& index : original.table.fulltext) {
+    if (same_name(index.name, name)) return &index;
+  }
+  return nullptr;
+}
+
+// One that stays keeps its rules, whatever InnoDB's variables say by now. InnoDB has one list of stop words for a table.
+Failure add_fulltext(const std::string& name, const std::vector<meta::OrderedIndex::Part>& parts,
+                     const Original* original, meta::Table* t) {
+  const meta::FullTextIndex* former = original != nullptr ? former_fulltext(*original, name) : nullptr;
+  meta::FullTextIndex index = former != nullptr ? former->as_defined() : settings::fulltext_rules(current_thd);
   index.name = name;
   index.columns.clear();
   for (const meta::OrderedIndex::Part& p : parts) index.columns.push_back(p.column);
+  if (former == nullptr && index.skips_stop_words) {
+    if (original != nullptr && !original->table.fulltext.empty())
+      index.stop_words = original->table.fulltext.front().stop_words;
+    if (Failure f = take_stop_words(current_thd, &index)) return f;
+  }
   t->fulltext.push_back(std::move(index));
+  return {};
 }
 
 Failure add_key(const TABLE& form, const KEY& key, const Original* original, meta::Table* t) {
@@ -288,7 +304,7 @@ Failure add_key(const TABLE& form, const KEY& key, const Original* original, met
   if (key.without_overlaps) return unsupported("WITHOUT OVERLAPS");
   const auto parts = parts_of(form, key, *t);
   if (!parts) return parts.failure();
-  if (is_fulltext(key)) return add_fulltext(name, *parts, original, t), Failure{};
+  if (is_fulltext(key)) return add_fulltext(name, *parts, original, t);
   const Result<bool> global = (key.flags & HA_USES_COMMENT) != 0 ? schema::says_global(view_of(key.comment)) : false;
   if (!global) return global.failure();
   if ((key.flags & HA_NOSAME) == 0) {

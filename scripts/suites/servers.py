@@ -23,6 +23,8 @@ SEEDS = "rand_seed1 = 5, rand_seed2 = 7"
 NOW = "timestamp = 1700000000"
 KEPT_DATABASES = {b"information_schema", b"mysql", b"performance_schema", b"sys", b"main", b"ndbinfo"}
 ENGINE = re.compile(r"""(?i)(engine\s*=?\s*)(["'`]?)(?:myisam|aria|maria|innodb|heap|memory)\b\2""")
+# InnoDB's variables accept only an InnoDB table as a list of stop words, so it is one on both servers.
+STOP_WORD_TABLE = re.compile(r"(?i)create\s+table\s+\w*stopword\w*\s*\(")
 OPTIONS = """[mariadbd]
 default_storage_engine = {engine}
 secure_file_priv = {folder}
@@ -73,7 +75,8 @@ class Session:
         self.link.encoding = "latin1"  # of the names of columns
 
     def ask(self, sql: str) -> Answer:
-        sql = ENGINE.sub(rf"\1{self.engine}", sql).replace(FOLDER, str(self.folder))
+        engine = "InnoDB" if STOP_WORD_TABLE.match(sql) else self.engine
+        sql = ENGINE.sub(rf"\1{engine}", sql).replace(FOLDER, str(self.folder))
         answer, cursor, more = Answer(), self.link.cursor(), True
         try:
             cursor.execute(sql.encode("latin1"))

@@ -66,6 +66,22 @@ END
   finds 1 third ''
 }
 
+@test "an index keeps its stop words for all clients, in a copy and in a backup" {
+  use_list="SET innodb_ft_user_stopword_table = '$DB/stop'"
+  on 1 "CREATE TABLE stop (value VARCHAR(30)) ENGINE = InnoDB; INSERT INTO stop VALUES ('tea'); $use_list;
+        CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body)) SELECT 1 id, 'the tea' body"
+  on 2 'ALTER TABLE t ADD n INT, RENAME KEY body TO words, ALGORITHM = COPY'
+  ndb-mgm backup start --wait --to="$DIR/with-list"
+  on 1 'DROP TABLE t'
+  ndb-restore "$DIR/with-list" --include-databases="$DB"
+  ndb-sql -e "INSERT INTO $DB.t VALUES (2, 'the tea', 0)"
+  finds 2 the '1;2'
+  finds 2 'tea*' ''
+  create='CREATE OR REPLACE TABLE t (body TEXT, FULLTEXT (body)); SHOW WARNINGS'
+  [[ $(on 1 "$use_list; INSERT INTO stop SELECT lpad(seq, 30, 'x') FROM seq_1_to_9000; $create") == *'take more than'* ]]
+  [[ $(on 1 "$use_list; DROP TABLE stop; $create") == *'no such local table'* ]]
+}
+
 @test "the index moves with a reorganisation, and returns with a restore" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, body TEXT, FULLTEXT (body));
         INSERT INTO t SELECT seq, concat('word', seq, ' kind', seq % 100) FROM seq_1_to_3000"

@@ -98,6 +98,7 @@ Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
   if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
   if (auto f = check_definition(t)) return f;
+  if (stop_word_bytes(t) != 0) return level_needed(c, kLevelWithStopWords);
   if (uses_unicode_14(t)) return level_needed(c, kLevelWithUnicode14);
   if (t.has_global_index()) return level_needed(c, kLevelWithGlobalIndexes);
   return level_needed(c, !t.fulltext.empty() ? kLevelWithFullText : has_long_keys(t) ? kLevelWithLongKeys : 0);

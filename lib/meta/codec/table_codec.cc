@@ -155,8 +155,8 @@ void encode_names(Writer& w, const std::vector<std::string>& names) {
   for (const std::string& name : names) w.bytes32(name);
 }
 
-std::vector<std::string> decode_names(Reader& r) {
-  std::vector<std::string> names(codec::count(r, limits::kTablesMax, 4));
+std::vector<std::string> decode_names(Reader& r, std::size_t max = limits::kTablesMax) {
+  std::vector<std::string> names(codec::count(r, max, 4));
   for (std::string& name : names) name = codec::text(r);
   return names;
 }
@@ -316,15 +316,24 @@ void encode_fulltext(Writer& w, const Table& t) {
     encode(w, i.columns);
     w.u8(i.shortest);
     w.u8(i.longest);
-    codec::flag(w, i.skips_stop_words);
+    codec::flags(w, i.skips_stop_words, !i.stop_words.empty());
     w.u32(i.table);
+    if (!i.stop_words.empty()) encode_names(w, i.stop_words);
   }
   for (const ForeignKey& k : t.foreign) codec::flag(w, k.to_index);
 }
 
 void decode_fulltext(Reader& r, Table* t) {
   t->fulltext.resize(codec::count(r, kFullTextIndexesMax, 15));
-  for (FullTextIndex& i : t->fulltext) i = {codec::text(r), decode_numbers(r), r.u8(), r.u8(), codec::flag(r), r.u32()};
+  for (FullTextIndex& i : t->fulltext) {
+    i = {codec::text(r), decode_numbers(r), r.u8(), r.u8()};
+    bool has_list = false;
+    codec::flags(r, &i.skips_stop_words, &has_list);
+    i.table = r.u32();
+    if (!has_list) continue;
+    i.stop_words = decode_names(r, kStopWordBytesMax);
+    if (i.stop_words.empty()) r.fail();  // one form only
+  }
   for (ForeignKey& k : t->foreign) k.to_index = codec::flag(r);
 }
 
