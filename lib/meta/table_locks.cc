@@ -12,6 +12,12 @@ const LockedTable* TableLock::altered() const {
   return found == tables.end() ? nullptr : &*found;
 }
 
+const LockedTable* TableLock::rewritten() const {
+  const LockedTable* table = altered();
+  if (table == nullptr) return nullptr;
+  return std::ranges::count(tables, LockedTable{table->name, TableLockMode::write}) != 0 ? table : nullptr;
+}
+
 std::vector<LockedTable> TableLock::changed() const {
   std::vector<LockedTable> found = tables;
   std::erase_if(found,

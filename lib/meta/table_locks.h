@@ -6,6 +6,8 @@
 //
 // The first table in mode `alter` may have a *companion*, which changes in the same entry. In mode `alter`, the
 // companion is replaced by a copy of its own, and need not exist before. In mode `drop`, it is dropped.
+//
+// A lock *rewrites* a table that it has in both modes, `alter` and `write`. The owner may create that table afterwards.
 #pragma once
 #include <map>
 
@@ -35,6 +37,7 @@ struct TableLock {
   bool ended = false;                        // it locks nothing any more, but a job keeps its copy from being dropped
   const LockedTable* altered() const;        // null: no table has that mode
   std::vector<LockedTable> changed() const;  // that table and its companion
+  const LockedTable* rewritten() const;      // null: none
   bool is_named() const { return !tables.empty() && tables.front().mode == TableLockMode::named; }
   friend bool operator==(const TableLock&, const TableLock&) = default;
 };

@@ -20,7 +20,8 @@ Failure LockKeeper::check_rights(env::LinkId link, const std::vector<meta::Locke
     if (locked.mode == meta::TableLockMode::named) continue;
     const meta::Table* t = context_.catalog->table(locked.name);
     meta::Table future;
-    if (t == nullptr && locked.mode == meta::TableLockMode::alter && &locked != &tables.front()) {  // a new companion
+    const meta::LockedTable altered{locked.name, meta::TableLockMode::alter};
+    if (t == nullptr && std::ranges::count(tables, altered) != 0) {  // apply() decides whether it may be missing
       const meta::Database* home = context_.catalog->databases.in_front_of(future.name = locked.name);
       if (home != nullptr) future.database = home->name;
       t = &future;

@@ -19,6 +19,7 @@
 #include "spared_triggers.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
+#include "table_rewrite.h"
 #include "temporary_table.h"
 
 namespace ndb::mariadb {
@@ -63,7 +64,8 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   auto image = stored_image(*t, *form, nullptr);
   if (!image) return report(thd, image.failure());
   t->server_image = std::move(*image);
-  failure = SchemaClient(thd).create(*t);
+  failure = prepare_to_fill(*form, *t);
+  if (!failure) failure = SchemaClient(thd).create(*t);
   return failure ? report_change(thd, failure) : 0;
 }
 

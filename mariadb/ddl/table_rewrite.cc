@@ -30,6 +30,14 @@ Failure begin_rewrite(THD* thd, const meta::Table& t) {
   return {};
 }
 
+// With the lock taken first, nobody finds the table empty.
+Failure prepare_to_fill(const TABLE& table, const meta::Table& t) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || (*catalog)->feature_level < meta::kLevelWithEarlyLocks) return {};
+  if ((*catalog)->table(t.name) != nullptr) return {};  // the cluster will refuse the name
+  return begin_to_fill(table, t);
+}
+
 Failure begin_to_fill(const TABLE& table, const meta::Table& t) {
   if (!is_filled_by_statement(table) || !TableCopy::is_possible()) return {};
   if (Session::of(table.in_use).rewrite_lock() != nullptr) return {};

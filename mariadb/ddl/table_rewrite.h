@@ -10,7 +10,8 @@ namespace ndb::mariadb {
 // REQUIRES: the session has the table's exclusive metadata lock, and no TableCopy.
 Failure begin_rewrite(THD* thd, const meta::Table& t);
 
-// MariaDB has locked or unlocked a table. These act only if it is the new one of a CREATE TABLE .. SELECT.
+// MariaDB is about to create a table, has locked it, or has unlocked it. These act only in its CREATE TABLE .. SELECT.
+Failure prepare_to_fill(const TABLE& table, const meta::Table& t);
 Failure begin_to_fill(const TABLE& table, const meta::Table& t);
 void stop_filling(const TABLE& table);
 

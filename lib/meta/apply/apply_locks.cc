@@ -73,6 +73,12 @@ Failure check_can_be_copied(const Catalog& c, const std::string& name) {
                       name, copy_name_for(c, name))};
 }
 
+bool may_be_missing(const Catalog& c, const TableLock& lock, const LockedTable& t) {
+  if (t.mode == TableLockMode::alter && &t != lock.altered()) return true;  // a companion
+  const LockedTable* rewritten = lock.rewritten();
+  return c.feature_level >= kLevelWithEarlyLocks && rewritten != nullptr && rewritten->name == t.name;
+}
+
 bool changes_too_much(const TableLock& lock) {
   const std::vector<LockedTable> changed = lock.changed();
   return !changed.empty() && (changed.size() > 2 || changed[0].mode != TableLockMode::alter ||
@@ -247,7 +253,7 @@ CommandResult run(Change& change, const LockTables& x) {
   }
   for (LockedTable& locked : lock.tables) {
     const auto t = user_table(c, locked.name);
-    if (t.error() == Error::no_such_table && locked.mode == TableLockMode::alter && &locked != lock.altered()) continue;
+    if (t.error() == Error::no_such_table && may_be_missing(c, lock, locked)) continue;
     if (!t) return refuse(t.failure());
     locked.name = (*t)->name;
     if (c.seals.contains((*t)->id)) return refuse(alteration_lock(c, **t));
