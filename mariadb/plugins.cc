@@ -21,6 +21,7 @@
 #include "settings.h"
 #include "statement_hooks.h"
 #include "status.h"
+#include "table_status.h"
 #include "temporary_table.h"
 
 namespace ndb::mariadb {
@@ -94,6 +95,7 @@ int start_ndb(void* handle) {
   guard_engine(ndb_hton);
   const auto start = [] {
     add_mysql_collations();
+    report_partitioned_tables(true);
     replace_lock_functions();
     catch_up_before_logins(true);
     backlog().start();
@@ -109,6 +111,7 @@ int stop_ndb(void*) {
     connections().stop();
     catch_up_before_logins(false);
     restore_lock_functions();
+    report_partitioned_tables(false);
     remove_mysql_collations();
   });
   return 0;

@@ -1,0 +1,9 @@
+// Makes SHOW TABLE STATUS and information_schema.tables say "partitioned" in Create_options, by which scripts find
+// such tables. MariaDB says so only for its own partition engine.
+#pragma once
+
+namespace ndb::mariadb {
+
+void report_partitioned_tables(bool reports);  // false: before the plugin is unloaded
+
+}  // namespace ndb::mariadb
