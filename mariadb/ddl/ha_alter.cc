@@ -4,6 +4,7 @@
 #include "discovery.h"
 #include "errors.h"
 #include "ha_ndb.h"
+#include "key_columns.h"
 #include "local_tables.h"
 #include "online_change.h"
 #include "online_clauses.h"
@@ -56,7 +57,8 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   alteration.plan_online(
       *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));
   if (const std::string reason = planned->online.reason_for_copy(*info); !reason.empty()) {
-    if (!planned->online.must_replace_copy(*info)) return ask_for_copy(thd, *info, alteration, reason);
+    const bool copies_keys = permit_copy_of_key_columns(*table, *altered, *info);
+    if (copies_keys || !planned->online.must_replace_copy(*info)) return ask_for_copy(thd, *info, alteration, reason);
     planned->online.replace_copy();
     return HA_ALTER_INPLACE_COPY_NO_LOCK;
   }
@@ -97,6 +99,7 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
                         "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
                         table_share->table_name.str);
   }
+  warn_if_default_loses_rows(statement, *table);
   const bool drops = (thd->lex->alter_info.partition_flags & ALTER_PARTITION_DROP) != 0;
   const bool tests_rows = !drops && !keeps_all_rows(thd->lex->alter_info, altered.part_info);
   // Deleting the rows of a parent would run the actions of its foreign keys.

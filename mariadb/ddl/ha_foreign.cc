@@ -1,5 +1,6 @@
 #include "foreign_keys.h"
 #include "ha_ndb.h"
+#include "key_columns.h"
 #include "meta/names.h"
 #include "parent_names.h"
 
@@ -40,6 +41,18 @@ std::string unused_constraint_name(const meta::Table& t) {
   }
 }
 
+// InnoDB would refuse the name, so a dump of this database would not load there.
+void warn_if_name_is_taken(THD* thd, const meta::Table& t, const std::string& name) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return;
+  const auto has_it = [&](const meta::ForeignKey& key) { return same_name(key.name, name); };
+  for (const auto& [id, other] : (*catalog)->tables) {
+    if (other->owner != 0 || other->database != t.database || other->name == t.name) continue;
+    if (std::ranges::any_of(other->foreign, has_it))
+      return warn(thd, fmt::format("another table of this database has a foreign key named '{}'", name));
+  }
+}
+
 FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::Table& child,
                            const meta::ForeignKey& key) {
   const auto text = [&](const std::string& s) { return thd->make_clex_string(s.data(), s.size()); };
@@ -55,7 +68,7 @@ FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::T
   const meta::Table* referred = catalog.table(key.parent);
   info->referenced_key_name = referred != nullptr ? text("PRIMARY") : nullptr;
   const meta::ForeignKey shown = as_shown(catalog, key);
-  const auto parts = static_cast<uint>(key.columns.size());
+  const uint parts = are_key_columns_hidden(thd) ? 0 : static_cast<uint>(key.columns.size());
   for (uint i = 0; i < parts; i++) {
     const meta::Column& column = child.columns[key.columns[i]];
     info->foreign_fields.push_back(text(column.name), thd->mem_root);
@@ -111,6 +124,7 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
     for (const Key_part_spec& part : items_of(given.ref_columns))
       made.parent_columns.emplace_back(view_of(part.field_name));
     if (Failure f = resolve_parent(thd, *t, parent, &made)) return f;
+    if (given.constraint_name.length != 0) warn_if_name_is_taken(thd, *t, made.name);
     t->foreign.push_back(std::move(made));
   }
   return {};

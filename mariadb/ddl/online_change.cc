@@ -5,6 +5,7 @@
 #include "auto_increment.h"
 #include "conversions.h"
 #include "duplicates.h"
+#include "key_columns.h"
 #include "online_clauses.h"
 #include "row_conversion.h"
 #include "schema/change.h"
@@ -156,31 +157,10 @@ std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   return !insists && lowers_counter() ? "only a copy can lower the AUTO_INCREMENT counter" : "";
 }
 
-// MariaDB's copy refuses to rename or convert such a column.
-bool OnlineChange::changes_column_of_foreign_key() const {
-  List<FOREIGN_KEY_INFO> own, of_children;
-  old_.file->get_foreign_key_list(old_.in_use, &own);
-  old_.file->get_parent_foreign_key_list(old_.in_use, &of_children);
-  const auto changes = [&](const LEX_CSTRING& name) {
-    for (Create_field given : items_of(statement_.create_list)) {
-      if (given.field == nullptr || !same_identifier(given.field->field_name.str, name.str)) continue;
-      given.flags &= ~uint{AUTO_INCREMENT_FLAG};
-      return !same_identifier(given.field_name.str, name.str) || !given.field->is_equal(given);
-    }
-    return false;
-  };
-  for (const FOREIGN_KEY_INFO& key : items_of(own)) {
-    if (std::ranges::any_of(items_of(key.foreign_fields), changes)) return true;
-  }
-  return std::ranges::any_of(items_of(of_children), [&](const FOREIGN_KEY_INFO& key) {
-    return std::ranges::any_of(items_of(key.referenced_fields), changes);
-  });
-}
-
 bool OnlineChange::must_replace_copy(const Alter_inplace_info& info) const {
   if (!alteration_.obstacle().empty() || info.ignore) return false;
   if (!TableCopy::is_possible()) return true;
-  if (!insists_on_online(old_.in_use, statement_) || !changes_column_of_foreign_key()) return false;
+  if (!insists_on_online(old_.in_use, statement_) || !changes_key_column(old_, statement_)) return false;
   // The rows that others write meanwhile could break a new rule.
   return (info.handler_flags & (ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD)) == 0 && !adds_check_that_rows_may_fail();
 }

@@ -22,7 +22,6 @@ class OnlineChange {
   std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
   bool adds_check_that_rows_may_fail() const;
   bool is_used_by_rule(const Field& field) const;
-  bool changes_column_of_foreign_key() const;
   bool lowers_counter() const;
   Failure check_indexed_dates() const;
   void report_misfit() const;

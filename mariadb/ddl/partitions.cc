@@ -18,9 +18,16 @@ bool is_named_in(const Alter_info& statement, const partition_element& partition
                              [&](const char& name) { return has_name(partition, &name); });
 }
 
+bool names_directory(const partition_element& partition) {
+  if (partition.data_file_name != nullptr || partition.index_file_name != nullptr) return true;
+  return std::ranges::any_of(items_of(partition.subpartitions), names_directory);
+}
+
 }  // namespace
 
 void apply_partitions(partition_info& partitions, meta::Table* t) {
+  if (std::ranges::any_of(items_of(partitions.partitions), names_directory))
+    warn(current_thd, "a partition's DATA DIRECTORY and INDEX DIRECTORY have no effect");
   if (!takes_any_row(partitions)) t->server_rule = "the bounds of its partitions";
   if (partitions.part_type != HASH_PARTITION || !partitions.list_of_part_fields) return;
   std::vector<std::uint16_t> columns;
@@ -57,10 +64,12 @@ std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, c
     return std::nullopt;
   }
   const auto is_named = [&](const partition_element& p) { return is_named_in(statement, p); };
-  if ((statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0 &&
-      std::ranges::count_if(partitions, is_named) != statement.partition_names.elements) {  // one is named twice
-    my_error(ER_WRONG_PARTITION_NAME, MYF(0));
-    return std::nullopt;
+  if (std::ranges::count_if(partitions, is_named) != statement.partition_names.elements) {
+    if ((statement.partition_flags & ALTER_PARTITION_TRUNCATE) != 0) {
+      my_error(ER_WRONG_PARTITION_NAME, MYF(0));
+      return std::nullopt;
+    }
+    warn(table.in_use, "the statement names a partition twice");
   }
   for (const partition_element& p : partitions)
     named.insert(named.end(), std::max(p.subpartitions.elements, 1u), all || is_named_in(statement, p));
@@ -72,6 +81,14 @@ bool keeps_all_rows(const Alter_info& statement, const partition_info* after) {
   // MariaDB lets a reorganisation of ranges only extend them.
   const ulong harmless = ALTER_PARTITION_ADD | (after->part_type == RANGE_PARTITION ? ALTER_PARTITION_REORGANIZE : 0);
   return (statement.partition_flags & ~harmless) == 0;
+}
+
+void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table) {
+  if ((statement.partition_flags & ALTER_PARTITION_ADD) == 0 || table.part_info == nullptr) return;
+  if (!table.part_info->has_default_partititon()) return;
+  warn(table.in_use,
+       "rows of the DEFAULT partition that have the new values now belong to the new partition; "
+       "DROP PARTITION would delete them, and a new PARTITION BY would keep them");
 }
 
 // The conditions include all under which MariaDB would skip its question, because a later one must get the truth.

@@ -14,6 +14,8 @@ std::optional<std::size_t> partition_of(TABLE& table);              // the same;
 std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, const TABLE& table);
 // Whether the partitions after this ALTER TABLE take every row that those before it take.
 bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
+// After ADD PARTITION, MariaDB's partition engine leaves such rows where they are, and no longer finds them by value.
+void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table);
 
 // MariaDB makes its writers wait for any change of partitions, unless the engine partitions all tables by itself. For
 // PARTITION BY KEY and REMOVE PARTITIONING, the first call makes the second one claim that, once.

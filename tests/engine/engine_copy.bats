@@ -53,11 +53,28 @@ END
     [[ $(on 1 "ALTER TABLE t $change, ${clauses[turn++ % 3]}" --show-warnings) == *'1846'*'writers wait: only a copy'* ]]
   done
   on 1 "ALTER ONLINE TABLE p MODIFY id INT AUTO_INCREMENT"
-  [[ $(on 1 "ALTER TABLE t CHANGE p parent INT, MODIFY f FLOAT, LOCK = NONE" --show-warnings) == *'has not tested'* ]]
+  [[ $(on 1 "ALTER TABLE t CHANGE p parent INT, MODIFY f FLOAT, LOCK = NONE" --show-warnings) == *'writers wait'* ]]
+  on 1 "ALTER TABLE p ADD f FLOAT"
+  [[ $(on 1 "ALTER TABLE p RENAME COLUMN id TO k, MODIFY f DOUBLE, LOCK = NONE" --show-warnings) == *'has not tested'* ]]
   gives 2 "SELECT id, f, d, s, e, parent, n FROM t" "1 1.5 2.5 7 b 1 1"
   fails 1 "ALTER TABLE t ADD CHECK (id > 1), LOCK = NONE" 4025
   fails 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE" 1846 "only a copy can fill column 'twice'"
   fails 1 "ALTER TABLE t ADD CHECK (id < 9), ALGORITHM = NOCOPY" 1846 "new CHECK"
+}
+
+@test "a copy may rename or widen the columns of a foreign key, if they keep their values" {
+  on 1 "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (300);
+        CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE, boss INT REFERENCES c (id), s TEXT);
+        INSERT INTO c VALUES (1, 300, NULL, '7'), (2, 1, 1, '8');
+        ALTER TABLE c CHANGE p parent BIGINT, CHANGE id k INT, MODIFY s INT, LOCK = NONE;
+        ALTER TABLE p MODIFY id BIGINT, ADD CHECK (id > 0), ALGORITHM = INPLACE"
+  fails 1 "SET sql_mode = ''; ALTER TABLE c MODIFY parent TINYINT, ADD n SERIAL" 1832
+  fails 1 "ALTER TABLE c MODIFY parent TINYINT, ADD n SERIAL" 1264
+  run on 1 "ALTER TABLE p MODIFY id DECIMAL(30), ADD n SERIAL"
+  [[ $output == *'different types'* ]]
+  fails 2 "INSERT INTO c VALUES (3, 2, NULL, 0)" 1452
+  fails 2 "INSERT INTO c VALUES (3, 1, 9, 0)" 1452
+  gives 2 "DELETE FROM p WHERE id = 1; SELECT k, parent, s FROM c" '1 300 7'
 }
 
 @test "foreign keys to and from a table survive its copy" {

@@ -41,6 +41,19 @@ listed_table() {
   gives 2 "SELECT count(*) FROM t" 9
 }
 
+@test "no other client finds the table of a CREATE .. SELECT empty" {
+  begin 1 "$(seq -f 'CREATE OR REPLACE TABLE t SELECT %g n;' 20)"
+  counts=$(on 2 "DELIMITER //
+    BEGIN NOT ATOMIC
+      DECLARE CONTINUE HANDLER FOR SQLEXCEPTION DO 0;
+      SET @n = 1, @end = sysdate() + INTERVAL 10 MINUTE;
+      WHILE @n BETWEEN 1 AND 19 AND sysdate() < @end DO SELECT coalesce(max(n), 0) INTO @n FROM t; END WHILE;
+      SELECT @n;
+    END")
+  outcome
+  [ "$counts" = 20 ]
+}
+
 @test "the client library reads a copy in no snapshot until it has its final name" {
   ndb-sql --database="$DB" -e 'CREATE TABLE "t#sql-copy" (id INT PRIMARY KEY, n INT UNIQUE)'
   for rows in true 'id = 1' 'n = 1'; do
@@ -57,6 +70,12 @@ listed_table() {
   gives 1 "ALTER TABLE t TRUNCATE PARTITION b; SELECT count(*) FROM t" 9400
   gives 2 "ALTER TABLE t DROP PARTITION a; SELECT count(*) FROM t" 8900
   gives 1 "ALTER TABLE t DROP PARTITION c; SELECT count(*) FROM t" 0
+}
+
+@test "a partition that takes rows from the DEFAULT one draws a warning, and can give them back" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION rest DEFAULT); INSERT INTO t VALUES (1), (2)"
+  [[ $(on 1 "ALTER TABLE t ADD PARTITION (PARTITION two VALUES IN (2))" --show-warnings) == *'DROP PARTITION would delete'* ]]
+  gives 2 "ALTER TABLE t PARTITION BY LIST (id) (PARTITION rest DEFAULT); SELECT id FROM t ORDER BY id" '1;2'
 }
 
 @test "DROP PARTITION waits for another server's transaction, and deletes its rows too" {

@@ -1,0 +1,77 @@
+#include "key_columns.h"
+
+#include "conversions.h"
+#include "table_copy.h"
+
+namespace ndb::mariadb {
+namespace {
+
+thread_local query_id_t hiding_query = 0;
+
+struct KeyColumn {
+  const Create_field* given = nullptr;  // null: it is dropped
+  std::size_t number = 0;               // in the new table
+  bool is_named_elsewhere = false;      // by the key of another table
+
+  bool is_renamed() const { return !same_identifier(given->field_name.str, given->field->field_name.str); }
+};
+
+std::vector<KeyColumn> key_columns(TABLE& old, const Alter_info& statement) {
+  const auto fields = items_of(statement.create_list);
+  std::vector<KeyColumn> columns;
+  const auto add = [&](const LEX_CSTRING& name, bool is_named_elsewhere) {
+    KeyColumn& column = columns.emplace_back();
+    for (std::size_t i = 0; i < fields.size(); i++) {
+      const Create_field& given = fields[i];
+      if (given.field != nullptr && same_identifier(given.field->field_name.str, name.str))
+        column = {&given, i, is_named_elsewhere};
+    }
+  };
+  List<FOREIGN_KEY_INFO> own, of_children;
+  old.file->get_foreign_key_list(old.in_use, &own);
+  old.file->get_parent_foreign_key_list(old.in_use, &of_children);
+  for (const FOREIGN_KEY_INFO& key : items_of(own)) {
+    for (const LEX_CSTRING& name : items_of(key.foreign_fields)) add(name, false);
+  }
+  for (const FOREIGN_KEY_INFO& key : items_of(of_children)) {
+    const bool is_own = view_of(*key.foreign_db) == view_of(*key.referenced_db) &&
+                        view_of(*key.foreign_table) == view_of(*key.referenced_table);
+    for (const LEX_CSTRING& name : items_of(key.referenced_fields)) add(name, !is_own);
+  }
+  return columns;
+}
+
+// A rounded number or another collation could part a child from its parent.
+bool keeps_values(const THD* thd, const Field& old, const Field& field) {
+  if (field.vcol_info != nullptr || field.charset() != old.charset() || field.decimals() < old.decimals()) return false;
+  const Conversion conversion = conversion_of(old, field, thd->variables.sql_mode);
+  if (conversion == Conversion::needs_copy) return false;
+  const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
+  if (loses_null && (field.type() == MYSQL_TYPE_TIMESTAMP || field.unireg_check == Field::NEXT_NUMBER)) return false;
+  return thd->is_strict_mode() || (conversion != Conversion::may_refuse && !loses_null);
+}
+
+}  // namespace
+
+bool changes_key_column(TABLE& old, const Alter_info& statement) {
+  return std::ranges::any_of(key_columns(old, statement), [](const KeyColumn& column) {
+    if (column.given == nullptr) return false;
+    Create_field given = *column.given;
+    given.flags &= ~uint{AUTO_INCREMENT_FLAG};
+    return column.is_renamed() || !given.field->is_equal(given);
+  });
+}
+
+bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {
+  if (info.ignore || !TableCopy::is_possible() || !changes_key_column(old, *info.alter_info)) return false;
+  for (const KeyColumn& column : key_columns(old, *info.alter_info)) {
+    if (column.given == nullptr || (column.is_named_elsewhere && column.is_renamed())) return false;
+    if (!keeps_values(old.in_use, *column.given->field, *altered.field[column.number])) return false;
+  }
+  hiding_query = old.in_use->query_id;
+  return true;
+}
+
+bool are_key_columns_hidden(const THD* thd) { return hiding_query != 0 && hiding_query == thd->query_id; }
+
+}  // namespace ndb::mariadb
