@@ -181,6 +181,7 @@ def main():
     parser.add_argument("files", nargs="+", metavar="FILE")
     parser.add_argument("--case", default="", metavar="TEXT", help="only the cases with this text in their titles")
     parser.add_argument("--quick", action="store_true", help="run the cases that are marked as large only with shortcuts")
+    parser.add_argument("--only", choices=("large", "small"), help="only the cases with that mark, or only those without")
     parser.add_argument("--timeout", type=int, default=280, metavar="SECONDS", help="for one statement")
     parser.add_argument("--allow-error", type=int, action="append", default=[], metavar="NUMBER",
                         help="any statement may give this error, if it does so in all ways; for generated files")
@@ -190,8 +191,10 @@ def main():
         cases = [case for name in options.files for case in read_cases(name) if options.case in case.title]
     except (Malformed, OSError) as error:
         parser.exit(2, f"{error}\n")
+    if options.only:
+        cases = [case for case in cases if case.large == (options.only == "large")]
     if not cases:
-        parser.error("no case has such a title")
+        parser.error("there is no such case")
     if options.print:
         print(*(statement.text + ";" for case in cases for statement in case.statements), sep="\n")
         return 0

@@ -14,3 +14,10 @@ add_logging_server() {
   ndb-sandbox add --sql-servers=1 >&2 3>&-
   eval "$(ndb-sandbox env)"
 }
+
+# start_comparison: for setup_file. A sandbox with one SQL server of each kind.
+start_comparison() {
+  start_sql --sql-servers=1
+  add_logging_server
+  for server in 1 2; do on $server 'SET GLOBAL innodb_flush_log_at_trx_commit = 0'; done
+}

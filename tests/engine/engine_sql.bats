@@ -4,17 +4,10 @@ load ../cli/cluster
 load engine
 load engine_compare
 
-setup_file() {
-  start_sql --sql-servers=1
-  add_logging_server
-  for server in 1 2; do on $server 'SET GLOBAL innodb_flush_log_at_trx_commit = 0'; done
-}
+setup_file() { start_comparison; }
 teardown_file() { stop_sql; }
 
-@test "the files of tests/sql give InnoDB's answers" { compare_sql --quick "$SQL_FILES"/*.sql; }
-
-# bats test_tags=long
-@test "so do the long files, and the large cases without shortcuts" { compare_sql "$SQL_FILES"/{,long/}*.sql; }
+@test "the small cases of tests/sql give InnoDB's answers" { compare_sql --only=small "$SQL_FILES"/*.sql; }
 
 @test "the runner reports each kind of difference, a lost server and a hang" {
   run compare_sql /dev/stdin <<'SQL'
@@ -92,6 +85,15 @@ SQL
     fails 1 "$statement" 1049
   done
   gives 2 "SHOW DATABASES LIKE 'nowhere'; SHOW TABLES" t
+}
+
+@test "definitions that InnoDB refuses or treats otherwise draw a warning" {
+  new_database
+  warns() { [[ $(on 1 "$1" --show-warnings) == *"$2"* ]]; }
+  warns "CREATE TABLE p (id INT KEY) PARTITION BY HASH (id) (PARTITION a DATA DIRECTORY '/nowhere', PARTITION b)" 'no effect'
+  warns 'ALTER TABLE p REBUILD PARTITION a, a' twice
+  on 1 'CREATE TABLE c (id INT, CONSTRAINT up FOREIGN KEY (id) REFERENCES p (id))'
+  warns 'CREATE TABLE d (id INT, CONSTRAINT up FOREIGN KEY (id) REFERENCES p (id))' "named 'up'"
 }
 
 @test "a table needs a stored column" {
