@@ -65,6 +65,8 @@ class Client {
   using JobWatcher = std::function<void(const view::Job&)>;
   virtual std::uint64_t table_lock() const { return 0; }  // under which it changes tables (meta::Command::lock)
   virtual JobWatcher job_watcher() const { return {}; }   // one for each job
+  // It is a member (lib/servers/README.md), and so locks and publishes its changes of definitions itself.
+  virtual bool is_member() const { return false; }
 
   // The server is not one of ours: it does not know the command.
   static bool unknown_command(const Failure& failure) noexcept;

@@ -20,6 +20,7 @@ Result<Version> version_in(const Result<Client::Reply>& r) {
 Result<Client::Reply> send(Client& tool, schema::Request request, const Client::Keys& more = {}, bool dry_run = false) {
   request.keys.insert(request.keys.end(), more.begin(), more.end());
   if (tool.table_lock() != 0) request.keys.emplace_back("lock", hex(tool.table_lock()));
+  if (tool.is_member()) request.keys.emplace_back("member", "1");
   return tool.change(request.command, std::move(request.keys), {dry_run}, request.bulk);
 }
 
@@ -41,7 +42,9 @@ Result<Version> change_database(Client& tool, const std::string& name, const sch
   if (auto wrong = meta::wrong_name(name); !wrong.empty())
     return {Error::bad_definition, "the name of the database " + wrong};
   if (Failure f = admit_details(tool, true)) return f;
-  return version_in(tool.change(request.command, request.keys, {}));
+  Client::Keys keys = request.keys;
+  if (tool.is_member()) keys.emplace_back("member", "1");
+  return version_in(tool.change(request.command, std::move(keys), {}));
 }
 }  // namespace
 

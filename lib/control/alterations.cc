@@ -40,8 +40,9 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
     Step& s = steps_[id];
     // Later, the nodes abort the transactions that matter, so those on other tables need not end.
     const bool is_early = job.phase <= meta::Phase::doubling;
-    if (needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, is_early))
-      propose(now, member, s, meta::AdvanceAlteration{id, job.view});
+    const bool is_complete =
+        needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, is_early);
+    if (is_complete && !awaits_sql_servers(*c, job)) propose(now, member, s, meta::AdvanceAlteration{id, job.view});
   }
   std::set<View> views;
   for (const auto& [table, seal] : c->seals) {

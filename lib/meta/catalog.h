@@ -17,6 +17,7 @@
 #include "meta/journal.h"
 #include "meta/requests.h"
 #include "meta/shared_map.h"
+#include "meta/sql_servers.h"
 #include "meta/table_change.h"
 #include "meta/table_locks.h"
 #include "meta/tables.h"
@@ -224,6 +225,7 @@ struct Catalog {
   TableLocks locks;
   std::map<std::uint64_t, std::shared_ptr<const TableChange>> changes;  // by the job that will commit them
   Requests requests;  // the last limits::kRequestIdsKept, oldest first
+  SqlServers sql_servers{};
 
   const Node* node(NodeId id) const {
     auto i = nodes.find(id);

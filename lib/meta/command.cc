@@ -465,6 +465,9 @@ void take(Reader& r, DropDatabase* x) {
   codec::flags(r, &x->if_exists, &x->unchecked);
 }
 
+void put(Writer& w, const ChangeSqlServers& x) { encode(w, x); }
+void take(Reader& r, ChangeSqlServers* x) { decode(r, x); }
+
 void put(Writer& w, const ChangeDiskObjects& x) { encode(w, x); }
 void take(Reader& r, ChangeDiskObjects* x) { decode(r, x); }
 
@@ -590,7 +593,8 @@ const char* name_of(const CommandBody& b) {
                                       "rename tables",
                                       "lock tables",
                                       "unlock tables",
-                                      "exchange table"};
+                                      "exchange table",
+                                      "change SQL servers"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

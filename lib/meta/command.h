@@ -336,7 +336,7 @@ using CommandBody =
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
                  SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase, ChangeDiskObjects,
                  StorageSettled, DataFileDrained, GrowTablespace, ChangeMembers, ChangeTable, RenameTables, LockTables,
-                 UnlockTables, ExchangeTable>;
+                 UnlockTables, ExchangeTable, ChangeSqlServers>;
 
 struct Command {
   RequestId request;

@@ -97,7 +97,7 @@ void add_snapshots(const Answers& answers, Activity* a) {
 
 // An SQL server puts the connection into the lower half of a lock's id.
 void add_table_locks(const meta::Catalog& c, Activity* a) {
-  constexpr const char* kModes[] = {"", "read", "alter", "write", "named"};
+  constexpr const char* kModes[] = {"", "read", "alter", "write", "named", "drop"};
   for (const auto& [id, lock] : c.locks) {
     if (lock.ended) continue;
     const wire::PublicId owner = wire::id_of_client(lock.owner);
@@ -168,6 +168,8 @@ Activity activity_of(const Answers& answers, const meta::Catalog& catalog, const
   add_transactions(answers, catalog, may_read, &activity);
   add_snapshots(answers, &activity);
   add_table_locks(catalog, &activity);
+  for (const servers::NamedLocks::Item& lock : answers.named_locks)
+    activity.locks.push_back({lock.id, lock.client, {lock.connection, {}}, "named", lock.name});
   add_deadlocks(answers, catalog, &activity);
   add_broadcasts(answers, catalog, &activity);
   activity.silent.assign(answers.silent.begin(), answers.silent.end());

@@ -145,7 +145,7 @@ void ndb_kill(Context& context, Session& s, const Request& r) {
     if (is_locked) {
       context.complain(asker, r, {Error::not_ready, "a table lock has not ended yet; 'ndb-mgm why' may say why"});
     } else {
-      context.answer(asker, kill_reply(r, order, *answers, locks.size()));
+      context.answer(asker, kill_reply(r, order, *answers, locks.size() + answers->named_locks.size()));
     }
     return true;
   });

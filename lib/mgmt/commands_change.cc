@@ -12,6 +12,7 @@ namespace ndb::mgmt {
 namespace {
 
 constexpr Time kKnownEverywhere = 2 * kSecond;  // a change that all data nodes must know waits this long
+constexpr Time kMetadataLockWait = 10 * kSecond;
 
 NodeId as_node(std::int64_t n) {
   return n < 0 || n > UINT16_MAX ? NodeId{UINT16_MAX}
@@ -43,6 +44,28 @@ void set_enabled(Context& context, Session& s, const Request& r, bool enabled) {
   if (const Failure f = enabled ? check_reserved_node(context, as_node(r.number("node"))) : Failure{})
     return context.complain(s, r, f);
   change(context, s, r, meta::SetNodeEnabled{as_node(r.number("node")), enabled});
+}
+
+void propose_change(Context& context, Waiting& w, meta::Command command) {
+  w.kind = Waiting::Kind::change;
+  w.id = context.member.propose(context.now, std::move(command));
+}
+
+// A client repeats its request after schema_busy, and tells its user why it waits.
+void propose_when_locked(Context& context, Waiting& w, meta::Command command) {
+  w.kind = Waiting::Kind::polled;
+  w.piece = [&context, &w, command = std::move(command), end = context.now + kMetadataLockWait](Session& asker) {
+    if (w.lock->claim.is_granted) {
+      propose_change(context, w, command);
+      return false;
+    }
+    const servers::Verdict& verdict = w.lock->verdict;
+    if (context.now < end && verdict.state != servers::Verdict::State::refused) return false;
+    const std::string obstacle = verdict.reason.empty() ? "an SQL server" : verdict.reason;
+    context.complain(asker, w.request,
+                     {Error::schema_busy, "a metadata lock is held by " + obstacle + "; wait for it"});
+    return true;
+  };
 }
 
 }  // namespace
@@ -173,11 +196,12 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
                      {Error::not_leader, "the management servers of the first configuration are not complete yet"});
     return;
   }
-  const meta::RequestId id = context.member.propose(context.now, std::move(c));
   Waiting& w = context.wait(s, r, kNever);
-  w.kind = Waiting::Kind::change;
-  w.id = id;
   w.bulk = std::move(bulk);
+  w.must_publish = r.number("member") == 0 && changes_definitions(c.body, *context.seen);
+  if (w.must_publish) w.lock = context.claims.lock_for(c, *context.seen);
+  if (w.lock) return propose_when_locked(context, w, std::move(c));
+  propose_change(context, w, std::move(c));
 }
 
 bool answer_again(Context& context, Session& s, const Request& r) {
@@ -185,14 +209,12 @@ bool answer_again(Context& context, Session& s, const Request& r) {
   const bool named = r.number("dry_run") == 0 && parse_request_id(r.text("request"), &id);
   const meta::CommandResult* before = named ? context.seen->outcome_of(id) : nullptr;
   if (before == nullptr) return false;
-  if (context.seen->awaits_seal(id)) {
-    Waiting& w = context.wait(s, r, kNever);
-    w.kind = Waiting::Kind::seal;
-    w.id = id;
-    return true;
-  }
-  const bool had_plan = r.command->name == "ndb redefine table";
-  context.answer(s, change_reply(context, r, id, *before, had_plan ? "{}" : ""));
+  Waiting& w = context.wait(s, r, kNever);
+  w.kind = Waiting::Kind::seal;
+  w.id = id;
+  w.must_publish = r.number("member") == 0;
+  if (r.command->name == "ndb redefine table") w.bulk = "{}";
+  finish_seal(context, w);
   return true;
 }
 
@@ -237,9 +259,17 @@ bool known_everywhere(const Context& context, Version version) {
 }
 
 void answer_change(Context& context, Waiting& w, const meta::CommandResult& outcome) {
+  std::string reply = change_reply(context, w.request, w.id, outcome, w.bulk);
+  if (const auto publication = w.must_publish ? context.claims.publish(*context.catalog()) : nullptr) {
+    w.kind = Waiting::Kind::polled;
+    w.piece = [&context, publication, reply = std::move(reply)](Session& asker) {
+      if (publication->claim.is_granted) context.answer(asker, reply);
+      return publication->claim.is_granted;
+    };
+    return;
+  }
   w.done = true;
-  Session* s = context.sessions.find(w.link, w.session);
-  if (s != nullptr) context.answer(*s, change_reply(context, w.request, w.id, outcome, w.bulk));
+  if (Session* s = context.sessions.find(w.link, w.session)) context.answer(*s, reply);
 }
 
 // NDB's own changes have their own replies; ours have the keys of PROTOCOL.md, section 3.1.

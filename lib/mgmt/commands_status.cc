@@ -27,10 +27,19 @@ const char* stock_type(meta::NodeType t) {
   return "";
 }
 
+// The one that is listed under this API node, whether or not it has asked for the id.
+std::optional<wire::ClientInfo> sql_server_in(const Context& context, const meta::Node& slot) {
+  if (slot.type != meta::NodeType::api) return std::nullopt;
+  const std::vector<wire::ClientInfo> all = context.load.sql_servers(*context.seen);
+  const auto found = std::ranges::find(all, slot.id, &wire::ClientInfo::node);
+  return found == all.end() ? std::nullopt : std::optional(*found);
+}
+
 std::string address_of(const Context& context, const meta::Node& node) {
   if (node.id == context.options.node) return node.host.empty() ? "127.0.0.1" : node.host;
   if (env::LinkId link = context.peers.link_of(node.id))
     return std::string(without_port(context.peers.address_of(link)));
+  if (const auto server = sql_server_in(context, node)) return std::string(without_port(server->address));
   const NodeIds::Reserved* r = context.node_ids.find(node.id, context.now);
   return r != nullptr ? std::string(without_port(r->address)) : std::string();
 }
@@ -120,6 +129,7 @@ bool connected(const Context& context, const meta::Node& node) {
 
 // A process that hangs keeps its links. It stays "in sync" if it is its group's last member, or if there is no leader.
 bool in_contact(const Context& context, const meta::Node& node) {
+  if (sql_server_in(context, node)) return true;
   const bool beats = node.type == meta::NodeType::data && node.state == meta::NodeState::in_sync;
   return connected(context, node) && (!beats || silence_of(context, node.id) < kSilenceMax);
 }
@@ -228,9 +238,7 @@ Seen what_is_seen(const Context& context) {
     }
   }
   seen.sql_servers = context.load.sql_servers(*context.seen);
-  for (const wire::ClientInfo& server : seen.sql_servers) {
-    if (server.node != 0) seen.addresses[server.node] = without_port(server.address);
-  }
+  seen.server_notes = context.load.server_notes(*context.seen);
   if (const std::string& address = context.options.page_address; !address.empty())
     seen.page = fmt::format("http{}://{}/", context.out->certificate_expires_s != 0 ? "s" : "", address);
   const work::StepTime& own = context.out->longest_step;

@@ -11,6 +11,7 @@
 #include "control/plane.h"
 #include "mgmt/access.h"
 #include "mgmt/cluster_log.h"
+#include "mgmt/guest_claims.h"
 #include "mgmt/monitor.h"
 #include "mgmt/node_ids.h"
 #include "mgmt/options.h"
@@ -70,6 +71,7 @@ struct Context {
   TableSizes& sizes;
   LoadMonitor& load;
   Surveys& surveys;
+  GuestClaims& claims;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }

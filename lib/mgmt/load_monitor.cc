@@ -94,7 +94,7 @@ view::Load::Fragment fragment_load(const meta::Catalog& c, const FragmentRate& r
 
 void LoadMonitor::on_message(Time now, const meta::Catalog& catalog, NodeId node, const wire::Message& m) {
   if (static_cast<wire::Type>(m.type) == wire::Type::sql_servers) {
-    if (auto list = wire::read_record<wire::SqlServers>(m.body)) sql_servers_[node] = std::move(list->servers);
+    if (auto list = wire::read_record<wire::SqlServers>(m.body)) sql_servers_[node] = std::move(*list);
     return;
   }
   auto report = wire::read_record<wire::LoadReport>(m.body);
@@ -136,12 +136,35 @@ std::vector<wire::ClientInfo> LoadMonitor::sql_servers(const meta::Catalog& cata
   std::map<std::tuple<std::string_view, std::uint16_t, std::uint32_t>, const wire::ClientInfo*> processes;
   for (const auto& [node, servers] : sql_servers_) {
     if (catalog.node(node) == nullptr || catalog.node(node)->state != meta::NodeState::in_sync) continue;
-    for (const wire::ClientInfo& s : servers) processes.try_emplace({s.name.host, s.name.sql_port, s.name.process}, &s);
+    for (const wire::ClientInfo& s : servers.servers)
+      processes.try_emplace({s.name.host, s.name.sql_port, s.name.process}, &s);
   }
   std::vector<wire::ClientInfo> all;
   all.reserve(processes.size());
   for (const auto& [name, server] : processes) all.push_back(*server);
+  for (const auto& [lease, member] : catalog.sql_servers.members) {
+    if (std::ranges::count(all, member.slot, &wire::ClientInfo::node) != 0) continue;
+    for (wire::ClientInfo& server : all) {
+      if (server.node == 0 && server.name.host == member.host && server.name.process == member.process)
+        server.node = member.slot;
+    }
+  }
   return all;
+}
+
+std::vector<wire::ServerNote> LoadMonitor::server_notes(const meta::Catalog& catalog) const {
+  std::set<wire::ServerNote> notes;
+  for (const auto& [node, servers] : sql_servers_) {
+    if (catalog.node(node) == nullptr || catalog.node(node)->state != meta::NodeState::in_sync) continue;
+    notes.insert(servers.notes.begin(), servers.notes.end());
+  }
+  for (const auto& [lease, member] : catalog.sql_servers.members) {
+    const meta::SqlServer& oldest = catalog.sql_servers.members.begin()->second;
+    if (member.lower_case_names == oldest.lower_case_names) continue;
+    notes.insert(
+        {false, fmt::format("SQL servers {} and {} differ in lower_case_table_names", oldest.number, member.number)});
+  }
+  return {notes.begin(), notes.end()};
 }
 
 view::Usage::Thread LoadMonitor::History::thread() const {

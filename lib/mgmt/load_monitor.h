@@ -21,6 +21,7 @@ class LoadMonitor {
 
   view::Load load(Time now, const meta::Catalog& catalog, const MayRead& may_read) const;
   std::vector<wire::ClientInfo> sql_servers(const meta::Catalog& catalog) const;
+  std::vector<wire::ServerNote> server_notes(const meta::Catalog& catalog) const;
   const BusiestSeries& tables() const { return tables_; }
   const BusiestSeries& fragments() const { return fragments_; }
   std::vector<view::Usage::Thread> threads(NodeId node) const;  // the node's own comes first
@@ -37,7 +38,7 @@ class LoadMonitor {
   void count(Time now, const meta::Catalog& catalog, const wire::LoadReport& report);
 
   std::map<Reporter, History> histories_;
-  std::map<NodeId, std::vector<wire::ClientInfo>> sql_servers_;
+  std::map<NodeId, wire::SqlServers> sql_servers_;
   BusiestSeries tables_{kTableSeries}, fragments_{kFragmentSeries};
   Time aged_ = 0;
 };

@@ -63,6 +63,7 @@ struct Seen {
   };
   std::map<NodeId, Load> loads;  // of the last second
   std::vector<wire::ClientInfo> sql_servers;
+  std::vector<wire::ServerNote> server_notes;
   std::string page;  // the URL of the answering server's status page
 };
 // What nodes report of the replicas they hold; what is missing is unknown.

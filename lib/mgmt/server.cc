@@ -36,7 +36,7 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       context_{now_,    out_,      seen_,  options_,        files_,         plane_,          member_,
                peers_,  leader_,   file_,  stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
                *this,   sessions_, log_,   node_ids_,       orders_,        ports_,          monitor_,
-               passes_, access_,   sizes_, load_,           surveys_} {
+               passes_, access_,   sizes_, load_,           surveys_,       claims_} {
   load();
 }
 
@@ -125,6 +125,7 @@ void Server::act() {
   if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
   surveys_.step(context_);
   sessions_.check_waiting();
+  claims_.step(now_, plane_, *out_);
   if (options_.has_pages) sizes_.step(context_);
   web_.step();
   access_.step();
@@ -214,6 +215,9 @@ void Server::on_frame(const env::Event& event) {
 
 void Server::on_message(env::LinkId link, const wire::Message& m) {
   const bool ours = !plane_.on_message(link, m);
+  if (ours && static_cast<wire::Type>(m.type) == servers::NamedLocks::kType &&
+      peers_.kind_of(link) == wire::PeerKind::data)
+    return surveys_.on_message(peers_.node_of(link), m);
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::heartbeat:
       if (const auto* r = leader_.report(peers_.node_of(link)); r != nullptr && r->last.phase == 101) {
@@ -232,6 +236,9 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
     case wire::Type::node_survey:
     case wire::Type::killed:
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) surveys_.on_message(peers_.node_of(link), m);
+      break;
+    case wire::Type::guest_verdicts:
+      if (ours && peers_.kind_of(link) == wire::PeerKind::data) claims_.on_verdicts(m.body);
       break;
     case wire::Type::pass_report:
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) passes_.on_report(m.body);

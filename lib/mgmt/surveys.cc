@@ -78,6 +78,9 @@ void Surveys::on_message(NodeId node, const wire::Message& m) {
   if (auto survey = type == wire::Type::node_survey ? wire::read_record<wire::NodeSurvey>(m.body) : std::nullopt) {
     if (Answers* answers = awaiting(survey->request, from)) answers->nodes[node] = std::move(*survey);
   }
+  if (auto locks = type == servers::NamedLocks::kType ? wire::read_record<servers::NamedLocks>(m.body) : std::nullopt) {
+    if (rounds_.contains(locks->request)) rounds_.at(locks->request).answers->named_locks = std::move(locks->items);
+  }
   if (auto killed = type == wire::Type::killed ? wire::read_record<wire::Killed>(m.body) : std::nullopt) {
     if (Answers* answers = awaiting(killed->request, from)) answers->killed.push_back(std::move(*killed));
   }

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "mgmt/load_monitor.h"
+#include "servers/messages.h"
 
 namespace ndb::mgmt {
 
@@ -17,6 +18,7 @@ struct Answers {
   std::map<Reporter, wire::WorkerSurvey> workers;
   std::map<NodeId, wire::NodeSurvey> nodes;
   std::vector<wire::Killed> killed;
+  std::vector<servers::NamedLocks::Item> named_locks;
   std::set<NodeId> silent;
 };
 

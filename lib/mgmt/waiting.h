@@ -69,6 +69,8 @@ struct Waiting {
   std::unique_ptr<BackupSearch> search;
   std::string bulk;                     // JSON made before the proposal (`ndb apply config`)
   std::function<bool(Session&)> piece;  // makes some more of a long answer; true: it has ended the answer
+  bool must_publish = false;            // the answer waits until all SQL servers know the change
+  std::shared_ptr<const struct GuestClaim> lock;
   bool done = false;
 };
 

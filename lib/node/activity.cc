@@ -8,6 +8,11 @@ namespace {
 constexpr std::size_t kDepartedClientsKept = 256;
 constexpr std::size_t kSqlServersListedMax = 256;
 
+std::uint64_t level_of_client(const control::Peers& peers, env::LinkId link) {
+  const wire::Hello* hello = peers.hello_of(link);
+  return hello == nullptr ? meta::kNewestLevel : hello->incarnation;
+}
+
 }  // namespace
 
 void Activity::on_peer_change(const control::Peers::Change& c) {
@@ -18,9 +23,12 @@ void Activity::on_peer_change(const control::Peers::Change& c) {
     const auto who = context_.out->identity(c.link);
     clients_[c.link] = {wire::id_of_client(c.session), c.node, peers_.address_of(c.link),
                         who ? who->name : "",          {},     true};
+    // Such a client does not say what it is.
+    if (level_of_client(peers_, c.link) < wire::kLevelWithActivity) old_sql_servers_.insert(c.link);
   }
   if (c.kind != Kind::down || !clients_.contains(c.link)) return;
   sql_servers_changed_ |= sql_servers_.erase(c.link) != 0;
+  old_sql_servers_.erase(c.link);
   departed_.emplace_back(std::move(clients_.extract(c.link).mapped())).connected = false;
   if (departed_.size() > kDepartedClientsKept) departed_.pop_front();
 }
@@ -32,6 +40,7 @@ void Activity::on_message(const wire::Message& m, env::LinkId link) {
     if (!name || !clients_.contains(link) || sql_servers_.contains(link)) return;
     clients_[link].name = *name;
     if (name->sql_server) sql_servers_changed_ |= sql_servers_.insert(link).second;
+    if (name->sql_server && level_of_client(peers_, link) < meta::kLevelWithSqlServers) old_sql_servers_.insert(link);
   }
   if (peers_.kind_of(link) != wire::PeerKind::mgm) return;
   if (type == wire::Type::survey) {
@@ -45,12 +54,12 @@ wire::Meters Activity::meters() const {
   return {static_cast<std::uint64_t>(context_.now / kMillisecond), context_.out->thread_use()};
 }
 
-void Activity::report() {
+void Activity::report(const ServerDesk& desk) {
   const bool is_due = context_.now >= next_report_;
   next_report_ = context_.now - context_.now % limits::kStatisticsEvery + limits::kStatisticsEvery;
   sql_servers_changed_ = false;
   if (!context_.catalog || context_.catalog->feature_level < wire::kLevelWithActivity) return;
-  wire::SqlServers list;
+  wire::SqlServers list{{}, desk.notes()};
   std::set<std::tuple<std::string_view, std::uint32_t, std::uint16_t>> processes;  // each has several connections
   for (const env::LinkId link : sql_servers_) {
     if (list.servers.size() == kSqlServersListedMax) break;

@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 
+#include "node/server_desk.h"
 #include "node/start_progress.h"
 #include "wire/activity.h"
 
@@ -14,13 +15,14 @@ class Activity {
 
   void on_peer_change(const control::Peers::Change& change);
   void on_message(const wire::Message& m, env::LinkId link);  // client_name, survey, kill
-  void tick() {
+  void tick(const ServerDesk& desk) {
     if (context_.now >= next_report_ || sql_servers_changed_) [[unlikely]]
-      report();
+      report(desk);
   }
+  bool has_old_sql_server() const { return !old_sql_servers_.empty(); }  // one that cannot be a member
 
  private:
-  void report();
+  void report(const ServerDesk& desk);
   void answer(const wire::Survey& survey, env::LinkId link);
   void kill(const wire::Kill& order, env::LinkId link);
   wire::Meters meters() const;
@@ -30,7 +32,7 @@ class Activity {
   const control::Peers& peers_ = context_.plane.peers();
   std::map<env::LinkId, wire::ClientInfo> clients_;
   std::deque<wire::ClientInfo> departed_;  // the last ones, since past deadlocks name them
-  std::set<env::LinkId> sql_servers_;
+  std::set<env::LinkId> sql_servers_, old_sql_servers_;
   std::map<NodeId, std::uint64_t> connects_;
   bool sql_servers_changed_ = false;
   Time next_report_ = 0;

@@ -33,11 +33,11 @@ Failure LockKeeper::check_rights(env::LinkId link, const std::vector<meta::Locke
   return {};
 }
 
-void LockKeeper::on_call(const wire::Message& m, env::LinkId link) {
+void LockKeeper::on_call(const wire::Message& m, env::LinkId link, ServerDesk& desk) {
   const control::Peers& peers = context_.plane.peers();
   if (!peers.known(link) || peers.kind_of(link) != wire::PeerKind::api) return;
   Reader in(m.body);
-  const Caller caller{link, peers.session_of(link), in.u32()};
+  Caller caller{link, peers.session_of(link), in.u32()};
   meta::LockTables x{in.u64(), caller.session, {}};
   decode(in, &x.tables);
   const NodeId single = context_.catalog->single_user;
@@ -48,6 +48,10 @@ void LockKeeper::on_call(const wire::Message& m, env::LinkId link) {
                               ? Failure{Error::single_user, {}}
                               : check_rights(link, x.tables);
   if (refusal) return reply(caller, {refusal.error, refusal.text, {}, false});
+  if (!x.tables.empty() && x.tables.front().mode == meta::TableLockMode::named) {
+    caller.name = x.tables.front().name;
+    if (const Failure f = desk.check_name_is_free(*caller.name)) return reply(caller, {f.error, f.text, {}, false});
+  }
   meta::Command command;
   command.body = x.tables.empty() ? meta::CommandBody(meta::UnlockTables{x.id, x.owner}) : x;
   // Clients that wait for a lock ask again and again, which must not fill the log.
@@ -70,6 +74,18 @@ void LockKeeper::reply(const Caller& caller, const meta::CommandResult& result) 
   w.put(result.error);
   result.error == Error::ok ? w.u64(context_.plane.member().catalog()->version) : w.raw(result.text);
   wire::end_message(w, at);
+}
+
+// The id of a named lock ends in its holder's connection.
+std::map<std::string, std::uint64_t> LockKeeper::taken_names() const {
+  std::map<std::string, std::uint64_t> names;
+  for (const auto& [id, lock] : context_.catalog->locks) {
+    if (lock.is_named()) names.emplace(lock.tables.front().name, static_cast<std::uint32_t>(id));
+  }
+  for (const auto& [request, caller] : callers_) {
+    if (caller.name) names.emplace(*caller.name, 0);
+  }
+  return names;
 }
 
 void LockKeeper::tick() {

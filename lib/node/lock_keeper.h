@@ -3,7 +3,7 @@
 #pragma once
 #include <map>
 
-#include "node/context.h"
+#include "node/server_desk.h"
 
 namespace ndb::node {
 
@@ -11,15 +11,18 @@ class LockKeeper {
  public:
   explicit LockKeeper(Context& context) : context_(context) {}
 
-  void on_call(const wire::Message& m, env::LinkId link);
+  void on_call(const wire::Message& m, env::LinkId link, ServerDesk& desk);
   void on_result(const control::Member::Finished& f);
   void tick();  // at the end of every step
+  // The named locks in the catalog and on their way there, with their holders' connections.
+  std::map<std::string, std::uint64_t> taken_names() const;
 
  private:
   struct Caller {
     env::LinkId link = 0;
     std::uint64_t session = 0;
     std::uint32_t request = 0;
+    std::optional<std::string> name{};  // of a named lock
   };
   Failure check_rights(env::LinkId link, const std::vector<meta::LockedTable>& tables) const;
   void reply(const Caller& caller, const meta::CommandResult& result);

@@ -36,6 +36,7 @@ wire::Handover handover_of(const Workers& workers) {
 }  // namespace
 
 void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
+  server_desk_.wake();
   if (catalog != context_.catalog) peers_.update(catalog);  // else it is the stored snapshot, and Peers knows more
   const bool upgraded = context_.catalog && context_.catalog->feature_level != catalog->feature_level;
   context_.catalog = std::move(catalog);

@@ -116,9 +116,10 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   continue_stop();
   heartbeat();
   reports_.send_due();
-  activity_.tick();
+  activity_.tick(server_desk_);
   worker_links_.tick();
   if (context_.catalog) lock_keeper_.tick();
+  server_desk_.tick(serve_until_);
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
     die("DataMemory is too small for the rows of this node; raise it (a stopped cluster needs its nodes for that: "
@@ -183,10 +184,15 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     case wire::Type::client_heartbeat:
       return on_client_heartbeat(m, link);
     case wire::Type::table_lock:
-      return lock_keeper_.on_call(m, link);
+      return lock_keeper_.on_call(m, link, server_desk_);
+    case wire::Type::server_probe:
+    case wire::Type::server_report:
+    case wire::Type::guest_claims:
+      return server_desk_.on_message(m, link);
     case wire::Type::client_name:
     case wire::Type::survey:
     case wire::Type::kill:
+      server_desk_.on_activity(m, link);
       return activity_.on_message(m, link);
     case wire::Type::alive:
       return peer_watch_.heard(sender(link));

@@ -22,6 +22,7 @@
 #include "node/epoch_orders.h"
 #include "node/lock_keeper.h"
 #include "node/reports.h"
+#include "node/server_desk.h"
 #include "node/start_progress.h"
 #include "node/memory_budget.h"
 #include "node/peer_watch.h"
@@ -121,6 +122,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   ClientLeases client_leases_;
   LockKeeper lock_keeper_{context_};
   Activity activity_{context_, progress_};
+  ServerDesk server_desk_{context_, activity_, lock_keeper_};
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;

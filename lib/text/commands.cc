@@ -6,7 +6,7 @@ namespace {
 
 #define NDB_BULK "#Content-Length!,Content-Type,Content-Transfer-Encoding"
 #define NDB_CHANGE "request,#expect_version,#dry_run"
-#define NDB_DEFINE NDB_CHANGE ",origin,identity,lock"
+#define NDB_DEFINE NDB_CHANGE ",origin,identity,lock,#member"
 
 using enum env::Right;
 

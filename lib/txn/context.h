@@ -180,6 +180,7 @@ struct Context {
   std::uint64_t step_began = 0;
   std::size_t step_results = 0;  // bytes that branches have read in this step
   class TableGate* gate = nullptr;
+  class Fences* fences = nullptr;
   DeferredReads* deferred = nullptr;  // for requests that wait for a data file, or for a commit
   WorkerCounters counters;
   TrafficMeter traffic;

@@ -43,6 +43,7 @@ Worker::Worker(const WorkerOptions& options)
                  [this](const wire::Message& m, env::LinkId link, NodeId from) { on_message(m, link, from); }) {
   replication_.set_listener(&effects_);
   context_.gate = &gate_;
+  context_.fences = &fences_;
 }
 
 void Worker::begin(Time now, env::Outbox& out, Writer& self) {
@@ -131,6 +132,7 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
   if (type == Type::lookup) return scans_.on_lookup(m, link);
   if (type == Type::counter) return numbers_.on_call(m, link);
   if (type == Type::table_users) return gate_.on_call(m, link);
+  if (type == Type::fence_state) return fences_.on_call(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (type == wire::kInspect.type) return inspector_.on_call(m, link);
   if (from == 0) {

@@ -59,6 +59,7 @@
 #include "txn/reads/scans.h"
 #include "txn/reads/snapshots.h"
 #include "txn/monitoring/surveyor.h"
+#include "txn/locks/fences.h"
 #include "txn/locks/table_gate.h"
 #include "txn/replication/takeover.h"
 
@@ -162,6 +163,7 @@ class Worker {
   Counters numbers_;
   DroppedIndexes dropped_;
   TableGate gate_{context_, replicas_, clients_, participant_, coordinator_};
+  Fences fences_{context_, clients_, participant_, coordinator_};
   ClientRequests requests_;
   Snapshots snapshots_;
   Deadlocks deadlocks_{context_, participant_};

@@ -175,6 +175,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.disk = read_disk_data(o["disk"]);
   s.clients_left_out = o["clients_left_out"].number();
   read_json(o["sql_servers"], s.sql_servers);
+  read_json(o["server_notes"], s.server_notes);
   s.page = o["page"].text;
   for (const JsonValue& c : o["clients"].items) {
     auto& client = s.clients.emplace_back();

@@ -86,6 +86,7 @@ struct ClusterStatus {
   std::vector<wire::ClientInfo> sql_servers;
   std::string page;   // the address of the answering server's status page; empty: it has none
   Activity activity;  // empty unless it was added (admin/activity.h)
+  std::vector<wire::ServerNote> server_notes;
   DiskData disk;
   struct Sealed {  // tables that are about to be dropped or truncated
     std::uint64_t tables = 0;

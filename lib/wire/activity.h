@@ -71,11 +71,20 @@ struct LoadReport {
   NDB_FIELDS(meters, period_ms, fragments, others)
 };
 
+// What troubles an SQL server, or whom a metadata lock waits for.
+struct ServerNote {
+  bool is_trouble = false;
+  std::string sentence;
+  NDB_FIELDS(is_trouble, sentence)
+  friend auto operator<=>(const ServerNote&, const ServerNote&) = default;
+};
+
 // Also as soon as one comes or goes.
 struct SqlServers {
   static constexpr Type kType = Type::sql_servers;
   std::vector<ClientInfo> servers;
-  NDB_FIELDS(servers)
+  std::vector<ServerNote> notes{};
+  NDB_FIELDS(servers, notes)
 };
 
 // ---- when asked

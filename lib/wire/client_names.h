@@ -17,10 +17,24 @@ struct ClientName {
   friend bool operator==(const ClientName&, const ClientName&) = default;
 };
 
+// What a transaction relies on. Its coordinator refuses the commit if either has ended. 0 = none.
+struct Fence {
+  Version lease = 0;       // of its SQL server
+  Version table_lock = 0;  // meta::TableLock::since
+  NDB_FIELDS(lease, table_lock)
+};
+
+struct FenceState {
+  View view = 0;        // of the worker's catalog
+  Version drained = 0;  // no transaction commits here whose lease had ended at this version
+  NDB_FIELDS(view, drained)
+};
+
 // The connection for which an SQL server works.
 struct SqlUser {
   std::uint64_t connection = 0;  // 0 = none
   std::string account;
+  Fence fence{};  // only a TransactionUser carries it
   NDB_FIELDS(connection, account)
 };
 
@@ -29,7 +43,7 @@ struct TransactionUser {
   static constexpr Type kType = Type::transaction_user;
   std::uint64_t number = 0;  // TxnId::number
   SqlUser user;
-  NDB_FIELDS(number, user)
+  NDB_FIELDS(number, user, user.fence)
 };
 
 // To the keeper, with each list of epochs: the oldest snapshots of the client.

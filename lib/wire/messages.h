@@ -121,6 +121,13 @@ enum class Type : std::uint16_t {
   node_survey,
   kill,
   killed,
+  // --- SQL server -> data node; calls: servers/messages.h
+  server_probe = 160,
+  server_report,
+  fence_state,  // to a worker, empty: FenceState (wire/client_names.h)
+  // --- management server <-> registrar
+  guest_claims,
+  guest_verdicts,
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -140,6 +147,9 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::counter, "counter", env::Right::read, "on the table; write to take numbers"},
     {Type::table_lock, "table_lock", env::Right::write, "on each table"},
     {Type::table_users, "table_users", env::Right::observe, ""},
+    {Type::server_probe, "server_probe", env::Right::read, ""},
+    {Type::server_report, "server_report", env::Right::read, "write on each table that it locks"},
+    {Type::fence_state, "fence_state", env::Right::observe, ""},
     {Type::outcome, "outcome", env::Right::read, "on the table"},
     {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},
@@ -348,7 +358,7 @@ enum OperationFlags : std::uint8_t {
   kFailsAlone = 64,  // lock_wait_timeout is its result, and the other operations go on
   kSettled = 128,    // without a lock, as the only operation: it waits while a commit is visible in part
   // Of locking reads, from meta::kLevelWithUnlock on. Instead of reading, it cancels one earlier locking read of its
-  // key. The lock is released when all of them are cancelled, unless the transaction has written the row.
+  // key and kind. The lock keeps the mode that the others need, unless the transaction has written the row.
   kUnlock = 4,
 };
 struct Operation {

@@ -271,6 +271,14 @@ void name_lock([[maybe_unused]] const meta::Catalog& c, [[maybe_unused]] meta::C
 }
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
+#if __has_include("meta/sql_servers.h")
+  if (c.feature_level >= meta::kLevelWithSqlServers && prng.chance(0.05)) {
+    meta::ChangeSqlServers x{static_cast<meta::ChangeSqlServers::Step>(prng.between(1, 3)), c.sql_servers.term};
+    if (!c.sql_servers.members.empty()) x.id = c.sql_servers.members.begin()->first;
+    x.server.token = prng.below(9);
+    return x;
+  }
+#endif
 #if __has_include("meta/table_locks.h")
   if (c.feature_level >= meta::kLevelWithTableLocks && prng.chance(c.locks.empty() ? 0.2 : 0.5))
     return c.locks.empty() && prng.chance(0.6) ? about_statements(prng, c) : about_locks(prng, c);

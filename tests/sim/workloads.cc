@@ -19,6 +19,8 @@ Verdict run_index(std::uint64_t seed);
 Verdict run_scan(std::uint64_t seed);
 Verdict run_alter(std::uint64_t seed);
 Verdict run_locks(std::uint64_t seed);
+Verdict run_servers(std::uint64_t seed);
+Verdict run_many_servers(std::uint64_t seed);
 Verdict run_isolation(std::uint64_t seed);
 Verdict run_planted(std::uint64_t seed);
 Verdict run_unique_reads(std::uint64_t seed);
@@ -45,6 +47,8 @@ const std::vector<Workload>& workloads() {
       {"scan", "a scan shows each fragment as of one moment, and never misses or repeats a row", run_scan},
       {"alter", "rows, hidden tables and constraints hold while a table is altered (I8, I9)", run_alter},
       {"locks", "table locks keep others out, and a copy replaces its table with every row (I19)", run_locks},
+      {"servers", "no SQL server works under old rules, and a lock has one holder that can commit (I21)", run_servers},
+      {"many_servers", "the messages of a change grow linearly with the SQL servers", run_many_servers},
       {"isolation", "no cycle of dependencies, predicates included; every deadlock ends (I15, I20)", run_isolation},
       {"planted", "the checker of `isolation` notices clients that skip range locks, key locks or snapshots",
        run_planted},

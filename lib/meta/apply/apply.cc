@@ -46,6 +46,7 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
     outcome = earlier ? *earlier : std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
     if (outcome.changed && !std::holds_alternative<StorageSettled>(command.body)) rules::place_columns(change, tables);
     if (outcome.changed) rules::keep_backup_complete(change);
+    if (outcome.changed) rules::settle_sql_servers(change);
     if (outcome.changed) record_history(c, index);
     if (outcome.changed && !change.has_recorded) rules::record_events(change, command, tables, databases);
   }

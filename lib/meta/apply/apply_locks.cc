@@ -85,7 +85,6 @@ bool changes_too_much(const TableLock& lock) {
                               (changed.size() == 2 && same_name(changed[0].name, changed[1].name)));
 }
 
-// The tables whose definitions or names the command changes.
 struct NamesInCommand {
   const Catalog& c;
   using Names = std::vector<std::string>;
@@ -216,12 +215,16 @@ bool end_lock(Change& change, TableLockId id) {
 
 }  // namespace
 
+std::vector<std::string> tables_changed_by(const Catalog& c, const CommandBody& command) {
+  return std::visit(NamesInCommand{c}, command);
+}
+
 Failure check_table_locks(const Catalog& c, const Command& command) {
   const auto own = c.locks.find(command.lock);
   if (command.lock != 0 && (own == c.locks.end() || own->second.ended)) return lock_is_lost();
   if (c.locks.empty()) return {};
   std::set<std::string> names;
-  for (const std::string& name : std::visit(NamesInCommand{c}, command.body)) {
+  for (const std::string& name : tables_changed_by(c, command.body)) {
     const Table* t = c.table(without_copy_suffix(name));
     names.insert(lowered(t != nullptr ? t->name : std::string(without_copy_suffix(name))));
   }

@@ -207,6 +207,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   give_up_lost_copies(change, true);
   repeat_alterations(change);
   end_table_locks(change);
+  revoke_server_leases(change);
   if (const Job* j = c.running_job(); j != nullptr && !j->tables.empty() && !past_commit_point(j->phase)) {
     if (j->resume_on_failure) {
       copy_again(change, j->id);

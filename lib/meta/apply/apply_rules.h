@@ -159,7 +159,11 @@ Failure complete_change(Change& change, const Table& old, Job* job);
 
 // ---- table locks (apply_locks.cc)
 Failure check_table_locks(const Catalog& c, const Command& command);  // before every command
-void end_table_locks(Change& change);                                 // the cluster was restored from its disks
+// The tables whose definitions or names the command changes.
+std::vector<std::string> tables_changed_by(const Catalog& c, const CommandBody& command);
+void settle_sql_servers(Change& change);    // after every change
+void revoke_server_leases(Change& change);  // at a restart from disk
+void end_table_locks(Change& change);       // the cluster was restored from its disks
 // The seal of this table has ended. Nothing: it was not sealed for an exchange.
 std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name);
 
@@ -212,6 +216,7 @@ CommandResult run(Change& change, const RemoveBackup& x);
 // A running backup that has lost a writer, or has none in some node group, begins again. Called after every change.
 void keep_backup_complete(Change& change);
 CommandResult run(Change& change, const ChangePace& x);
+CommandResult run(Change& change, const ChangeSqlServers& x);
 CommandResult run(Change& change, const AlterTable& x);
 CommandResult run(Change& change, const IndexesReady& x);
 CommandResult run(Change& change, const RaiseLevel& x);

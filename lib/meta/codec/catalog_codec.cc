@@ -182,6 +182,7 @@ void encode_header(Writer& w, const Catalog& c) {
     w.u64(job);
     meta::encode(w, *change);
   }
+  if (c.feature_level >= kLevelWithSqlServers) meta::encode(w, c.sql_servers);
 }
 
 // The format.
@@ -227,6 +228,7 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
     *change = std::make_shared<const TableChange>(std::move(read));
     return job;
   });
+  if (c->feature_level >= kLevelWithSqlServers) decode(r, &c->sql_servers);
   return format;
 }
 

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "txn/reads/deferred_reads.h"
 #include "txn/commit/operation_input.h"
+#include "txn/locks/fences.h"
 #include "txn/locks/table_gate.h"
 
 namespace ndb::txn {
@@ -66,6 +67,12 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   }
   if ((head.flags & wire::kBegin) != 0) {
     if (const Error e = admit(*client, link); e != Error::ok) return refuse(e);
+  }
+  if (client->names_users && (head.flags & wire::kCommit) != 0) [[unlikely]] {
+    if (const TxnId txn{client->session, head.number}; !context_.fences->admits_commit(txn, link)) {
+      coordinator_.abandon(txn, link);
+      return refuse(Error::fenced);
+    }
   }
   if (!context_.catalog->locks.empty()) [[unlikely]] {
     const TxnId txn{client->session, head.number};

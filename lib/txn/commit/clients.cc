@@ -20,16 +20,28 @@ void Clients::up(env::LinkId link, std::uint64_t session, NodeId api_node,
 void Clients::on_user(env::LinkId link, Bytes body) {
   auto told = wire::read_record<wire::TransactionUser>(body);
   if (!told || find(link) == nullptr) return;
+  clients_[link].names_users = true;
   std::vector<wire::TransactionUser>& users = users_[link];
   users.resize(limits::kClientWritesMax);
   const std::size_t place = told->number % limits::kClientWritesMax;
   users[place] = std::move(*told);
 }
 
+const wire::SqlUser* Clients::find_user(env::LinkId link, std::uint64_t transaction) const {
+  const auto users = users_.find(link);
+  if (users == users_.end()) return nullptr;
+  const wire::TransactionUser& told = users->second[transaction % limits::kClientWritesMax];
+  return told.number == transaction ? &told.user : nullptr;
+}
+
 wire::SqlUser Clients::user_of(env::LinkId link, std::uint64_t transaction) const {
-  if (!users_.contains(link)) return {};
-  const wire::TransactionUser& told = users_.at(link)[transaction % limits::kClientWritesMax];
-  return told.number == transaction ? told.user : wire::SqlUser{};
+  const wire::SqlUser* user = find_user(link, transaction);
+  return user != nullptr ? *user : wire::SqlUser{};
+}
+
+wire::Fence Clients::fence_of(env::LinkId link, std::uint64_t transaction) const {
+  const wire::SqlUser* user = find_user(link, transaction);
+  return user != nullptr ? user->fence : wire::Fence{};
 }
 
 bool Clients::allows(const Client& client, env::Right right, TableId table) const {
@@ -37,6 +49,9 @@ bool Clients::allows(const Client& client, env::Right right, TableId table) cons
   if (table == 0) return client.restricted->has(right, "");
   const meta::Table* t = context_.catalog->table(table);
   if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
+  // An SQL server must know which tables have triggers, even if it may not read those (mariadb/objects/trigger_marks.h).
+  const bool lists_triggered = t != nullptr && t->database == "mysql" && t->name == "mysql.ndb_triggered";
+  if (lists_triggered && right == env::Right::read && client.restricted->has(env::Right::write)) return true;
   return t == nullptr || has_right(*client.restricted, right, *t);  // a missing table has its own error
 }
 

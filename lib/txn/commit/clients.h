@@ -17,6 +17,7 @@ class Clients {
     bool up = false;
     std::shared_ptr<const env::Identity> restricted;  // null: it may use all tables
     wire::PublicId id = 0;
+    bool names_users = false;
   };
 
   explicit Clients(Context& context) : context_(context) {}
@@ -26,6 +27,7 @@ class Clients {
           wire::PublicId id);
   void on_user(env::LinkId link, Bytes body);  // wire::TransactionUser
   wire::SqlUser user_of(env::LinkId link, std::uint64_t transaction) const;
+  wire::Fence fence_of(env::LinkId link, std::uint64_t transaction) const;
   // Table 0 stands for all. A hidden table counts as its owner.
   bool allows(const Client& client, env::Right right, TableId table) const;
   // It may write the table, or one whose foreign key refers to it.
@@ -52,6 +54,8 @@ class Clients {
     Epoch epoch = 0;
     std::string message;
   };
+
+  const wire::SqlUser* find_user(env::LinkId link, std::uint64_t transaction) const;
 
   Context& context_;
   // By link, and by the number modulo limits::kClientWritesMax, which no two open transactions of a client share.

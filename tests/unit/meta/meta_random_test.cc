@@ -170,6 +170,7 @@ class Chaos {
   }
   CommandBody statement(const Catalog& c, TableLockId* under) {
     if (c.feature_level < kLevelWithTableLocks) return RaiseLevel{kLevelWithTableLocks};
+    if (c.version % 23 == 0) return sql_servers(c);
     if (!c.seals.empty() && random_.chance(0.5)) return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view};
     if (!c.locks.empty() && random_.chance(0.8)) return under_lock(c, under);
     const Table* old = c.table(table());
@@ -182,6 +183,13 @@ class Chaos {
     ChangeTable x{old->name, {table_named(random_.chance(0.8) ? old->name : table()), {0, 1}, {{}, {}}}};
     x.change.table.columns[1].name = random_.chance(0.5) ? "v" : "w";
     if (random_.chance(0.3)) x.change.origins[1] = kNewColumn;
+    return x;
+  }
+  CommandBody sql_servers(const Catalog& c) {
+    if (c.feature_level < kLevelWithSqlServers) return RaiseLevel{kLevelWithSqlServers};
+    ChangeSqlServers x{static_cast<ChangeSqlServers::Step>(random_.between(1, 3)), c.sql_servers.term};
+    if (!c.sql_servers.members.empty()) x.id = c.sql_servers.members.begin()->first;
+    x.server.token = random_.below(9);
     return x;
   }
   CommandBody under_lock(const Catalog& c, TableLockId* under) {

@@ -1,0 +1,72 @@
+// The SQL servers that are members of the cluster (lib/servers/README.md). Clients are not told.
+#pragma once
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/fields.h"
+#include "base/ids.h"
+
+namespace ndb::meta {
+
+inline constexpr std::uint8_t kLevelWithSqlServers = 11;
+inline constexpr std::uint16_t kSqlServersMax = 511;
+
+using LeaseId = Version;  // of the entry that has admitted the server; 0 = none
+
+struct SqlServer {
+  std::uint64_t token = 0;     // a secret of the server, new for each lease
+  std::uint64_t identity = 0;  // no two processes with the same one run at a time
+  Time since = 0;              // by the server's clock; it orders the leases of one identity
+  std::uint32_t lease_ms = 0;
+  std::uint16_t number = 0;  // 1 to kSqlServersMax, and unique
+  NodeId slot = 0;           // the API node under which it is listed; 0 = none was free
+  std::string host;
+  std::uint16_t port = 0;
+  std::uint32_t process = 0;
+  std::uint8_t lower_case_names = 0;  // MariaDB's lower_case_table_names
+  NDB_FIELDS(token, identity, since, lease_ms, number, slot, host, port, process, lower_case_names)
+  friend bool operator==(const SqlServer&, const SqlServer&) = default;
+};
+
+struct SqlServers {
+  NodeId registrar = 0;   // a data node in sync; it keeps the office for as long as it is in sync
+  Version term = 0;       // when it was appointed
+  Version restarted = 0;  // the last restart from disk, which has revoked all earlier leases
+  Version ended = 0;      // the last entry that has ended or revoked a lease
+  std::uint16_t last_number = 0;
+  std::map<LeaseId, SqlServer> members;
+  std::set<std::uint64_t> switching;  // the jobs for whose commit all members have locked the table
+
+  bool is_valid(LeaseId lease) const { return lease > restarted && members.contains(lease); }
+  friend bool operator==(const SqlServers&, const SqlServers&) = default;
+};
+
+// From the registrar. Refused (version_moved) if its term has ended.
+struct ChangeSqlServers {
+  enum class Step : std::uint8_t {
+    join = 1,      // `server`, whose number and slot are wishes
+    leave,         // the lease `id` has certainly expired, or was given back
+    allow_switch,  // the job `id`
+  } step = Step::join;
+  Version term = 0;
+  std::uint64_t id = 0;
+  SqlServer server{};
+};
+
+struct Catalog;
+struct Job;
+// The alteration has passed over all rows, and has not committed yet.
+bool is_switching(const Job& job);
+// ... and must not commit before the members have locked its table.
+bool awaits_sql_servers(const Catalog& c, const Job& job);
+std::string name_of(const SqlServer& server);  // "SQL server 2 (db1:3306)"
+
+// A malformed input leaves the reader bad().
+void encode(Writer& w, const SqlServers& servers);
+void decode(Reader& r, SqlServers* servers);
+void encode(Writer& w, const ChangeSqlServers& change);
+void decode(Reader& r, ChangeSqlServers* change);
+
+}  // namespace ndb::meta

@@ -1,0 +1,62 @@
+#include "servers/lock_queues.h"
+
+#include "base/text.h"
+
+namespace ndb::servers {
+namespace {
+
+bool are_compatible(Mode a, Mode b) { return a == b && (a == Mode::intent || a == Mode::shared); }
+
+}  // namespace
+
+LockQueues::Key LockQueues::key_of(const Resource& resource) {
+  if (resource.space != Space::table) return {resource.space, {}, resource.name};
+  return {resource.space, lowered(resource.database), lowered(resource.name)};
+}
+
+LockQueues::Ticket LockQueues::enqueue(Owner owner, const std::vector<Resource>& resources) {
+  Request& request = requests_[++last_] = {owner};
+  for (const Resource& resource : resources) {
+    const auto entry = request.modes.try_emplace(key_of(resource), resource.mode).first;
+    if (entry->second != resource.mode) entry->second = Mode::exclusive;
+    queues_[entry->first].insert(last_);
+  }
+  return last_;
+}
+
+void LockQueues::admit(Ticket ticket) { requests_.at(ticket).is_admitted = true; }
+
+void LockQueues::remove(Ticket ticket) {
+  for (const auto& [key, mode] : requests_.at(ticket).modes) {
+    const auto queue = queues_.find(key);
+    queue->second.erase(ticket);
+    if (queue->second.empty()) queues_.erase(queue);
+  }
+  requests_.erase(ticket);
+}
+
+// Those that wait in front of it may be waiting for its owner.
+bool LockQueues::is_upgrade(const Request& request) const {
+  const auto is_own = [&](Ticket t) { return requests_.at(t).is_admitted && requests_.at(t).owner == request.owner; };
+  return std::ranges::any_of(request.modes,
+                             [&](const auto& wanted) { return std::ranges::any_of(queues_.at(wanted.first), is_own); });
+}
+
+std::vector<Owner> LockQueues::rivals(Ticket ticket) const {
+  const Request& request = requests_.at(ticket);
+  const bool overtakes = is_upgrade(request);
+  std::set<Owner> holders, waiters;
+  for (const auto& [key, mode] : request.modes) {
+    for (const Ticket other : queues_.at(key)) {
+      const Request& rival = requests_.at(other);
+      if (rival.owner == request.owner || are_compatible(mode, rival.modes.at(key))) continue;
+      if (rival.is_admitted) holders.insert(rival.owner);
+      if (!rival.is_admitted && other < ticket && !overtakes) waiters.insert(rival.owner);
+    }
+  }
+  std::vector<Owner> all(holders.begin(), holders.end());
+  all.insert(all.end(), waiters.begin(), waiters.end());
+  return all;
+}
+
+}  // namespace ndb::servers
