@@ -61,6 +61,7 @@ std::vector<std::string> attributes(const env::Identity& who) {
     for (const std::string& table : who.tables[right]) all.push_back(fmt::format("{}={}", env::kRights[right], table));
   }
   if (who.qualified) all.emplace_back(env::kQualifiedNames);
+  if (who.lacks_passwords) all.emplace_back(env::kNoPasswords);
   return all;
 }
 
@@ -191,6 +192,7 @@ Result<bool> Authority::grant(Holder wanted, std::uint64_t days) {
   for (const Holder& h : holders()) {
     if (h.identity.name != wanted.identity.name || h.revoked) continue;
     wanted.identity.qualified = h.identity.qualified;  // a repeated command does not give its names another meaning
+    wanted.identity.lacks_passwords = h.identity.lacks_passwords;
     if (attributes(h.identity) != attributes(wanted.identity))
       return {Error::illegal_change, "'" + h.identity.name + "' has a certificate with other rights; revoke it first"};
     if (h.hosts != wanted.hosts && h.identity.role != env::Role::node)

@@ -107,6 +107,14 @@ struct Node final : AuthorityCommand {
   }
 };
 
+// Only a wildcard of --read reaches the shared accounts. A writer of that table controls the accounts anyway.
+bool reads_passwords_in_passing(env::Identity who) {
+  const auto reads_them = [&] { return who.has(env::Right::read, env::kAccountsDatabase, env::kAccountsTable); };
+  if (!reads_them()) return false;
+  std::erase_if(who.tables[0], [](const std::string& pattern) { return pattern.ends_with('*'); });
+  return !reads_them();
+}
+
 struct Client final : AuthorityCommand {
   Holder h;
   std::string role;
@@ -141,6 +149,7 @@ struct Client final : AuthorityCommand {
     if (who.role == env::Role::reader && who.tables[0].empty()) who.tables[0] = {"*"};
     if (who.role == env::Role::application && who.tables == decltype(who.tables){})
       return tool.usage("an application needs --read, --write or --schema");
+    who.lacks_passwords = reads_passwords_in_passing(who);
     if (Failure f = add_hosts(hosts, &h.hosts)) return tool.usage(f.sentence());
     return say(tool, a.grant(h, days),
                fmt::format("issued {}/{}; that directory is its --ndb-tls-search-path", directory, who.name));
@@ -166,6 +175,7 @@ struct List final : AuthorityCommand {
         for (const std::string& name : who.tables[right]) rights += fmt::format("{}={} ", env::kRights[right], name);
       }
       if (who.qualified) rights += fmt::format("{} ", env::kQualifiedNames);
+      if (who.lacks_passwords) rights += fmt::format("{} ", env::kNoPasswords);
       for (const std::string& address : hosts.addresses) rights += "host=" + address + " ";
       table.row({who.name, role, state, cli::show_when(who.expires_s), std::string(trim(rights))});
       j.object()

@@ -27,7 +27,7 @@ struct Changes final : cli::Command {
   client::FeedOptions options{.patience = 0};  // next() waits, and says why
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
-  bool follow = false, before = false;
+  bool follow = false, before = false, has_warned_of_accounts = false;
   std::vector<std::string> skipped_events;
   std::set<std::string> homes;        // the databases of options.tables
   std::map<TableId, Epoch> restored;  // until these epochs, ndb-restore has written these tables
@@ -141,6 +141,14 @@ struct Changes final : cli::Command {
     return {};
   }
 
+  void warn_of_accounts(const cli::Tool& tool) {
+    if (std::exchange(has_warned_of_accounts, true)) return;
+    const bool are_wanted = options.definitions || !options.tables.empty();
+    tool.note(fmt::format("warning: shared accounts have changed, and are left out for their hashes of passwords; {}",
+                          are_wanted ? "the certificate needs --read=mysql.ndb_accounts"
+                                     : "--definitions or --table=mysql.ndb_accounts prints them"));
+  }
+
   Failure print(const cli::Tool& tool, client::Cluster& cluster) {
     client::Feed feed = cluster.feed(options);
     Printer printer(tool.format_word != "tsv", before);
@@ -149,6 +157,7 @@ struct Changes final : cli::Command {
       const auto found = next(tool, feed);
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
+      if (batch.omits_accounts) warn_of_accounts(tool);
       printer.set_numbering(meta::numbering_of(*cluster.catalog()));
       const bool starts = first || batch.has_events != printer.has_events();
       if (starts && !first) printer.end_of_epoch(batch.after);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/rights.h"
 #include "sql_definitions.h"
 #include "sql_text.h"
 
@@ -85,6 +86,13 @@ void SqlScript::warn_of_objects(const feed::Batch& batch) {
   const auto is_object = [](const feed::Change& c) {
     return c.operation < feed::Operation::define && c.table->definition->name == "mysql.ndb_objects";
   };
+  const auto is_account = [](const feed::Change& c) {
+    return c.operation < feed::Operation::define && meta::has_passwords(*c.table->definition);
+  };
+  if (!warned_of_accounts_ && (batch.omits_accounts || std::ranges::any_of(batch.changes, is_account))) {
+    tool_.note("warning: shared accounts have changed; the output has only tables and their rows");
+    warned_of_accounts_ = true;
+  }
   if (warned_ || std::ranges::none_of(batch.changes, is_object)) return;
   tool_.note("warning: a view, trigger, routine or event has changed; the output has only tables and their rows");
   warned_ = true;

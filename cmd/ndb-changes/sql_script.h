@@ -28,7 +28,7 @@ class SqlScript {
   SqlRows rows_{cluster_, out_};
   std::string own_row_;  // a condition; empty before the first batch
   Epoch position_ = 0;
-  bool warned_ = false;
+  bool warned_ = false, warned_of_accounts_ = false;
 };
 
 }  // namespace ndb::changes

@@ -85,6 +85,8 @@ Failure Archiver::follow(client::Cluster& cluster) {
     if (cluster.now() > deadline) return {Error::not_ready, "the cluster delivers no changes: " + reader.trouble()};
     const auto batch = feed.next(100 * kMillisecond);
     if (!batch) return batch.failure();
+    if (*batch != nullptr && (*batch)->omits_accounts)
+      tool_.note("warning: the archive lacks a change of accounts; the certificate needs --read=mysql.ndb_accounts");
     const bool silent = *batch == nullptr && cluster.now() > heard + kSilence;
     if (silent && cluster_replaced(tool_, position_.head.cluster, kSilence)) return of_another_cluster(files_);
     if (silent || *batch != nullptr) heard = cluster.now();

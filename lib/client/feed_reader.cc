@@ -33,6 +33,7 @@ std::string why_unread(const meta::Node& n, const meta::Tenure& t, const Failure
 FeedReader::FeedReader(FeedOptions options)
     : options_(std::move(options)), builder_(options_.tables, options_.known, options_.resumes) {
   if (options_.runs) builder_.deliver_runs();
+  if (options_.tables.empty() && !options_.definitions) builder_.omit_accounts();
   find_head();
 }
 
@@ -61,6 +62,7 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
     if (s.tenure.since <= through_ && through_ < state_.durable) read(s, now, m);
     if (s.tenure.since <= through_ || seeks_oldest()) gap = std::max(gap, lacking_until(s, *m.catalog()));
   }
+  if (m.rights() != nullptr && m.rights()->lacks_passwords) builder_.omit_accounts();
   if (gap <= through_) return deliver();
   close(m);
   sources_.clear();

@@ -16,8 +16,9 @@ namespace ndb::client {
 
 struct FeedOptions {
   static constexpr Epoch kOldest = UINT64_MAX - 1, kNow = UINT64_MAX;
-  Epoch after = kNow;                 // the feed begins after this epoch
-  std::vector<std::string> tables{};  // none = all
+  Epoch after = kNow;  // the feed begins after this epoch
+  // None = all. The rows of mysql.ndb_accounts have hashes of passwords: they need this name, or `definitions`.
+  std::vector<std::string> tables{};
   // Definitions that an earlier reader has delivered. Without them, a table that was dropped since is left out.
   std::vector<meta::Table> known{};
   Time interval = 200 * kMillisecond;  // a reader that has caught up asks for a durable epoch so often

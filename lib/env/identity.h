@@ -22,6 +22,13 @@ inline constexpr Role kLeastRole[] = {Role::reader,  Role::application, Role::ap
 inline constexpr std::int64_t kDay_s = 86'400, kExpiryNotice_s = 30 * kDay_s;
 
 inline constexpr std::string_view kQualifiedNames = "names=qualified";  // in a certificate: Identity::qualified
+inline constexpr std::string_view kNoPasswords = "passwords=no";        // the same for Identity::lacks_passwords
+
+// The table with the shared accounts of the SQL servers, and so with the hashes of their passwords.
+inline constexpr std::string_view kAccountsDatabase = "mysql", kAccountsTable = "ndb_accounts";
+inline bool is_accounts_table(std::string_view database, std::string_view table) {
+  return same_name(database, kAccountsDatabase) && same_name(table, kAccountsTable);
+}
 
 struct Identity {
   std::string name, serial;
@@ -31,6 +38,7 @@ struct Identity {
   std::int64_t expires_s = 0;
   // A dot in `tables` may follow the name of a database. In certificates from before there were any, it never does.
   bool qualified = false;
+  bool lacks_passwords = false;  // no pattern in `tables` stands for the table of accounts
 
   bool restricted() const { return role < Role::operator_; }
   bool has(Right right) const { return role >= kLeastRole[static_cast<int>(right)]; }
@@ -39,6 +47,7 @@ struct Identity {
   // An empty table stands for all of the database. Whoever may write a table may read it.
   bool has(Right right, std::string_view database, std::string_view table) const {
     if (!has(right) || !restricted() || right > Right::schema) return has(right);
+    if (lacks_passwords && is_accounts_table(database, table)) return false;
     const auto means_it = [&](std::string_view pattern) { return means(pattern, database, table); };
     return std::ranges::any_of(tables[static_cast<std::size_t>(right)], means_it) ||
            (right == Right::read && has(Right::write, database, table));

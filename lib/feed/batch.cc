@@ -7,6 +7,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/names.h"
+#include "meta/rights.h"
 #include "store/single_write.h"
 
 namespace ndb::feed {
@@ -330,20 +331,26 @@ Failure BatchBuilder::add_change(const EntryHead& entry, const store::ChangeView
 }
 
 // Fills in chosen_. True: some entry has a double write.
-bool BatchBuilder::choose_entries(Bytes entries, const Batch& batch) {
+bool BatchBuilder::choose_entries(Bytes entries, Batch* batch) {
+  batch->omits_accounts = false;
   chosen_.clear();
   applied_.clear();
-  bool doubles = false, follows = false;
+  bool doubles = false, follows = false, is_secret = false;
   TableId table = 0;
   Logged l{};
   for (Bytes changes; next_entry(entries, &l.entry, &changes);) {
     const bool is_run = l.entry.kind == EntryKind::writes;  // its transactions change nothing else
     if (l.entry.table == apply_status_ && !is_run) applied_.insert(l.entry.txn());
-    if (std::exchange(table, +l.entry.table) != l.entry.table) follows = tables_.contains(table);
-    if (follows) {
+    if (std::exchange(table, +l.entry.table) != l.entry.table) {
+      follows = tables_.contains(table);
+      is_secret = follows && omits_accounts_ && meta::has_passwords(*tables_.at(table).table->definition);
+    }
+    if (is_secret) {
+      batch->omits_accounts = true;
+    } else if (follows) {
       chosen_.emplace_back(+l.entry.epoch, changes.data() - sizeof l.entry);
       while (!doubles && !is_run && store::next_change(changes, &l.change)) doubles = l.doubles();
-    } else if (!batch.has_events && last_.find(table) == nullptr) {
+    } else if (!batch->has_events && last_.find(table) == nullptr) {
       if (unseen_until_ < l.entry.epoch) unseen_until_ = seen_;
       unseen_.insert(table);
     }
@@ -354,7 +361,7 @@ bool BatchBuilder::choose_entries(Bytes entries, const Batch& batch) {
 }
 
 Failure BatchBuilder::add_changes(Bytes entries, Batch* batch) {
-  const bool doubles = choose_entries(entries, *batch);
+  const bool doubles = choose_entries(entries, batch);
   open_ = nullptr;
   std::vector<Logged> all;
   for (const auto& [epoch, at] : chosen_) {

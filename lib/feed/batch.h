@@ -76,6 +76,7 @@ struct Batch {
   // epoch, and these events precede all of them.
   bool has_events = false;
   std::vector<Event> events{};
+  bool omits_accounts = false;  // shared accounts have changed, and their rows are left out (FeedOptions::tables)
 };
 
 // Turns the entries of all redo logs into batches, and follows the definitions of tables.
@@ -91,6 +92,7 @@ class BatchBuilder {
   // From now on, follow() gets only the tables to deliver.
   void deliver_all() { names_.clear(); }
   void deliver_runs() { delivers_runs_ = true; }  // see Change::run
+  void omit_accounts() { omits_accounts_ = true; }
   // No batch can begin before this epoch has ended: the catalog has forgotten how tables looked until then.
   Epoch forgotten_until() const;
   // Fills in the batch's changes; they point into `entries`.
@@ -118,7 +120,7 @@ class BatchBuilder {
   void deliver_databases(Batch* batch);
   void repeat_recalled(Followed& f, Epoch epoch, Batch* batch);
   Failure recall_former(Batch* batch);
-  bool choose_entries(Bytes entries, const Batch& batch);
+  bool choose_entries(Bytes entries, Batch* batch);
   Failure add_changes(Bytes entries, Batch* batch);
   const Table* open(const EntryHead& entry, Batch* batch);
   Failure add_run(const EntryHead& entry, Bytes run, Batch* batch);
@@ -127,7 +129,7 @@ class BatchBuilder {
 
   std::vector<std::string> names_;
   meta::Tables::Map last_;
-  bool first_ = false, delivers_runs_ = false;
+  bool first_ = false, delivers_runs_ = false, omits_accounts_ = false;
   std::optional<meta::Databases> databases_;  // the last ones seen; nothing: an earlier reader may have seen others
   std::deque<std::pair<Epoch, meta::Databases>> database_changes_;
   Failure gap_;

@@ -11,4 +11,11 @@ inline bool has_right(const env::Identity& who, env::Right right, const Table& t
          (!t.local_name.empty() && who.has(right, t.name));
 }
 
+// The table of shared accounts, its copy, or the table with the long values of either.
+inline bool has_passwords(const Table& t) {
+  std::string_view name = t.name;
+  if (t.owner != 0 && name.ends_with(kSideSuffix)) name.remove_suffix(std::string_view(kSideSuffix).size());
+  return same_name(without_copy_suffix(name), "mysql.ndb_accounts");
+}
+
 }  // namespace ndb::meta

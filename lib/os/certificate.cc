@@ -41,6 +41,7 @@ void take_attribute(std::string_view text, env::Identity* who) {
   const auto role = std::ranges::find(env::kRoles, value);
   if (name == "role" && role != std::end(env::kRoles)) who->role = static_cast<env::Role>(role - env::kRoles);
   if (text == env::kQualifiedNames) who->qualified = true;
+  if (text == env::kNoPasswords) who->lacks_passwords = true;
   if (std::int64_t id = 0; name == "node")
     who->node = parse_number(value, &id) && id > 0 && id <= limits::kNodeIdMax ? static_cast<NodeId>(id) : UINT16_MAX;
   for (std::size_t right = 0; right < who->tables.size(); right++) {

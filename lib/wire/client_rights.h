@@ -1,6 +1,7 @@
 // Type::client_rights: a data node tells a client what its certificate allows. The node still checks every request.
 //
-//   u8 env::Role · u8 1 = names are qualified · for read, write and schema: u32 patterns, each u32 bytes and text
+//   u8 env::Role · u8 1 = names are qualified · for read, write and schema: u32 patterns, each u32 bytes and text ·
+//   u8 1 = it lacks passwords
 //
 // A link without TLS has the role of an operator.
 #pragma once
@@ -25,6 +26,7 @@ inline void write_client_rights(Writer& w, const env::Identity* identity) {
     w.u32(static_cast<std::uint32_t>(patterns.size()));
     for (const std::string& pattern : patterns) w.bytes32(pattern);
   }
+  w.u8(static_cast<std::uint8_t>(identity->lacks_passwords));
   end_message(w, at);
 }
 
@@ -38,6 +40,7 @@ inline std::optional<env::Identity> read_client_rights(Bytes body) {
   for (std::vector<std::string>& patterns : identity.tables) {
     for (std::uint32_t left = r.u32(); left > 0 && !r.bad(); left--) patterns.emplace_back(r.bytes32());
   }
+  identity.lacks_passwords = r.u8() != 0;
   if (r.bad()) return std::nullopt;
   return identity;
 }

@@ -54,6 +54,22 @@ setup() {
   refused 'no meaning' cert client x --role=reader --write=t
 }
 
+@test "hashes of passwords need a right of their own, and a feed prints them only on request" {
+  ndb-sql -e "CREATE DATABASE mysql; CREATE TABLE mysql.ndb_accounts (id INT PRIMARY KEY, state TEXT);
+    INSERT INTO mysql.ndb_accounts VALUES (1, 'hashed'), (2, replace(hex(zeroblob(9000)), '00', 'hashed'))"
+  cert client auditor --role=reader --read='*' --read=mysql.ndb_accounts
+  refused "right 'read'" as reader ndb-sql -e 'SELECT id FROM mysql.ndb_accounts'
+  as auditor ndb-sql -e 'SELECT id FROM mysql.ndb_accounts'
+  for option in --definitions --table=mysql.ndb_accounts; do
+    [[ $(as auditor ndb-changes $option) == *hashed* ]]
+    run as reader ndb-changes $option
+    [[ $status -eq 0 && $output == *'left out'* && $output != *hashed* ]]
+  done
+  run ndb-changes
+  [[ $output == *confidential* && $output == *'left out'* && $output != *hashed* && $output != *686173686564* ]]
+  ndb-sql -e 'DROP TABLE mysql.ndb_accounts; DROP DATABASE mysql'
+}
+
 @test "every port refuses no, expired, foreign, revoked and wrong-host certificates" {
   cert client thief --role=operator
   every_port served "$CA/thief"

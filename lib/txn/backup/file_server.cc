@@ -37,6 +37,11 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   Call call{.link = link, .request = r.u32(), .redo = type == wire::Type::redo_read};
   if (!clients_.allows(*client, right_for(type), 0))
     return refuse(call, {Error::no_read_right, client->restricted->lacks(right_for(type)) + " on all tables"});
+  if (type == wire::Type::backup_read && client->restricted && client->restricted->lacks_passwords) {
+    if (const meta::Table* accounts = context_.catalog->table("mysql.ndb_accounts"))
+      return refuse(call,
+                    {Error::no_read_right, client->restricted->lacks(env::Right::read) + " on " + accounts->name});
+  }
   const NodeId single = context_.catalog->single_user;
   if (single != 0 && client->api_node != single) return refuse(call, {Error::single_user, {}});
   if (type == wire::Type::feed_state) return tell_state(call, r);
