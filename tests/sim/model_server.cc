@@ -24,11 +24,12 @@ void ModelServer::lost() {
   applied_ = {};
   transaction_ = 0;
   changer_ = adder_ = {};
+  next_duty_ = next_transaction_ = 0;
 }
 
 Time ModelServer::act(Time now, client::ClientMachine& m) {
   constexpr Time kLook = 10 * kMillisecond;
-  now_ = now;
+  if (now < std::exchange(now_, now)) identity_ = prng_.next();  // its host has booted
   if (!m.catalog() || m.catalog()->table("t") == nullptr) return m.refresh(), now + kLook;
   if (!agent_)
     agent_ = std::make_unique<servers::Agent>(meta::SqlServer{.identity = identity_, .host = "sql"}, prng_.next());

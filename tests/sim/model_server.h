@@ -59,7 +59,7 @@ class ModelServer : public sim::Actor {
 
   ServerModel& model_;
   Prng prng_;
-  const std::uint64_t identity_;
+  std::uint64_t identity_;
   sim::ProcessId process_ = 0;
   std::unique_ptr<servers::Agent> agent_;
   Time now_ = 0;
