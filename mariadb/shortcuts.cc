@@ -102,7 +102,8 @@ bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
     case Shortcut::top_rows:
       return permits(thd, traits, Shortcut::pushed_condition) && !observes_its_reads(statement);
     case Shortcut::direct_update:
-      return command == SQLCOM_UPDATE && commits_at_once(*thd, traits) && !thd->is_bulk_op();
+      if (traits.is_logged || traits.calls_routines) return false;
+      return command == SQLCOM_UPDATE && thd->in_sub_stmt == 0 && !thd->is_bulk_op();
   }
   return false;
 }

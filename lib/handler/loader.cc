@@ -37,6 +37,12 @@ Failure Loader::await_batch() {
   return failure;
 }
 
+// Later statements read them, and the search for the culprit of a constraint does. A refusal by the primary key needs
+// no search.
+bool Loader::needs_sent_rows() const {
+  return !buffer_.is_autocommit() || writer_.table().rows().definition().has_rules();
+}
+
 // If its first batch has no conflict, IGNORE just inserts the rows until it meets one.
 bool Loader::is_worth_probing() {
   if (writer_.policy().on_conflict == OnConflict::replace) return true;
@@ -51,6 +57,7 @@ Result<Verdict> Loader::send() {
   bytes_ = 0;
   if (Failure failure = await_batch()) return failure;
   if (rows.empty()) return Verdict();
+  if (!needs_sent_rows()) buffer_.transaction().forget_sent_rows();
   const bool probes = is_worth_probing();
   const bool replaces = writer_.policy().on_conflict == OnConflict::replace;
   has_sent_ = awaits_batch_ = true;

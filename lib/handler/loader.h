@@ -28,6 +28,7 @@ class Loader {
 
  private:
   Failure await_batch();
+  bool needs_sent_rows() const;
   bool is_worth_probing();
   Result<Verdict> insert_unprobed(NewRow row);
   Result<Verdict> insert_or_skip(const NewRow& row, const RowWriter::NextRows& next);

@@ -17,7 +17,7 @@ constexpr std::size_t kBytesCollected = 1u << 20;
 void Transaction::attach(client::Cluster& cluster) {
   cluster_ = &cluster;
   lockable_.clear();
-  has_levels_ = false;
+  has_levels_ = can_unlock_ = false;
 }
 
 void Transaction::begin() {
@@ -271,7 +271,15 @@ const OwnRows::Row* Transaction::own(TableId table, Bytes key) const {
   return i == changed_.end() ? nullptr : i->second.find(key);
 }
 
+void Transaction::forget_sent_rows() {
+  NDB_CHECK(!has_collected());
+  if (!marks_.empty()) return;
+  changed_.clear();
+  held_.clear();
+}
+
 void Transaction::remember(const client::Table& table, Bytes key, OwnRows::Row row) {
+  has_written_ = true;
   changed_.try_emplace(table.id(), table).first->second.set(key, std::move(row), !marks_.empty());
   if (!marks_.empty()) undoable_.push_back(table.id());
 }

@@ -119,6 +119,8 @@ class Transaction {
   const OwnRows::Row* own(TableId table, Bytes key) const;  // null: the row is not changed
   void remember(const client::Table& table, Bytes key, OwnRows::Row row);
   void forget_changes() { changed_.clear(); }
+  // Unless it has a mark. From then on, only locking reads by key see the writes so far. REQUIRES: they are flushed.
+  void forget_sent_rows();
 
   // ---- locks
   // From meta::kLevelWithLockOrder on, a call holds no lock behind the one that it waits for, or that is refused.
@@ -211,6 +213,7 @@ class Transaction {
   std::size_t flushed_ = 0;                          // operations
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
   bool has_levels_ = false;                          // the cluster is known to be at meta::kLevelWithIsolation
+  mutable bool can_unlock_ = false;                  // the same for meta::kLevelWithUnlock
   bool has_deferred_ = false;
   bool has_written_ = false;  // since end_statement() last dropped a moment
   bool with_rules_ = false;   // some are for a table with rules

@@ -202,7 +202,10 @@ bool Transaction::relies_on_absence(const client::Table& table, Bytes key) const
 
 // ---- unlocking
 
-bool Transaction::can_unlock() const { return cluster_->catalog()->feature_level >= meta::kLevelWithUnlock; }
+bool Transaction::can_unlock() const {
+  if (!can_unlock_) can_unlock_ = cluster_->catalog()->feature_level >= meta::kLevelWithUnlock;
+  return can_unlock_;
+}
 
 // Deferred writes travel ahead in the same request, so their rows stay locked.
 Failure Transaction::unlock(std::span<const Key> keys) {

@@ -76,6 +76,10 @@ class WriteBuffer {
   bool is_out_of_patience() const { return retry_ && retry_->expired(); }
   Failure explain(const Failure& failure) const;  // of any request, before a user gets it
 
+  // ---- for a write that bypasses the buffer (keyed_update.h)
+  void set_statement_savepoint();
+  void forbid_replay() { log_.abandon(); }
+
   // ---- for the transaction
   Failure flush_for_locks();
   void log_lock(Transaction::TakenLock lock);
@@ -85,7 +89,6 @@ class WriteBuffer {
 
   void enter(State next);
   Failure fail(Failure failure);
-  void set_statement_savepoint();
   Failure apply(const Write& write, bool in_batch);
   Result<Verdict> send_alone(Write write);
   Result<Verdict> diagnose(const Write& write, const Failure& failure);

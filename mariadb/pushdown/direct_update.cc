@@ -3,7 +3,7 @@
 #include "client/side_table.h"
 #include "constants.h"
 #include "expressions.h"
-#include "handler/table.h"
+#include "handler/keyed_update.h"
 #include "shortcuts.h"
 #include "store/computed_patch.h"
 
@@ -130,6 +130,12 @@ bool DirectUpdate::differs(Bytes image) {
     return field->is_null() != is_null ||
            (!is_null && field->cmp_binary(field->ptr, record_.data() + binding_.bound(*field)->offset) != 0);
   });
+}
+
+Result<bool> DirectUpdate::run_in_transaction(handler::WriteBuffer& buffer) {
+  Writer key;
+  if (binding_.table().shape().encode_key(key_, key) != Error::ok) return false;
+  return handler::try_keyed_update(buffer, binding_.table(), key.view(), patch_.view());
 }
 
 Result<DirectUpdate::Counts> DirectUpdate::run(bool durable) {

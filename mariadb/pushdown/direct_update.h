@@ -1,11 +1,12 @@
-// An autocommitted UPDATE that gives constants, or exact arithmetic on its old values, to the row with one primary key.
-// The lock, the change and the commit are one request.
+// An UPDATE that gives constants, or exact arithmetic on its old values, to the row with one primary key. The lock and
+// the change are one request. If the statement is autocommitted, that request commits, too.
 #pragma once
 #include "server.h"
 
 #include <deque>
 
 #include "binding.h"
+#include "handler/write_buffer.h"
 
 namespace ndb::mariadb {
 
@@ -22,6 +23,7 @@ class DirectUpdate {
     ha_rows found = 0, changed = 0;
   };
   Result<Counts> run(bool durable);  // value_out_of_range: nothing has happened, and MariaDB has to compute the row
+  Result<bool> run_in_transaction(handler::WriteBuffer& buffer);  // as handler::try_keyed_update()
 
  private:
   bool suits_statement() const;

@@ -4,6 +4,15 @@
 #include "table_copy.h"
 
 namespace ndb::mariadb {
+namespace {
+
+bool assigns_indexed_column(const TABLE& table) {
+  return std::ranges::any_of(std::span(table.field, table.s->fields), [&](const Field* field) {
+    return (field->flags & PART_KEY_FLAG) != 0 && bitmap_is_set(table.write_set, field->field_index);
+  });
+}
+
+}  // namespace
 
 TableWriter& ha_ndb::writer() {
   NDB_CHECK(binding_ != nullptr);
@@ -29,10 +38,20 @@ int ha_ndb::delete_row(const uchar*) { return writer().remove(position_.image); 
 int ha_ndb::direct_update_rows_init(List<Item>* fields) {
   Session& session = Session::of(ha_thd());
   ndb::handler::Transaction& x = session.transaction();
-  if (x.active() || x.has_snapshot()) return HA_ERR_WRONG_COMMAND;
+  if (x.has_snapshot()) return HA_ERR_WRONG_COMMAND;
+  const bool commits = !session.in_transaction();
+  if (commits && x.active()) return HA_ERR_WRONG_COMMAND;
+  if (!commits && !assigns_indexed_column(*table)) return HA_ERR_WRONG_COMMAND;  // the write takes no trip of its own
   DirectUpdate update(*binding_, x);
   if (!update.prepare(const_cast<COND*>(pushed_cond), *fields, ha_thd()->lex->value_list)) return HA_ERR_WRONG_COMMAND;
   Result<DirectUpdate::Counts>& counts = writer().direct_counts();
+  if (!commits) {
+    const Result<bool> is_written = update.run_in_transaction(session.buffer());
+    if (is_written && !*is_written) return HA_ERR_WRONG_COMMAND;
+    counts = DirectUpdate::Counts{1, 1};
+    if (!is_written) counts = is_written.failure();
+    return 0;
+  }
   (void)session.attempt([&] { return (counts = update.run(settings::durable(ha_thd()))).failure(); });
   const Error e = counts.error();
   return e == Error::value_out_of_range || e == Error::row_too_large ? HA_ERR_WRONG_COMMAND : 0;
