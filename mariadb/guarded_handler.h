@@ -121,6 +121,9 @@ class GuardedHandler final : public ha_ndb {
   int multi_range_read_next(range_id_t* range) override {
     return guarded([&] { return ha_ndb::multi_range_read_next(range); }, kReported);
   }
+  int prepare_range_scan(const key_range* first, const key_range* last) override {
+    return guarded([&] { return ha_ndb::prepare_range_scan(first, last); }, kReported);
+  }
   int multi_range_read_explain_info(uint mode, char* text, size_t size) override {
     return guarded([&] { return ha_ndb::multi_range_read_explain_info(mode, text, size); }, 0);
   }

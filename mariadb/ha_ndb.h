@@ -71,6 +71,7 @@ class ha_ndb : public CostedHandler {
                                 Cost_estimate* cost) override;
   int multi_range_read_init(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint mode, HANDLER_BUFFER*) override;
   int multi_range_read_next(range_id_t* range) override;
+  int prepare_range_scan(const key_range* first, const key_range* last) override;
   int multi_range_read_explain_info(uint mode, char* text, size_t size) override;
 
   // ---- ha_fulltext.cc

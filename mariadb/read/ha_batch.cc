@@ -52,6 +52,14 @@ int ha_ndb::multi_range_read_next(range_id_t* range) {
   return status;
 }
 
+// For ORDER BY .. DESC, MariaDB walks the ranges of multi_range_read_init() itself, and announces each one here.
+int ha_ndb::prepare_range_scan(const key_range* first, const key_range* last) {
+  KeyRange range;
+  if (first != nullptr) range.first = KeyBound::of(*first);
+  if (last != nullptr) range.last = KeyBound::of(*last);
+  return reader().announce_descending(range);
+}
+
 int ha_ndb::multi_range_read_explain_info(uint mode, char* text, size_t size) {
   return (mode & HA_MRR_USE_DEFAULT_IMPL) != 0
              ? 0

@@ -113,6 +113,13 @@ bool ReadAhead::next_values(const std::function<bool(client::Values)>& each) con
   });
 }
 
+void ReadAhead::next_values_of_recursion(const std::function<bool(client::Values)>& each) const {
+  const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
+  if (!is_planned_ || tab == nullptr || tab->ref.key != static_cast<int>(present_->key)) return;
+  const bool has_position = preview_recursion(*tab, [&](longlong key) { return each({{store::Value::of_int(key)}}); });
+  NDB_CHECK(has_position);
+}
+
 bool ReadAhead::show(Rows rows, const std::function<bool()>& each) {
   for (Reader r(rows.value_or(Bytes())); r.left() > 0;) {
     previewed_ = r.bytes32();
@@ -202,7 +209,12 @@ Result<ReadAhead::Rows> ReadAhead::rows_of(Bytes key) {
         (locking.wait != client::Wait::wait || has_limit(*binding_.form().in_use->lex)))
       return;
     std::string next;
-    next_values([&](client::Values values) { return !rows.lookups().encode(values, &next) || each(next); });
+    const auto add = [&](client::Values values) { return !rows.lookups().encode(values, &next) || each(next); };
+    if (ref_ != nullptr) {
+      next_values(add);
+    } else {
+      next_values_of_recursion(add);
+    }
   });
   count_batches(rows);
   return found;

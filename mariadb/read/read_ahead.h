@@ -6,7 +6,6 @@
 #pragma once
 #include "server.h"
 
-#include <deque>
 #include <list>
 
 #include "cursor.h"
@@ -45,7 +44,7 @@ class ReadAhead {
     KeyRange range;
     std::string key{};  // for the prefetcher; empty if it has none
   };
-  std::deque<Listed>& listed() { return listed_; }
+  std::list<Listed>& listed() { return listed_; }
   Failure fetch_listed(uint key, const Cursor::Options& options);
   // Rows that MariaDB reads again after it has sorted or merged their positions.
   void note_position(Bytes key);
@@ -66,6 +65,7 @@ class ReadAhead {
   std::vector<Source> sources_of(const TABLE_REF& ref) const;
   Index open(uint key, client::Access::Way way, const Cursor::Options& options) const;
   bool next_values(const std::function<bool(client::Values)>& each) const;
+  void next_values_of_recursion(const std::function<bool(client::Values)>& each) const;
   bool next_rows(const std::function<bool()>& each);
   bool next_sorted(READ_RECORD& rows, const std::function<bool()>& each);
   bool show(Rows rows, const std::function<bool()>& each);
@@ -78,7 +78,7 @@ class ReadAhead {
   bool has_read_ = false, is_planned_ = false;
   const TABLE_REF* ref_ = nullptr;  // of the present look-up, if it has sources
   std::vector<Source> sources_;     // for each of its parts
-  std::deque<Listed> listed_;
+  std::list<Listed> listed_;
   std::unique_ptr<handler::Prefetcher> by_position_;
   Writer positions_;  // u16 bytes and key
   std::size_t positions_fetched_ = 0;

@@ -115,7 +115,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
 }
 
 void TableReader::close_cursor() {
-  may_reject_ = false;
+  may_reject_ = reads_announced_ = false;
   cursor_.reset();
   if (ahead_) ahead_->listed().clear();
   list_.is_in_range = false;
@@ -128,6 +128,7 @@ int TableReader::take(Bytes image, uchar* record) {
   may_reject_ = locks != nullptr && row_lock() != client::Lock::none;
   if (may_reject_) locks->use(binding_.table(), position_.image);
   if (ahead_) ahead_->note_row();
+  list_.rows++;
   const bool changes = lock_.is_for_writes();
   if (changes) owner_.writer().will_change(position_.image);
   const Failure failure =
@@ -213,6 +214,7 @@ ha_rows TableReader::count() {
 
 int TableReader::read_range(uchar* record, KeyBound first, KeyBound last, bool backwards) {
   Cursor& rows = cursor();
+  reads_announced_ = false;
   const bool ends = !(backwards ? first : last).key.empty();
   const Cursor::Options options = cursor_options(ends ? Extent::whole : Extent::unknown);
   return deliver(rows.range(owner_.active_index, {std::move(first), std::move(last)}, backwards, options), record);
@@ -226,6 +228,9 @@ int TableReader::seek(uchar* record, const uchar* key, key_part_map parts, ha_rk
   const std::string tuple(view_of(key, calculate_key_len(&form_, owner_.active_index, key, parts)));
   if (caller_ == Caller::range) return begin_range(record, {tuple, how == HA_READ_AFTER_KEY});
   if (ahead_) ahead_->will_look_up(owner_.active_index, key);
+  const bool is_announced = !tuple.empty() && tuple == list_.announced;
+  list_.announced.clear();
+  if (is_announced && how == HA_READ_PREFIX_LAST_OR_PREV) how = HA_READ_PREFIX_LAST;
   int status = HA_ERR_WRONG_COMMAND;
   switch (how) {
     case HA_READ_KEY_EXACT:
@@ -251,6 +256,7 @@ int TableReader::seek(uchar* record, const uchar* key, key_part_map parts, ha_rk
     default:
       break;
   }
+  reads_announced_ = is_announced;
   if (status != HA_ERR_END_OF_FILE) return status;
   if (form_.open_by_handler) position_.missed_key = tuple;
   return HA_ERR_KEY_NOT_FOUND;
@@ -267,8 +273,9 @@ int TableReader::step(uchar* record, bool backwards) {
     return backwards ? read_range(record, {}, {missed, false}, true) : read_range(record, {missed, true}, {}, false);
   if (cursor_ && cursor().backwards() == backwards) {
     const int status = deliver(cursor().next(), record);
-    if (status != HA_ERR_END_OF_FILE || !cursor().bounded() || (backwards && ahead_ && ahead_->reads_one_value()))
-      return status;
+    if (status != HA_ERR_END_OF_FILE || !cursor().bounded()) return status;
+    const bool reads_one_value = reads_announced_ || (ahead_ && ahead_->reads_one_value());
+    if (backwards && reads_one_value) return status;
   }
   return resume(record, binding_.key(owner_.active_index).order, backwards);
 }
@@ -297,18 +304,22 @@ void TableReader::begin_list(bool in_batches) {
   list_ = {};
   if (!ahead_) return;
   ahead_->listed().clear();
-  list_.in_batches = list_.has_more = in_batches;
+  list_.in_batches = in_batches;
+  list_.has_more = true;
 }
 
 // `needed`: rows, after which the statement may stop; 0 = all. It should not lock many more.
 std::size_t TableReader::next_batch_size(std::size_t needed) const {
-  constexpr std::size_t kKeysTogether = 1024, kKeysWithLimit = 32;
+  constexpr std::size_t kKeysTogether = 1024, kKeysWithLimit = 32, kGrowth = 8;
   if (needed == 0) return kKeysTogether;
   std::size_t keys = list_.taken / 4;
   if (row_lock() == client::Lock::none) {
     keys = std::max({needed, kKeysWithLimit, list_.taken});
-  } else if (binding_.key(owner_.active_index).primary && list_.taken < needed) {
-    keys = needed - list_.taken;
+  } else if (list_.rows < needed) {
+    const std::size_t missing = needed - list_.rows;
+    const bool is_unique = (form_.key_info[owner_.active_index].flags & HA_NOSAME) != 0;
+    const std::size_t likely = missing * list_.taken / std::max({list_.rows, list_.taken, std::size_t{1}});
+    keys = std::max(keys, is_unique ? missing : std::min(likely, kGrowth * list_.taken));
   }
   return std::clamp<std::size_t>(keys, 1, kKeysTogether);
 }
@@ -316,7 +327,7 @@ std::size_t TableReader::next_batch_size(std::size_t needed) const {
 Failure TableReader::fetch_batch(const Cursor::Options& options) {
   NDB_CHECK(list_.has_more);
   const std::size_t most = next_batch_size(options.locking.needed);
-  std::deque<ReadAhead::Listed>& listed = ahead_->listed();
+  std::list<ReadAhead::Listed>& listed = ahead_->listed();
   for (KEY_MULTI_RANGE range; listed.size() < most;) {
     list_.has_more = !owner_.mrr_funcs.next(owner_.mrr_iter, &range);
     if (!list_.has_more) break;
@@ -327,13 +338,44 @@ Failure TableReader::fetch_batch(const Cursor::Options& options) {
   return ahead_->fetch_listed(owner_.active_index, options);
 }
 
+Failure TableReader::fetch_descending_batch() {
+  for (KEY_MULTI_RANGE range; list_.has_more;) {
+    list_.has_more = !owner_.mrr_funcs.next(owner_.mrr_iter, &range);
+    if (list_.has_more) list_.descending.push_back({KeyBound::of(range.start_key), KeyBound::of(range.end_key)});
+  }
+  const Cursor::Options options = cursor_options(Extent::whole);
+  const std::size_t most = next_batch_size(options.locking.needed);
+  std::list<ReadAhead::Listed>& listed = ahead_->listed();
+  while (listed.size() < most && !list_.descending.empty()) {
+    const bool is_value = list_.descending.back().is_value();
+    if (!is_value && !listed.empty()) break;  // it is locked when it is read, so no later key may be locked before
+    listed.push_back({nullptr, std::move(list_.descending.back())});
+    list_.descending.pop_back();
+    if (!is_value) break;
+  }
+  list_.taken += listed.size();
+  cursor_.reset();
+  return ahead_->fetch_listed(owner_.active_index, options);
+}
+
+int TableReader::announce_descending(const KeyRange& range) {
+  if (!ahead_) return 0;
+  std::list<ReadAhead::Listed>& listed = ahead_->listed();
+  if (listed.empty()) {
+    if (const Failure failure = fetch_descending_batch()) return session_.fail(failure);
+  }
+  if (!listed.empty()) listed.pop_front();
+  if (range.is_value()) list_.announced = range.last.key;
+  return 0;
+}
+
 int TableReader::next_listed() {
   NDB_CHECK(list_.in_batches);
   int status = list_.is_in_range ? next_in_range(form_.record[0]) : HA_ERR_END_OF_FILE;
   while (status == HA_ERR_END_OF_FILE) {
     list_.is_in_range = false;
     const Cursor::Options options = cursor_options(Extent::whole);
-    std::deque<ReadAhead::Listed>& listed = ahead_->listed();
+    std::list<ReadAhead::Listed>& listed = ahead_->listed();
     if (listed.empty() && list_.has_more) {
       if (const Failure failure = fetch_batch(options)) return session_.fail(failure);
     }

@@ -71,6 +71,7 @@ class TableReader {
 
   // ---- a list of ranges, whose rows are fetched together
   void begin_list(bool in_batches);
+  int announce_descending(const KeyRange& range);  // MariaDB will seek it; it takes the list from its end
   bool reads_list() const { return list_.in_batches; }
   range_id_t listed_range() const { return list_.range; }  // of the current row
 
@@ -80,7 +81,10 @@ class TableReader {
     bool has_more = false;     // MariaDB's ranges must not be asked again after their end
     bool is_in_range = false;  // the cursor is reading `range`
     std::size_t taken = 0;     // ranges
+    std::size_t rows = 0;      // of these
     range_id_t range = nullptr;
+    std::vector<KeyRange> descending;  // those that are not fetched yet; the next one is at the back
+    std::string announced;             // the value that the next seek() reads
   };
 
   bool is_source_of_copy() const;
@@ -94,6 +98,7 @@ class TableReader {
   int resume(uchar* record, const store::SortOrder* order, bool backwards);
   std::size_t next_batch_size(std::size_t needed) const;
   Failure fetch_batch(const Cursor::Options& options);
+  Failure fetch_descending_batch();
   int next_listed();
 
   ha_ndb& owner_;
@@ -107,7 +112,8 @@ class TableReader {
   std::string filter_;
   Caller caller_ = Caller::server;
   bool scan_begins_ = false;
-  bool may_reject_ = false;  // the last read has returned the current row, under a provisional lock
+  bool may_reject_ = false;       // the last read has returned the current row, under a provisional lock
+  bool reads_announced_ = false;  // so MariaDB wants no row beyond the cursor's value
   List list_;
 };
 

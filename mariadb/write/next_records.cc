@@ -33,7 +33,33 @@ bool preview_scan(TABLE& table, const std::function<bool()>& each) {
   return false;
 }
 
+// The column that supplies the whole key, straight from a scan of a recursion's rows in memory; or null.
+Field* key_from_recursion(const JOIN_TAB& tab) {
+  constexpr ha_rows kRowsMax = 65536;  // each preview scans them from the start
+  if (tab.ref.key_parts != 1 || tab.cache != nullptr) return nullptr;
+  Item* item = tab.ref.items[0]->real_item();
+  if (item->type() != Item::FIELD_ITEM || item->cmp_type() != INT_RESULT) return nullptr;
+  Field* field = static_cast<Item_field*>(item)->field;
+  TABLE& table = *field->table;
+  if (!stores_intermediate_result(table) || table.s->db_type() != heap_hton) return nullptr;
+  if (table.pos_in_table_list == nullptr || !table.pos_in_table_list->is_with_table_recursive_reference())
+    return nullptr;
+  const JOIN_TAB* source = table.reginfo.join_tab;
+  if (source != tab.join->join_tab + tab.join->const_tables || source + 1 != &tab) return nullptr;
+  if (table.file->inited != ::handler::RND || source->read_record.read_record_func != rr_sequential) return nullptr;
+  if (table.status != 0 || table.null_row) return nullptr;
+  table.file->info(HA_STATUS_VARIABLE);
+  return table.file->stats.records <= kRowsMax ? field : nullptr;
+}
+
 }  // namespace
+
+bool preview_recursion(const JOIN_TAB& tab, const std::function<bool(longlong)>& each) {
+  if (tab.join->thd->lex->limit_rows_examined != nullptr) return true;  // it would count the preview
+  Field* key = key_from_recursion(tab);
+  if (key == nullptr) return true;
+  return preview_scan(*key->table, [&] { return key->is_null() || each(key->val_int()); });
+}
 
 void preview_sorted(READ_RECORD& rows, const std::function<bool()>& each) {
   const std::string record(view_of(rows.record(), rows.table->s->reclength));

@@ -38,6 +38,12 @@ rows_read() {
   within 2 'BEGIN; SELECT n FROM users WHERE id = 1999 FOR UPDATE; UPDATE users SET n = n + 1 WHERE id = 1999; COMMIT'
 }
 
+@test "a transaction updates an indexed column by key in one round trip" {
+  on 1 'CREATE TABLE ranked (id INT PRIMARY KEY, k INT, KEY (k)); INSERT INTO ranked VALUES (1, 0)'
+  within 2 'BEGIN; UPDATE ranked SET k = k + 1 WHERE id = 1; COMMIT'
+  gives 2 'SELECT id FROM ranked WHERE k = 3' 1
+}
+
 @test "a page over a join reads only its own rows" {
   for order in 'o.id DESC' 'o.state'; do
     page="SELECT o.id, email FROM orders o LEFT JOIN users u ON u.id = o.user ORDER BY $order LIMIT 20"
@@ -86,6 +92,30 @@ rows_read() {
   writes_within 20 "DELETE FROM orders WHERE id IN ($keys)"
   writes_within 20 "UPDATE orders SET total = 0 WHERE user IN ($(seq -s , 200))"
   writes_within 40 "UPDATE users SET n = 1 WHERE email IN ($(seq -f "'u%g'" -s , 200))" # TEXT makes batches small
+}
+
+@test "a list of keys goes in batches also backwards, and with a LIMIT" {
+  on 1 "CREATE TABLE listed (id INT PRIMARY KEY, u INT UNIQUE, g INT, n INT, KEY (g));
+        INSERT INTO listed SELECT seq, seq, seq DIV 2, 0 FROM seq_1_to_5000; ANALYZE TABLE listed"
+  keys=$(seq -s , 3 3 600)
+  for column in id u g; do
+    for order in DESC "LIMIT 200" "DESC LIMIT 200"; do
+      within 8 "SELECT * FROM listed WHERE $column IN ($keys) ORDER BY $column $order"
+      writes_within 20 "UPDATE listed SET n = 1 WHERE $column IN ($keys) ORDER BY $column $order"
+      writes_within 20 "DELETE FROM listed WHERE $column IN ($keys) ORDER BY $column $order"
+    done
+  done
+}
+
+@test "a recursive query takes a few round trips for each level" {
+  for type in INT 'BIGINT UNSIGNED'; do
+    on 1 "CREATE OR REPLACE TABLE staff (id $type PRIMARY KEY, boss $type, KEY (boss));
+          INSERT INTO staff SELECT seq, seq DIV 8 FROM seq_1_to_20000; ANALYZE TABLE staff"
+    team="WITH RECURSIVE team AS (SELECT id FROM staff WHERE id = 9 UNION ALL SELECT s.id FROM staff s JOIN team ON s.boss = team.id)
+          SELECT count(*), sum(id) FROM team"
+    within 12 "$team"
+    gives 1 "$team" "585 2529605"
+  done
 }
 
 @test "upserts, REPLACE and IGNORE go in batches" {
