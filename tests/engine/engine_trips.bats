@@ -42,7 +42,8 @@ teardown() { close_session; }
               INSERT INTO t VALUES (3, 7); COMMIT')" = 4 ]
   gives 2 'SELECT n FROM t ORDER BY id' '3;6;7'
   on 1 'CREATE INDEX n ON t (n)'
-  [ "$(trips 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; COMMIT')" = 3 ]
+  [ "$(trips 'BEGIN; UPDATE t SET n = n + 1 WHERE id = 1; COMMIT')" = 2 ]
+  [ "$(trips 'BEGIN; SELECT n FROM t WHERE id = 1 FOR UPDATE; UPDATE t SET n = n + 1 WHERE id = 1; COMMIT')" = 3 ]
 }
 
 @test "an update by key with constants takes one round trip, and answers as InnoDB does" {
