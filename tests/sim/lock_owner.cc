@@ -2,6 +2,7 @@
 
 #include "alteration.h"
 #include "base/text.h"
+#include "meta/apply/apply_rules.h"
 #include "meta/names.h"
 
 namespace ndb::simtest {
@@ -76,6 +77,9 @@ void LockOwner::advance(client::ClientMachine& m) {
     case Stage::filling_copy:
       if (answer_) *answer_ == Error::ok ? fill_copy(m) : unlock();
       return;
+    case Stage::copying_partner:
+      if (answer_) *answer_ == Error::ok ? exchange() : unlock();
+      return;
     case Stage::exchanging:
       return answer_ || now_ >= until_ ? unlock() : void();
   }
@@ -90,6 +94,8 @@ void LockOwner::lock(client::ClientMachine& m) {
   std::vector tables{locked_};
   rewrites_ = locked_.mode == meta::TableLockMode::write && chooses_rewrite();
   if (rewrites_) tables.push_back({locked_.name, meta::TableLockMode::alter});
+  partner_ = locked_.mode == meta::TableLockMode::alter ? choose_partner() : "";
+  if (!partner_.empty()) tables.insert(tables.begin(), {partner_, meta::TableLockMode::alter});
   request_.emplace(id_, std::move(tables));
   enter(Stage::locking, within_ms(prng_.chance(0.1) ? 10 : 6000));
 }
@@ -169,7 +175,7 @@ void LockOwner::find_copy(client::ClientMachine& m) {
 // No part waits for the disks.
 void LockOwner::fill_copy(client::ClientMachine& m) {
   if (m.catalog()->table(copy_->id) == nullptr || prng_.chance(0.02)) return unlock();
-  if (rows_.empty()) return exchange();
+  if (rows_.empty()) return partner_.empty() ? exchange() : copy_partner(m);
   const store::RowShape shape = *store::RowShape::make(*copy_);
   const client::Handle h = m.open();
   for (std::uint64_t n = prng_.between(1, 30); n > 0 && !rows_.empty(); n--) {
@@ -187,10 +193,19 @@ void LockOwner::answered(Time, const client::RequestResult& r, client::ClientMac
   m.release(r.handle);
 }
 
+void LockOwner::copy_partner(client::ClientMachine& m) {
+  result_ = meta::rules::as_defined(*m.catalog()->table(partner_));
+  meta::Table copy = result_;
+  copy.name = copy_name(result_);
+  enter(Stage::copying_partner);
+  order("ndb create table", {}, copy, [](Error) {});
+}
+
 // Sometimes the lock ends while the exchange is under way.
 void LockOwner::exchange() {
   enter(Stage::exchanging, prng_.chance(0.15) ? within_ms(100) : kNever);
-  order("ndb exchange table", {{"from", table_->name}}, result_, [this, old = table_, copy = copy_](Error e) {
+  const std::string& first = partner_.empty() ? table_->name : partner_;
+  order("ndb exchange table", {{"from", first}}, result_, [this, old = table_, copy = copy_](Error e) {
     exchanges_ += e == Error::ok;
     const auto c = current_catalog(run_);
     if (!c) return;

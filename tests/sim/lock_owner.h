@@ -1,6 +1,7 @@
 // A client that locks one table after the other and reads it twice. Under TableLockMode::alter it then fills a copy,
 // and has the table exchanged for it, as an SQL server does. It does not look whether it still has its lock.
 // Instead of a copy, it may rewrite the table in place: one transaction writes an interim row, and another removes it.
+// The table may also be the companion of an empty table, as in EXCHANGE PARTITION.
 //
 // Laws: the two readings agree if the lock has lasted; the answer to an exchange says what has become of the table.
 #pragma once
@@ -44,6 +45,7 @@ class LockOwner : public sim::Actor {
   virtual meta::Table redefine(const meta::Table& old) = 0;
   virtual std::string convert(const meta::Table& old, const meta::Table& copy, Bytes image) = 0;
   virtual bool chooses_rewrite() { return false; }
+  virtual std::string choose_partner() { return {}; }  // that empty table; empty = none
   virtual std::string interim_row(const meta::Table&) { return {}; }
   virtual void has_rewritten() {}  // under a lock that has lasted
   virtual void granted(meta::TableLockId) {}
@@ -65,6 +67,7 @@ class LockOwner : public sim::Actor {
     creating_copy,
     finding_copy,
     filling_copy,
+    copying_partner,
     exchanging,
     unlocking
   };
@@ -78,6 +81,7 @@ class LockOwner : public sim::Actor {
   void create_copy();
   void find_copy(client::ClientMachine& m);
   void fill_copy(client::ClientMachine& m);
+  void copy_partner(client::ClientMachine& m);
   void exchange();
   void unlock();
   void order(std::string command, text::Keys keys, const meta::Table& t, std::function<void(Error)> check);
@@ -93,7 +97,7 @@ class LockOwner : public sim::Actor {
   TableScan scan_;
   std::set<std::string> rows_;   // that the copy still lacks
   std::optional<Error> answer_;  // to the last order or write
-  std::string interim_row_;
+  std::string interim_row_, partner_;
   bool keeps_lock_ = false, rewrites_ = false;
   std::uint64_t exchanges_ = 0;
 };

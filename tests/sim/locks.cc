@@ -1,5 +1,6 @@
 // The workload `locks`: clients read and write rows of their own, while others lock the table in all modes and replace
-// it by copies (lock_owner.h). Owners are killed and frozen, tables are moved, and nodes die. Laws (I19):
+// it by copies (lock_owner.h). Some copies build a full-text index, and some runs truncate the table. Owners are killed
+// and frozen, tables are moved, and nodes die. Laws (I19):
 //   * while a granted lock lasts, no other client commits a write; in the mode `write`, none reads
 //   * every read, by a client, by an owner and in the end, finds the rows as they were acknowledged
 //   * a snapshot shows all rows of a copy or fails, and shows no interim row of a rewrite that succeeds (I15)
@@ -27,7 +28,8 @@ constexpr std::int64_t kShift = 1'000'000;
 std::int64_t generation_of(const meta::Table& t) { return std::stoll(t.columns[1].name.substr(1)); }
 
 std::string image_of(const meta::Table& t, std::int64_t id, std::int64_t value) {
-  const std::vector values{Value::of_int(id), Value::of_int(value + generation_of(t) * kShift)};
+  const std::string word = fmt::format("word{}", value & 3);
+  const std::vector values{Value::of_int(id), Value::of_int(value + generation_of(t) * kShift), Value::of_bytes(word)};
   Writer image;
   NDB_CHECK(store::RowShape::make(t)->encode(values, image) == Error::ok);
   return std::string(image.view());
@@ -51,6 +53,7 @@ struct Model {
   std::uint64_t acked = 0;
   StayingRows staying{};
   std::set<std::int64_t> rewritten{};  // the interim rows of the rewrites that have succeeded; their ids are negative
+  bool may_be_truncated = false;       // from then on, only older snapshots must show every row
 
   SnapshotReader::Law law_of_snapshots() {
     SnapshotReader::Law law = staying.law();
@@ -62,6 +65,7 @@ struct Model {
   }
   void expect(std::int64_t id, std::int64_t found) {
     if (id < 0 && !rewritten.contains(id)) return;
+    if (found == kNoRow && may_be_truncated) return;
     if (found != rows[id].acked && !rows[id].in_doubt.contains(found))
       run.world.fail(fmt::format("row {} has {}, not {}", id, found, rows[id].acked));
   }
@@ -150,6 +154,7 @@ class TableUser : public sim::Actor {
       Model::Row& row = model_.rows[id];
       if (state != wire::TxnState::unknown) row.in_doubt.erase(row.in_doubt.find(value));
       if (state == wire::TxnState::committed) row.acked = value, model_.acked++;
+      if (model_.may_be_truncated) continue;
       if (row.acked != kNoRow && !row.in_doubt.contains(kNoRow)) model_.staying.written(id);
     }
     m.release(std::exchange(handle_, client::kNoHandle));
@@ -186,6 +191,8 @@ class Owner : public LockOwner {
     meta::Column& c = t.columns[1];
     c.name = fmt::format("v{}", generation_of(old) + 1);
     c.type = c.type == meta::Type::integer ? meta::Type::bigint : meta::Type::integer;
+    t.fulltext.clear();
+    if (prng_.chance(0.4)) t.fulltext.push_back({"words", {2}});
     return t;
   }
   std::string convert(const meta::Table& old, const meta::Table& copy, Bytes image) override {
@@ -193,6 +200,7 @@ class Owner : public LockOwner {
     return image_of(copy, id, value);
   }
   bool chooses_rewrite() override { return prng_.chance(0.7); }
+  std::string choose_partner() override { return prng_.chance(0.3) ? "partner" : ""; }
   std::string interim_row(const meta::Table& t) override {
     interim_id_ = -++model_.last_value;
     return image_of(t, interim_id_, model_.last_value);
@@ -220,6 +228,21 @@ void strike_owners(ClusterRun& run, const std::deque<Owner>& owners, std::uint64
   }
   run.world.kill(p, run.prng.chance(0.2));
   run.world.after(lasts / 4, [&run, p] { run.world.start(p); });
+}
+
+// Once, at the first moment without a lock or a job.
+void truncate_table(Model& model) {
+  ClusterRun& run = model.run;
+  if (run.quiet) return;
+  const auto c = run.cluster.newest();
+  if (!c->locks.empty() || c->current_job() != nullptr)
+    return run.world.after(20 * kMillisecond, [&model] { truncate_table(model); });
+  model.may_be_truncated = true;
+  for (const auto& [id, row] : model.rows) model.staying.may_go(id);
+  const auto remark = [&run](const text::Answer& r) {
+    run.world.remark(fmt::format("truncate: {}", r.value("result")));
+  };
+  run.cluster.op().order({"ndb alter table", {{"name", "t"}}, R"({"change":"truncate"})", true, remark, {}});
 }
 
 // The only fault: a data node dies just before a lock or under it, and comes back.
@@ -269,7 +292,7 @@ void check_end(Model& model, std::uint64_t exchanges) {
   run.cluster.await_health(kRecoveryLimit);
   const auto c = run.cluster.newest();
   const meta::Table& t = *c->table("t");
-  if (c->tables.size() != 1 + t.hidden().size()) return run.world.fail("a copy is left");
+  if (c->tables.size() != 2 + t.hidden().size()) return run.world.fail("a copy is left");
   if (generation_of(t) < static_cast<std::int64_t>(exchanges)) return run.world.fail("an exchange is lost");
   if ((t.columns[1].type == meta::Type::integer) != (generation_of(t) % 2 == 0))
     return run.world.fail("the table has half a definition");
@@ -280,7 +303,7 @@ void check_end(Model& model, std::uint64_t exchanges) {
   run.world.kill(p, false);
   model.expect_all(t, reader.scan.rows);
   for (const auto& [id, table] : c->tables) {
-    if (run.cluster.check_rows(table->name) != reader.scan.rows.size())
+    if (table->name != "partner" && run.cluster.check_rows(table->name) != reader.scan.rows.size())
       run.world.fail("a scan finds other rows than " + table->name + " has");
   }
 }
@@ -293,10 +316,13 @@ Verdict run_locks(std::uint64_t seed) {
   if (!run.cluster.start(kStartLimit)) return run.verdict("");
   const std::string index = run.prng.chance(0.4) ? ", UNIQUE u (v0)" : "";
   meta::Table table =
-      sql::parse_create_table("CREATE TABLE t (id INT PRIMARY KEY, v0 INT NOT NULL" + index + ")")->table;
+      sql::parse_create_table("CREATE TABLE t (id INT PRIMARY KEY, v0 INT NOT NULL, word VARCHAR(9)" + index + ")")
+          ->table;
   table.on_disk = run.cluster.settings().disk_tables;
   run.redefines_table = true;
-  if (!run.ask("ndb create table", {}, definition_json(table)).ok()) run.world.fail("cannot create the table");
+  for (const meta::Table& t : {table, sql::parse_create_table("CREATE TABLE partner (id INT PRIMARY KEY)")->table}) {
+    if (!run.ask("ndb create table", {}, definition_json(t)).ok()) run.world.fail("cannot create table " + t.name);
+  }
 
   std::deque<table_locks::TableUser> users;
   for (std::int64_t i = 0; i < 3; i++) {
@@ -318,6 +344,9 @@ Verdict run_locks(std::uint64_t seed) {
   Management management(run, Management::Kind::drain, {"t", "t", copy_name(table)});
   if (run.prng.chance(0.6)) management.begin();
   if (run.prng.chance(0.7)) table_locks::strike_owners(run, owners, run.prng.between(500, 4000));
+  if (seed % 8 == 2)
+    run.world.after(static_cast<Time>(run.prng.below(3000)) * kMillisecond,
+                    [&model] { table_locks::truncate_table(model); });
   run.faults(draw_length(run.prng), model.durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
   management.end();
   run.calm([&] {

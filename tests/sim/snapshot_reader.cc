@@ -4,8 +4,28 @@
 
 #include "base/text.h"
 #include "store/filter.h"
+#include "txn/commit/operation_input.h"
 
 namespace ndb::simtest {
+namespace {
+
+// In all hidden tables. REQUIRES: no indexed text is stored in parts.
+std::vector<client::DerivedRow> rows_derived_from(const client::TableRules& rules, Bytes image) {
+  std::vector<client::DerivedRow> rows = rules.derive(image);
+  client::Derivation words;
+  for (const client::WordRows& index : rules.words) index.change(rules.shape, {}, image, {}, words);
+  Bytes operations = words.inserts.view(), key, payload;
+  for (wire::Operation op{}; txn::next_operation(operations, &op, &key, &payload);) {
+    client::DerivedRow& row = rows.emplace_back();
+    row.name.table = op.table;
+    row.name.hash = op.hash;
+    row.name.key = key;
+    row.image = payload;
+  }
+  return rows;
+}
+
+}  // namespace
 
 SnapshotReader::SnapshotReader(ClusterRun& run, Law law, std::uint64_t number)
     : run_(run), law_(std::move(law)), prng_(run.world.seed() ^ (0x736e6170u + number)) {
@@ -180,7 +200,7 @@ std::string SnapshotReader::broken(const Reading& r) {
     expected_[r.table] = found;
     for (const std::string& image : found) {
       keys_[r.table].insert(rules_->name_of(image));
-      for (const client::DerivedRow& row : rules_->derive(image)) {
+      for (const client::DerivedRow& row : rows_derived_from(*rules_, image)) {
         expected_[row.name.table].insert(row.image);
         keys_[row.name.table].insert(row.name);
       }

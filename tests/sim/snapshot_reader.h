@@ -2,7 +2,7 @@
 // Some snapshots wait for a change of `t`, and then read the table and the indexes that have its name now.
 // Laws (I15):
 //   * a scan, a filtered scan, a count, ranges of the ordered indexes and reads by key all show the same rows
-//   * unique indexes and copies, scanned and read by key, hold exactly what follows from those rows
+//   * unique and full-text indexes and copies, scanned and read by key, hold exactly what follows from those rows
 //   * the workload's own law holds for those rows
 //   * every failure is temporary, and in the quiet a snapshot succeeds
 #pragma once
