@@ -80,6 +80,19 @@ TEST_CASE("only read locks are shared between owners, and no table has two copie
   CHECK(s.ok(second).changed == conflicts);
 }
 
+TEST_CASE("a rewrite may lock a table before its owner creates it") {
+  Locks s;
+  const LockTables early{kLock, kOwner, {{"new", Mode::alter}, {"new", Mode::write}}};
+  s.refused(Error::no_such_table, early);
+  s.ok(RaiseLevel{kLevelWithEarlyLocks});
+  s.refused(Error::no_such_table, LockTables{kLock, kOwner, {{"new", GENERATE(Mode::alter, Mode::write)}}});
+  s.ok(early);
+  s.refused(Error::schema_busy, s.create("new"));
+  CHECK(s.under_lock(s.create("new")).changed);
+  s.ok(UnlockTables{kLock, kOwner});
+  CHECK(s.c.table("new") != nullptr);
+}
+
 TEST_CASE("a late proposal does not bring a lock back") {
   Locks s;
   const LockTables lock{kLock, kOwner, {{"t", Mode::write}}};
