@@ -16,6 +16,8 @@ PHYSICAL = re.compile(r"(?i)\b(cardinality|(table_)?rows|avg_row_length|(max_)?(
                       r"|(create|update|check)_time|created|modified|last_altered|index_type|nodegroup)\b")
 OWN_DATABASES = {b"ndbinfo", b"main"}
 COUNTER = re.compile(rb" AUTO_INCREMENT=\d+")
+DIRECTORY = re.compile(rb" (DATA|INDEX) DIRECTORY ?= ?'[^']*'")
+TABLE_STATUS = ["name", "engine", "version", "row_format", "rows", "avg_row_length"]  # its first columns
 
 
 def tables_read(sql: str) -> list[str]:
@@ -51,14 +53,19 @@ def why_internal(sql: str, innodb: Answer, ndb: Answer) -> str | None:
     return None
 
 
+def is_table_status(answer: Answer) -> bool:
+    """A procedure has shown that, and nothing else."""
+    return answer.names[:len(TABLE_STATUS)] == TABLE_STATUS and answer.sizes[1:] == [0]
+
+
 def comparable_rows(sql: str, answer: Answer) -> list[Row]:
-    """Without the engine's own databases and notes, the reserved AUTO_INCREMENT numbers, and the positions in a scan."""
+    """Without the engine's own databases, notes and folders, the reserved AUTO_INCREMENT numbers, and the positions in a scan."""
     if not CATALOG.search(sql):
         return answer.rows
     if answer.names == ["level", "code", "message"]:
         return [(level, code, re.sub(rb"(?i)\brow \d+", b"row", message or b"")) for level, code, message in answer.rows
                 if code != b"1003" and not re.search(rb"InnoDB|\bNDB", message or b"")]  # 1003 is a plan
     if answer.names == ["table", "create table"]:
-        return [(name, COUNTER.sub(b"", text or b"")) for name, text in answer.rows]
+        return [(name, DIRECTORY.sub(b"", COUNTER.sub(b"", text or b""))) for name, text in answer.rows]
     return [row for row in answer.rows
             if not any(value in OWN_DATABASES and re.search("schema|database", name) for name, value in zip(answer.names, row))]

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from itertools import islice
 
 from .choices import Ask, Choices
-from .descriptions import CATALOG, PHYSICAL, comparable_rows, reads_only_server, why_internal
+from .descriptions import CATALOG, PHYSICAL, comparable_rows, is_table_status, reads_only_server, why_internal
 from .query import Query, outermost, plain, split, unquoted
 from .servers import Answer, Row
 
@@ -75,7 +75,9 @@ def why_open(sql: str, innodb: Answer, ndb: Answer, ask: Ask) -> str | None:
         return reason
     if len(innodb.names) != len(ndb.names) or re.match(r"(?i)execute\b|handler\b", query.sql):
         return None
-    if len(innodb.sizes) > 1:
+    if is_table_status(innodb) and is_table_status(ndb):
+        query = Query("SHOW TABLE STATUS")
+    elif len(innodb.sizes) > 1:
         return why_program_open(query.sql, innodb, ndb, ask)
     columns = open_columns(query, innodb)
 

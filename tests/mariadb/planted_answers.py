@@ -72,6 +72,8 @@ QUERIES = [
 # A statement after which a description is shown, that description, and a harmless and a wrong replacement in it.
 DESCRIPTIONS = [
     ("DO 0", "SHOW CREATE TABLE n", (b"=7", b"=33"), (b"NOT NULL", b"NULL")),
+    ("DO 0", "SHOW CREATE TABLE n", (b"=7", b"=7 DATA DIRECTORY='/a'"), (b"=7", b"=7 COMMENT='/a'")),
+    ("DO 0", "BEGIN NOT ATOMIC SHOW TABLE STATUS; END", (b"Dynamic", b"Fixed"), (b"latin1", b"latin2")),
     ("INSERT IGNORE INTO n VALUES (1, 1e20)", "SHOW WARNINGS", (b"row 1", b"row 2"), (b"'k'", b"'id'")),
 ]
 
