@@ -7,6 +7,7 @@
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
+#include "lateral_tables.h"
 
 namespace ndb::mariadb {
 
@@ -151,6 +152,7 @@ class GuardedHandler final : public ha_ndb {
   }
 
   int info(uint flags) override {
+    if (flags == (HA_STATUS_VARIABLE | HA_STATUS_NO_LOCK)) guarded([&] { avoid_stale_lateral_table(*table); });
     return guarded([&] { return ha_ndb::info(flags); }, kReported);
   }
   ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range* pages) override {

@@ -27,3 +27,13 @@ INSERT INTO t SELECT ${rows} FROM JSON_TABLE('[1, 2, 3, 2, 9]', '$[*]' COLUMNS (
   ON DUPLICATE KEY UPDATE t.n = t.n + VALUES(n);
 REPLACE INTO t SELECT ${rows} FROM JSON_TABLE('[21, 22, 23, 22]', '$[*]' COLUMNS (id INT PATH '$', n FOR ORDINALITY)) j;
 --end
+
+--case a grouped derived table behind a nested outer join without a match
+CREATE TABLE a (id INT PRIMARY KEY, k INT); INSERT INTO a SELECT seq, seq FROM seq_1_to_6;
+CREATE TABLE b (id INT PRIMARY KEY, k INT); INSERT INTO b VALUES (1, 1), (4, 4);
+CREATE TABLE c (id INT PRIMARY KEY, k INT, KEY (k)); INSERT INTO c SELECT seq, seq % 300 FROM seq_1_to_900;
+DO (SELECT sum(table_rows) FROM information_schema.tables WHERE table_schema = database());
+-- InnoDB would lose the rows, too.
+SET optimizer_switch = if(@@default_storage_engine = 'InnoDB', 'split_materialized=off', 'default');
+SELECT STRAIGHT_JOIN DISTINCT a.id, b.k, g.n FROM a LEFT JOIN (b JOIN c ON c.k = b.k) ON b.id = a.k
+  JOIN (SELECT k, count(*) n FROM c GROUP BY k) g ON g.k = a.k ORDER BY 1;
