@@ -280,7 +280,7 @@ const meta::FullTextIndex* former_fulltext(const Original& original, std::string
   return nullptr;
 }
 
-// One that stays keeps its rules, whatever InnoDB's variables say by now. InnoDB has one list of stop words for a table.
+// One that stays keeps its rules, whatever InnoDB's variables say by now. A table's indexes share stop words.
 Failure add_fulltext(const std::string& name, const std::vector<meta::OrderedIndex::Part>& parts,
                      const Original* original, meta::Table* t) {
   const meta::FullTextIndex* former = original != nullptr ? former_fulltext(*original, name) : nullptr;

@@ -1,4 +1,4 @@
-// InnoDB's tables of stop words. A new full-text index gets a copy of the words, because all clients must agree on them.
+// InnoDB's tables of stop words. A new full-text index copies the words, because all clients must agree on them.
 #pragma once
 #include "server.h"
 

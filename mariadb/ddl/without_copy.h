@@ -1,4 +1,4 @@
-// MariaDB cannot copy a table below feature level 10, or beside some changes of keys (key_columns.h). The cluster then makes
+// MariaDB cannot copy a table below feature level 10, or if key_columns.h cannot permit it. The cluster then makes
 // the change online if that gives the copy's result for the table's rows, since release 1.1 has accepted such changes.
 #pragma once
 #include "server.h"
