@@ -11,6 +11,7 @@ using State = Verdict::State;
 
 constexpr Time kLongestAttempt = 32 * kSecond;
 constexpr Time kYieldFor = 20 * kMillisecond;
+constexpr Time kCycleIsCertain = 300 * kMillisecond;  // a member reports its blockers a little late
 constexpr Time kSilenceIsObstacle = 3 * kSecond;
 
 bool needs_members(const Claim& claim) { return std::ranges::any_of(claim.resources, &Resource::needs_members); }
@@ -144,8 +145,10 @@ void LockManager::decide(Time now, Version version, const std::map<std::string, 
     if (entry.stage == Stage::gathering || entry.stage == Stage::yielding) gather(now, ticket);
   }
   for (const Ticket ticket : std::vector(undecided_.rbegin(), undecided_.rend())) {
-    const Entry& entry = entries_.at(ticket);
-    if (entry.owner.claimant == kJobs || !is_in_cycle(entry)) continue;
+    Entry& entry = entries_.at(ticket);
+    const bool is_suspect = entry.owner.claimant != kJobs && is_in_cycle(entry);
+    entry.in_cycle_since = is_suspect ? std::min(entry.in_cycle_since, now) : kNever;
+    if (!is_suspect || now - entry.in_cycle_since < kCycleIsCertain) continue;
     NDB_PROBE("servers.claim_closes_cycle");
     end(ticket, {0, State::refused, Error::deadlock});
   }
@@ -186,6 +189,10 @@ void LockManager::gather(Time now, Ticket ticket) {
     }
     for (const Blocker& blocker : member.blockers) {
       if (std::ranges::count(entry.claim.resources, blocker.lock) == 0) continue;
+      if (queues_.is_wanted_by({lease, blocker.connection}, blocker.lock)) {  // the member's next report leaves it out
+        silent = &member;
+        continue;
+      }
       entry.awaited.push_back({lease, blocker.connection});
       if (blocker.waits_for != 0) entry.awaited.push_back({lease, blocker.waits_for});
     }

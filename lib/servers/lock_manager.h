@@ -46,6 +46,7 @@ class LockManager {
     Stage stage = Stage::queued;
     Time since = 0;  // of the stage
     Time patience = kSecond;
+    Time in_cycle_since = kNever;
     std::uint64_t round = 0;
     Verdict verdict{};
     std::vector<Owner> awaited{};

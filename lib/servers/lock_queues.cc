@@ -35,6 +35,12 @@ void LockQueues::remove(Ticket ticket) {
   requests_.erase(ticket);
 }
 
+bool LockQueues::is_wanted_by(const Owner& owner, const Resource& resource) const {
+  const auto queue = queues_.find(key_of(resource));
+  if (queue == queues_.end()) return false;
+  return std::ranges::any_of(queue->second, [&](Ticket t) { return requests_.at(t).owner == owner; });
+}
+
 // Those that wait in front of it may be waiting for its owner.
 bool LockQueues::is_upgrade(const Request& request) const {
   const auto is_own = [&](Ticket t) { return requests_.at(t).is_admitted && requests_.at(t).owner == request.owner; };

@@ -26,6 +26,7 @@ class LockQueues {
   // The owners that it has to wait for; those that are admitted come first.
   std::vector<Owner> rivals(Ticket ticket) const;
   bool is_wanted(const Resource& resource) const { return queues_.contains(key_of(resource)); }
+  bool is_wanted_by(const Owner& owner, const Resource& resource) const;
 
  private:
   using Key = std::tuple<Space, std::string, std::string>;

@@ -119,6 +119,17 @@ TEST_CASE("the claim that closes a cycle is refused, also if the cycle passes th
     o.blockers[1] = {{b, 15, 10}};
   }
   const ClaimId first = o.ask(1, {a}), second = o.ask(2, {b});
+  o.now += kSecond / 2;
   CHECK(o.state(first) == State::blocked);
   CHECK(o.verdicts[second].error == Error::deadlock);
+}
+
+TEST_CASE("a blocker that has since claimed the table itself makes no cycle") {
+  Office o;
+  o.blockers[2] = {{table("t"), 20}};
+  const ClaimId first = o.ask(1, {table("t")}), second = o.ask(2, {table("t")});
+  o.now += kSecond / 2;
+  CHECK(o.state(second) == State::blocked);
+  o.blockers.clear();
+  CHECK(o.state(first) == State::granted);
 }
