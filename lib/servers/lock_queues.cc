@@ -51,12 +51,19 @@ bool LockQueues::is_upgrade(const Request& request) const {
 std::vector<Owner> LockQueues::rivals(Ticket ticket) const {
   const Request& request = requests_.at(ticket);
   const bool overtakes = is_upgrade(request);
+  // As in MariaDB, a change that waits for a backup's lock keeps nobody else waiting.
+  const Key right = key_of(Resource::right_to_change());
+  const auto is_backup = [&](Ticket t) {
+    return requests_.at(t).is_admitted && requests_.at(t).modes.at(right) == Mode::shared;
+  };
+  const bool has_backup = queues_.contains(right) && std::ranges::any_of(queues_.at(right), is_backup);
   std::set<Owner> holders, waiters;
   for (const auto& [key, mode] : request.modes) {
     for (const Ticket other : queues_.at(key)) {
       const Request& rival = requests_.at(other);
       if (rival.owner == request.owner || are_compatible(mode, rival.modes.at(key))) continue;
       if (rival.is_admitted) holders.insert(rival.owner);
+      if (has_backup && rival.modes.contains(right)) continue;
       if (!rival.is_admitted && other < ticket && !overtakes) waiters.insert(rival.owner);
     }
   }

@@ -1,5 +1,5 @@
-// The workloads `servers` and `many_servers`: the membership of SQL servers, with the laws of model_server.h. In the end,
-// every wait has ended, and each server has exactly one lease.
+// The workloads `servers` and `many_servers`: the membership of SQL servers, with the laws of model_server.h. In the
+// end, every wait has ended, and each server has exactly one lease.
 #include "alteration.h"
 #include "model_server.h"
 

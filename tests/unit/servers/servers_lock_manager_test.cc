@@ -78,6 +78,16 @@ TEST_CASE("readers share a table, but do not overtake a writer; an owner's secon
   CHECK(o.state(o.ask(1, {table("t")})) == State::granted);
 }
 
+TEST_CASE("readers and backups overtake a change that waits for a backup") {
+  Office o;
+  Resource definitions = Resource::right_to_change();
+  definitions.mode = Mode::shared;
+  CHECK(o.state(o.ask(1, {definitions})) == State::granted);
+  CHECK(o.state(o.ask(2, {table("t"), Resource::right_to_change()})) == State::blocked);
+  CHECK(o.state(o.ask(3, {table("t", Mode::shared)})) == State::granted);
+  CHECK(o.state(o.ask(3, {definitions})) == State::granted);
+}
+
 TEST_CASE("a blocked claim names its blocker, lets go everywhere, and returns with more patience") {
   Office o;
   o.blockers[2] = {{table("t"), 25}};
