@@ -4,9 +4,12 @@
 #include "client/own_node_id.h"
 #include "dictionary.h"
 #include "guard.h"
+#include "identity.h"
+#include "membership.h"
 #include "meta/features.h"
 #include "os/credentials.h"
 #include "os/files.h"
+#include "session.h"
 #include "settings.h"
 #include "statement_timeout.h"
 #include "table_locks.h"
@@ -20,8 +23,10 @@ constexpr Time kNodePatience = 10 * kSecond;  // of an operation whose data node
 constexpr Time kRetryPause = 250 * kMillisecond;
 
 void name_present_user(wire::SqlUser& user) {
-  const THD* thd = current_thd;
+  THD* thd = current_thd;
   if (thd == nullptr) return;
+  const Session* session = Session::existing(thd);
+  user.fence = session != nullptr ? session->fence() : wire::Fence{};
   const Security_context& login = thd->main_security_ctx;
   user.connection = thd->thread_id;
   user.account = login.user == nullptr ? "" : login.user;
@@ -37,6 +42,7 @@ Time internal_lock_wait_timeout() {
 bool is_session_interrupted() {
   const THD* thd = current_thd;
   if (thd == nullptr) return false;
+  if (membership().ends_waits_of(*thd)) return true;
   return thd->killed >= KILL_BAD_DATA || has_timed_out_in_commit(*thd);
 }
 
@@ -49,10 +55,24 @@ void serve_sessions(client::Cluster& cluster) {
       [](bool begins) { begins ? thd_wait_begin(nullptr, THD_WAIT_ROW_LOCK) : thd_wait_end(nullptr); });
 }
 
+// The data nodes that the server remembers stand in for the management servers, unless another cluster has their
+// addresses by now.
+Result<std::shared_ptr<client::Cluster>> find_cluster() {
+  const std::string servers = connectstring_with_node_id();
+  const ClusterMemory memory = recall_cluster();
+  if (const auto parsed = admin::find_connectstring(servers); parsed && !memory.data_nodes.empty()) {
+    client::ClientOptions options = admin::client_options(*parsed);
+    options.node_patience = kNodePatience;
+    for (const auto& [host, port] : memory.data_nodes) options.data_nodes.push_back({host, port});
+    const Time timeout = kConnectTimeout * (std::ssize(options.management) + 1);
+    auto cluster = client::Cluster::connect(std::move(options), admin::loop_host(), timeout);
+    if (cluster && (*cluster)->catalog()->cluster_id == memory.cluster) return cluster;
+  }
+  return admin::connect_cluster(servers, kConnectTimeout, kNodePatience);
+}
+
 Result<std::shared_ptr<client::Cluster>> open_connection() {
-  std::string servers = settings::connectstring();
-  if (settings::node_id() != 0) servers += fmt::format(",nodeid={}", settings::node_id());
-  auto cluster = admin::connect_cluster(servers, kConnectTimeout, kNodePatience);
+  auto cluster = find_cluster();
   if (!cluster) return cluster;
   const Failure refusal =
       client::blame_node_id({Error::unreachable, {}}, (*cluster)->catalog().get(), (*cluster)->options().node);
@@ -61,14 +81,8 @@ Result<std::shared_ptr<client::Cluster>> open_connection() {
   return cluster;
 }
 
-// The new connection starts with the other's catalog, so it needs no management server and does not wait.
 Result<std::shared_ptr<client::Cluster>> clone_connection(const client::Cluster& other) {
-  const client::ClientOptions fresh = admin::client_options({});
-  client::ClientOptions options = other.options();
-  options.session = fresh.session;
-  options.seed = fresh.seed;
-  options.catalog = other.catalog();
-  auto cluster = client::Cluster::connect(std::move(options), admin::loop_host());
+  auto cluster = client::Cluster::connect(options_for_clone(other), admin::loop_host());
   if (cluster) serve_sessions(**cluster);
   return cluster;
 }
@@ -87,6 +101,20 @@ bool is_broken(const client::Cluster& cluster) {
 }
 
 }  // namespace
+
+std::string connectstring_with_node_id() {
+  if (settings::node_id() == 0) return settings::connectstring();
+  return fmt::format("{},nodeid={}", settings::connectstring(), settings::node_id());
+}
+
+client::ClientOptions options_for_clone(const client::Cluster& other) {
+  const client::ClientOptions fresh = admin::client_options({});
+  client::ClientOptions options = other.options();
+  options.session = fresh.session;
+  options.seed = fresh.seed;
+  options.catalog = other.catalog();
+  return options;
+}
 
 Connections& connections() {
   static Connections instance;
@@ -237,6 +265,7 @@ void Connections::keep_contact() {
   if (size_ == 0 || !replace_broken()) return;
   const bool answered = dictionary().refresh(os::monotonic_now());
   if (answered) tend_table_locks();
+  if (const auto catalog = dictionary().catalog()) remember_cluster(**catalog, membership().number());
   if (answered || in_contact()) note_contact(answered ? "" : "the cluster does not answer");
 }
 
@@ -245,7 +274,7 @@ void Connections::run() {
   const Time beat = std::clamp(settings::definition_lease() / 3, 20 * kMillisecond, kRetryPause);
   do {
     contain([this] { keep_contact(); });
-  } while (pause(in_contact() ? beat : kRetryPause));
+  } while (pause(in_contact() && membership().polls() ? beat : kRetryPause));
   my_thread_end();
 }
 

@@ -65,4 +65,8 @@ class Connections {
 
 Connections& connections();
 
+std::string connectstring_with_node_id();
+// Such a connection starts with the other's catalog, so it needs no management server and does not wait.
+client::ClientOptions options_for_clone(const client::Cluster& other);
+
 }  // namespace ndb::mariadb

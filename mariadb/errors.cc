@@ -1,6 +1,7 @@
 #include "errors.h"
 
 #include "client/remedy.h"
+#include "membership.h"
 #include "repetition.h"
 #include "statement_timeout.h"
 
@@ -89,6 +90,9 @@ bool ends_snapshot(Error e) {
 
 int report(THD* thd, const Failure& failure) {
   if (thd->is_error()) return kReported;
+  const bool may_be_interrupted = failure.error == Error::cancelled || failure.error == Error::lock_wait_timeout;
+  if (may_be_interrupted && thd->killed == NOT_KILLED && membership().ends_waits_of(*thd))
+    return report(thd, {Error::unreachable, "this server " + membership().trouble()});
   const std::string sentence = failure.sentence();
   if (const uint code = number_with_own_sentence(failure.error))
     return my_message(code, sentence.c_str(), MYF(0)), kReported;
@@ -131,7 +135,8 @@ int report(THD* thd, const Failure& failure) {
 }
 
 int report_change(THD* thd, const Failure& failure) {
-  if (!is_temporary(failure.error) || failure.error == Error::unreachable) return report(thd, failure);
+  if (!is_temporary(failure.error) || failure.error == Error::unreachable || failure.error == Error::deadlock)
+    return report(thd, failure);
   return report(thd, {Error::timed_out, failure.sentence()});
 }
 

@@ -1,5 +1,6 @@
 // What the handler can do, how it opens a table, and how statements begin and end.
 #include "discovery.h"
+#include "early_lock.h"
 #include "errors.h"
 #include "ha_ndb.h"
 #include "local_tables.h"
@@ -78,9 +79,11 @@ int ha_ndb::open(const char*, int, uint) {
   dictionary().renew(ha_thd());
   Failure failure = bind();
   if (!failure && !await_other_servers({})) failure = bind();
-  if (failure.error == Error::version_moved || failure.error == Error::no_such_table)
-    return LocalAlteration::forbids_discovery(ha_thd(), *table_share) ? fail({Error::no_such_table, {}})
-                                                                      : HA_ERR_TABLE_DEF_CHANGED;
+  if (failure.error == Error::version_moved || failure.error == Error::no_such_table) {
+    if (LocalAlteration::forbids_discovery(ha_thd(), *table_share)) return fail({Error::no_such_table, {}});
+    drop_early_lock(ha_thd());
+    return HA_ERR_TABLE_DEF_CHANGED;
+  }
   if (failure) return report(ha_thd(), failure);
   ref_length = static_cast<uint>(sizeof(std::uint16_t) + binding_->key_bytes_max());
   info(HA_STATUS_CONST | HA_STATUS_VARIABLE);
@@ -97,25 +100,32 @@ int ha_ndb::close() {
 
 int ha_ndb::discover_check_version() {
   dictionary().renew(current_thd);
-  (void)await_other_servers({});  // start_stmt() reports a failure
+  // start_stmt() reports a failure. SHOW does not get there, and learns of it in the discovery.
+  if (await_other_servers({}) && (sql_command_flags[current_thd->lex->sql_command] & CF_STATUS_COMMAND) != 0) return 1;
   const bool is_old = generation_ != dictionary().generation() && bind();
   outdated_ = is_old && LocalAlteration::forbids_discovery(current_thd, *table_share);
-  return is_old && !outdated_ ? 1 : 0;
+  const bool has_old_triggers = table_share->tdc != nullptr && table_share->tdc->flushed && has_early_lock(current_thd);
+  if (outdated_ || (!is_old && !has_old_triggers)) return 0;
+  drop_early_lock(current_thd);
+  return 1;
 }
 
 // Before the table is open, only the statement tells what it wants. A wait that ends with another definition is then
 // followed by a discovery instead of an error.
 Failure ha_ndb::await_other_servers(std::optional<thr_lock_type> type) const {
-  if (!dictionary().has_locks() || is_copy_) return {};
+  if (is_copy_) return {};
   THD* thd = current_thd;
+  if (Failure f = Session::of(thd).locks().open_table(thd)) return f;
+  if (Failure f = lock_before_opening(thd, *table_share, definition())) return f;
+  if (!dictionary().has_locks()) return {};
   for (const TABLE_LIST* t = type ? nullptr : thd->lex->query_tables; t != nullptr; t = t->next_global) {
     if (view_of(t->table_name) == view_of(table_share->table_name) && view_of(t->db) == view_of(table_share->db))
       type = std::max(type.value_or(t->lock_type), t->lock_type);
   }
   const enum_sql_command command = thd->lex->sql_command;
   if (!type || (sql_command_flags[command] & CF_STATUS_COMMAND) != 0) return {};
-  const bool alters = command == SQLCOM_ALTER_TABLE || command == SQLCOM_CREATE_INDEX || command == SQLCOM_DROP_INDEX;
-  return await_access(thd, definition(), *type >= TL_FIRST_WRITE || alters ? Access::write : Access::read);
+  return await_access(thd, definition(),
+                      *type >= TL_FIRST_WRITE || alters_table(command) ? Access::write : Access::read);
 }
 
 // ---- statements
@@ -152,6 +162,7 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
     return report(thd, unsupported("the selection of partitions"));
   Session& session = Session::of(thd);
   if (const Failure failure = session.join(ht)) return report(thd, failure);
+  if (const Failure failure = type >= TL_FIRST_WRITE ? session.will_write() : Failure{}) return report(thd, failure);
   if (const Failure failure = lock_.choose(thd, cluster_table())) return report(thd, failure);
   reader_.reset();
   TableReader& rows = reader();

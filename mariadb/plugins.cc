@@ -5,6 +5,7 @@
 #include "ddl_recovery.h"
 #include "discovery.h"
 #include "disk_data.h"
+#include "duty_thread.h"
 #include "errors.h"
 #include "group_handler.h"
 #include "guarded_handler.h"
@@ -30,7 +31,7 @@ namespace {
 using Mark = ndb::handler::Transaction::Mark;
 
 void set_transaction_calls(handlerton* engine) {
-  engine->prepare = transaction_call([](THD* thd, bool) { return Session::of(thd).prepare(); });
+  engine->prepare = transaction_call([](THD* thd, bool all) { return Session::of(thd).prepare(all); });
   engine->commit = transaction_call([](THD* thd, bool all) { return Session::of(thd).commit(all); });
   engine->rollback = transaction_call([](THD* thd, bool all) { return Session::of(thd).roll_back(all); });
   // A savepoint is not released: MariaDB may release one and keep later ones.
@@ -71,6 +72,18 @@ void set_calls(handlerton* engine) {
   engine->flags = HTON_SUPPORTS_FOREIGN_KEYS;
 }
 
+void join_cluster() {
+  object_thread().start();
+  duty_thread().start();
+  membership().start();
+}
+
+void leave_cluster() {
+  duty_thread().stop();
+  object_thread().stop();
+  membership().stop();
+}
+
 int start_ndbcluster(void* handle) {
   ndbcluster_hton = static_cast<handlerton*>(handle);
   set_calls(ndbcluster_hton);
@@ -78,10 +91,10 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
     hear_of_logins();
     contain(end_recovery);
-    contain([] { object_thread().start(); });
+    contain(join_cluster);
     return 0;
   };
-  ndbcluster_hton->pre_shutdown = [] { contain([] { object_thread().stop(); }); };
+  ndbcluster_hton->pre_shutdown = [] { contain(leave_cluster); };
   ndbcluster_hton->start_consistent_snapshot =
       transaction_call([](THD* thd) { return Session::of(thd).begin_snapshot(ndbcluster_hton), 0; });
   guard_engine(ndbcluster_hton);
@@ -106,7 +119,7 @@ int start_ndb(void* handle) {
 
 int stop_ndb(void*) {
   contain([] {
-    object_thread().stop();
+    leave_cluster();
     backlog().stop();
     connections().stop();
     catch_up_before_logins(false);

@@ -2,6 +2,8 @@
 #pragma once
 #include "mariadb_headers.h"
 
+#include <sql_acl.h>
+
 #include <string_view>
 
 namespace ndb::mariadb {
@@ -55,6 +57,14 @@ inline Table_type type_in_frm(THD* thd, char* path, LEX_CSTRING* engine) {
 }
 inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
   init_tmp_table_share(thd, share, as.db.str, 0, as.table_name.str, as.normalized_path.str);
+}
+// The account that a login would get; without a host, a role. `found` points into the arguments.
+inline bool find_account(Security_context* found, const char* user, const char* host, const char* ip,
+                         const char* database) {
+  return !acl_getroot(found, user, host, ip, database);
+}
+inline bool revoke_routine_grants(THD* thd, const char* database, const char* name, const Sp_handler* kind) {
+  return !sp_revoke_privileges(thd, database, name, kind);
 }
 
 class CostedHandler : public ::handler, protected Costs {
@@ -122,6 +132,15 @@ inline Table_type type_in_frm(THD* thd, char* path, LEX_CSTRING* engine) {
 }
 inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
   init_tmp_table_share(thd, share, as.db.str, 0, as.table_name.str, as.normalized_path.str, true);
+}
+inline bool find_account(Security_context* found, const char* user, const char* host, const char* ip,
+                         const char* database) {
+  return !acl_getroot(found, Lex_cstring_strlen(user), Lex_cstring_strlen(host), Lex_cstring_strlen(ip),
+                      Lex_cstring_strlen(database));
+}
+inline bool revoke_routine_grants(THD* thd, const char* database, const char* name, const Sp_handler* kind) {
+  return !sp_revoke_privileges(thd, Lex_ident_db(Lex_cstring_strlen(database)),
+                               Lex_ident_routine(Lex_cstring_strlen(name)), kind);
 }
 
 // 11.8 counts milliseconds, and adds the server's own work for each row.

@@ -1,5 +1,7 @@
 #include "session.h"
 
+#include <sql_parse.h>
+
 #include "connections.h"
 #include "dictionary.h"
 #include "errors.h"
@@ -69,6 +71,8 @@ Failure Session::join(handlerton* engine) {
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
     if (Failure f = locked_tables_ && thd_->locked_tables_mode != LTM_NONE ? locked_tables_->check() : Failure{})
       return f;
+    if (Failure f = locks_.open_table(thd_)) return f;
+    if (Failure f = locks_.begin_statement()) return f;
     choose_isolation();
     had_moment_ = x_.has_moment();
     buffer_.begin_statement(!in_transaction());
@@ -121,21 +125,57 @@ Failure Session::lock_tables_if_asked() {
 // Under LOCK TABLES, a statement may close a table for a moment, or drop the last one.
 void Session::unlock_tables_if_done() {
   if (locked_tables_ == nullptr) return;
+  const bool is_side_effect = (sql_command_flags[thd_->lex->sql_command] & CF_AUTO_COMMIT_TRANS) != 0;
+  const auto unlock = [this, is_side_effect] {
+    if (is_side_effect && locked_tables_ != nullptr && locked_tables_->check()) locks_.note_lost_tables();
+    locked_tables_.reset();
+  };
   if (thd_->locked_tables_mode == LTM_NONE) {
     locking_query_ = 0;
-    return locked_tables_.reset();
+    return unlock();
   }
-  after_statement(thd_, [this] {
+  after_statement(thd_, [this, unlock] {
     for (const TABLE* t = thd_->open_tables; t != nullptr; t = t->next) {
       if (is_ours(t->s->db_type())) return;
     }
-    locked_tables_.reset();
+    unlock();
   });
 }
 
 std::uint64_t Session::table_lock() const {
   if (rewrite_lock_ != nullptr) return rewrite_lock_->id();
   return copy_ != nullptr ? copy_->lock().id() : locked_tables_ != nullptr ? locked_tables_->id() : 0;
+}
+
+// ---- fences and the global read lock
+
+wire::Fence Session::fence() const { return {locks_.lease(), locked_tables_ != nullptr ? locked_tables_->since() : 0}; }
+
+// A session without locks has only lost its transaction, and may retry it.
+Failure Session::explain_fence(const Failure& failure) {
+  if (failure.error != Error::fenced || locked_tables_ != nullptr || !locks_.named().empty()) return failure;
+  return {Error::lease_expired, {}};
+}
+
+Failure Session::check_locks() const {
+  if (Failure f = locked_tables_ != nullptr ? locked_tables_->check() : Failure{}) return f;
+  return locks_.check_may_write();
+}
+
+// An autocommitted statement may commit at any point. A change of definitions has its own lock.
+Failure Session::will_write() {
+  const enum_sql_command command = thd_->lex->sql_command;
+  if (command == SQLCOM_LOCK_TABLES) return {};
+  if (Failure f = locks_.check_may_write()) return f;
+  if ((sql_command_flags[command] & CF_AUTO_COMMIT_TRANS) != 0 || change_.is_open) return {};
+  writes_ = true;
+  return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
+}
+
+Failure Session::begin_commit() {
+  if (!writes_) return {};
+  if (Failure f = locks_.check_may_write()) return f;
+  return commit_pass_.enter(thd_);
 }
 
 // ---- errors
@@ -152,7 +192,7 @@ void Session::blame_culprit() {
 int Session::fail(const Failure& cause) {
   has_failed_statement_ = true;
   blame_culprit();
-  const Failure failure = buffer_.explain(cause);
+  const Failure failure = explain_fence(buffer_.explain(cause));
   const bool lost = x_.failed();
   if (lost) thd_->mark_transaction_to_rollback(true);
   const bool timed_out = failure.error == Error::lock_wait_timeout;
@@ -185,6 +225,10 @@ void Session::end_transaction() {
   snapshot_failure_ = {};
   has_level_ = false;
   used_.clear();
+  writes_ = false;
+  statement_pass_.leave();
+  commit_pass_.leave();
+  locks_.end_transaction();
   end_statement();
 }
 
@@ -197,6 +241,7 @@ Failure Session::check_bounds() {
 Failure Session::commit_writes(bool ends_transaction) {
   if (Failure failure = check_bounds()) return failure;
   if (!ends_transaction) return buffer_.end_statement();
+  if (Failure failure = begin_commit()) return failure;
   if (bounds_.empty()) return buffer_.commit(settings::durable(thd_));
   return buffer_.attempt([&] {
     if (Failure failure = check_bounds()) return failure;  // a replay may have waited for DROP PARTITION
@@ -204,10 +249,11 @@ Failure Session::commit_writes(bool ends_transaction) {
   });
 }
 
-int Session::prepare() {
+int Session::prepare(bool all) {
   NDB_CHECK(!late_error_.is_pending());
   Failure failure = buffer_.prepare();
   if (!failure) failure = check_bounds();
+  if (!failure && all) failure = begin_commit();
   return failure ? fail(failure) : 0;
 }
 

@@ -8,11 +8,13 @@
 #include "handler/write_buffer.h"
 #include "held_answer.h"
 #include "late_error.h"
+#include "session_locks.h"
+#include "statement_change.h"
 #include "tested_bounds.h"
+#include "write_gate.h"
 
 namespace ndb::mariadb {
 
-class HeldLock;
 class TableCopy;
 class TableWriter;
 
@@ -44,7 +46,11 @@ class Session {
   std::unique_ptr<HeldLock>& rewrite_lock() { return rewrite_lock_; }  // table_rewrite.h
   TestedBounds& bounds() { return bounds_; }                           // of the statement
   Failure check_bounds();
-  std::map<std::string, std::unique_ptr<HeldLock>>& named_locks() { return named_locks_; }
+  SessionLocks& locks() { return locks_; }
+  StatementChange& change() { return change_; }
+  wire::Fence fence() const;
+  Failure check_locks() const;  // it has lost none
+  Failure will_write();         // the statement may change rows
 
   std::uint64_t count_row() { return ++rows_read_; }
   template <class Request>
@@ -56,7 +62,7 @@ class Session {
   void keep_late_error() { late_error_.keep(thd_); }
 
   // The calls of a handlerton; `all`: for the transaction, else for the statement.
-  int prepare();
+  int prepare(bool all);
   int commit(bool all);
   int roll_back(bool all);
   int set_savepoint(handler::Transaction::Mark* mark);
@@ -67,6 +73,8 @@ class Session {
   Failure connect();
   void choose_isolation();
   void blame_culprit();
+  Failure explain_fence(const Failure& failure);
+  Failure begin_commit();
   Failure commit_writes(bool ends_transaction);
   void end_statement();
   void end_transaction();
@@ -82,7 +90,10 @@ class Session {
   std::vector<TableWriter*> writers_;
   std::vector<TableId> used_;
   std::unique_ptr<HeldLock> locked_tables_, rewrite_lock_;
-  std::map<std::string, std::unique_ptr<HeldLock>> named_locks_;
+  SessionLocks locks_;
+  StatementChange change_;
+  WriteGate::Pass statement_pass_{servers::Space::statements}, commit_pass_{servers::Space::commits};
+  bool writes_ = false;  // a statement of the transaction may have
   query_id_t locking_query_ = 0;
   std::unique_ptr<TableCopy> copy_;
   TestedBounds bounds_;

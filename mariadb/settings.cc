@@ -32,10 +32,11 @@ MYSQL_SYSVAR_UINT(connections, connections_value, kAtStart,
 MYSQL_SYSVAR_UINT(wait_connected, wait_connected_value, kAtStart,
                   "Seconds that the server's start waits for the cluster before it goes on without it", nullptr,
                   nullptr, 5, 0, 3600, 0);
-MYSQL_SYSVAR_UINT(definition_lease, lease_value, kAtStart,
-                  "Milliseconds for which the server trusts its definitions of tables, and for which a change of one "
-                  "waits for the other servers; the same on all servers",
-                  nullptr, nullptr, 60, 0, 10000, 0);
+MYSQL_SYSVAR_UINT(
+    definition_lease, lease_value, kAtStart,
+    "Milliseconds for which the server trusts its definitions of tables, and for which a change of one "
+    "waits for the other servers, while one of them is of release 1.2 or earlier; the same on all servers",
+    nullptr, nullptr, 60, 0, 10000, 0);
 MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it is on the disks of the data nodes",
                   nullptr, nullptr, FALSE);
 MYSQL_THDVAR_UINT(autoincrement_prefetch_sz, PLUGIN_VAR_RQCMDARG,
@@ -77,6 +78,9 @@ MYSQL_THDVAR_BOOL(share_objects, PLUGIN_VAR_OPCMDARG, "New views, triggers, rout
 MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
                   "New accounts and roles hold on all servers, as if they were granted NDB_STORED_USER", nullptr,
                   nullptr, FALSE);
+MYSQL_THDVAR_BOOL(share_read_lock, PLUGIN_VAR_OPCMDARG,
+                  "FLUSH TABLES WITH READ LOCK and BACKUP STAGE stop the commits of all servers", nullptr, nullptr,
+                  TRUE);
 MYSQL_THDVAR_BOOL(share_locks, PLUGIN_VAR_OPCMDARG, "GET_LOCK() holds on all servers", nullptr, nullptr, TRUE);
 MYSQL_SYSVAR_STR(
     share_existing, share_existing_value, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
@@ -114,6 +118,7 @@ st_mysql_sys_var** variables() {
                            MYSQL_SYSVAR(share_objects),
                            MYSQL_SYSVAR(share_accounts),
                            MYSQL_SYSVAR(share_locks),
+                           MYSQL_SYSVAR(share_read_lock),
                            MYSQL_SYSVAR(share_existing),
                            MYSQL_SYSVAR(nodeid),
                            nullptr});
@@ -154,6 +159,7 @@ Time lock_wait_timeout(THD* thd) {
 LocalTables local_tables(THD* thd) { return static_cast<LocalTables>(THDVAR(thd, local_tables)); }
 bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
 bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }
+bool shares_read_lock(THD* thd) { return THDVAR(thd, share_read_lock) != 0; }
 bool shares_locks(THD* thd) { return THDVAR(thd, share_locks) != 0; }
 
 std::string stop_word_table(THD* thd) {

@@ -2,11 +2,16 @@
 
 #include "connections.h"
 #include "guard.h"
+#include "membership.h"
 #include "settings.h"
 #include "statistics.h"
 
 namespace ndb::mariadb {
 namespace {
+
+bool can_serve() {
+  return connections().in_contact() && membership().is_current() && membership().unreachable_node() == 0;
+}
 
 std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
   const Connections::Pool pool = connections().all();
@@ -20,7 +25,7 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
   }
   return {{"batched_reads", counters.batched_reads},
           {"catalog_checks", sum.catalog_answers},
-          {"connected", connections().in_contact() ? 1 : 0},
+          {"connected", can_serve() ? 1 : 0},
           {"connections", pool.size()},
           {"links_lost", sum.links_lost},
           {"pushed_aggregates", counters.pushed_aggregates},
@@ -28,7 +33,8 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
           {"repeated_requests", sum.retries},
           {"repeated_statements", counters.repeated_statements},
           {"round_trips", sum.sent},
-          {"scans", counters.scans}};
+          {"scans", counters.scans},
+          {"server_number", membership().number()}};
 }
 
 // Under NDB's names: proxies compare the last two.
@@ -39,7 +45,7 @@ std::vector<std::pair<const char*, std::uint64_t>> health_figures() {
     const meta::Node& n = entry.second;
     return n.type == meta::NodeType::data && !n.disabled;
   });
-  const bool serves = cluster && connections().in_contact();
+  const bool serves = cluster && can_serve();
   return {{"cluster_node_id", cluster ? (*cluster)->options().node : 0},
           {"config_generation", catalog->generation},
           {"number_of_data_nodes", data_nodes},
@@ -70,7 +76,7 @@ bool show_status(handlerton*, THD* thd, stat_print_fn* print, ha_stat_type type)
   const auto row = [&](std::string_view name, const std::string& text) {
     return print(thd, STRING_WITH_LEN("ndbcluster"), name.data(), name.size(), text.data(), text.size());
   };
-  const std::string trouble = connections().trouble();
+  const std::string trouble = connections().in_contact() ? membership().trouble() : connections().trouble();
   bool failed =
       row("connection", fmt::format("{}: {}", settings::connectstring(), trouble.empty() ? "connected" : trouble));
   for (const auto& [name, value] : status_figures()) failed = failed || row(name, std::to_string(value));

@@ -6,6 +6,8 @@
 #include "connections.h"
 #include "dictionary.h"
 #include "guard.h"
+#include "lock_wait.h"
+#include "meta/names.h"
 #include "os/files.h"
 #include "session.h"
 
@@ -21,7 +23,7 @@ struct Owned {
 };
 
 std::mutex owned_mutex;
-std::map<meta::TableLockId, std::weak_ptr<client::Cluster>> held_locks;
+std::map<meta::TableLockId, HeldLock*> held_locks;
 std::deque<Owned> abandoned_locks;  // their proposals may still arrive
 
 bool is_held_here(meta::TableLockId id) {
@@ -36,31 +38,31 @@ Failure unlock_soon(client::Cluster& cluster, meta::TableLockId id) {
   });
 }
 
-// While it lives, the session shows that it waits, and the thread pool may run others.
-class LockWait {
- public:
-  explicit LockWait(THD* thd) : thd_(thd), stage_(thd_proc_info(thd, "Waiting for table metadata lock")) {
-    thd_wait_begin(thd, THD_WAIT_META_DATA_LOCK);
-  }
-  ~LockWait() {
-    thd_wait_end(thd_);
-    thd_proc_info(thd_, stage_);
-  }
-  LockWait(const LockWait&) = delete;
-  LockWait& operator=(const LockWait&) = delete;
+Failure may_wait_on(const THD& thd, const Failure& obstacle) {
+  if (thd.killed != NOT_KILLED || membership().ends_waits_of(thd)) return {Error::cancelled, {}};
+  if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
+  const ulonglong waited_us = microsecond_interval_timer() - thd.start_utime;
+  const bool is_over = obstacle && waited_us / 1'000'000 >= thd.variables.lock_wait_timeout;
+  return is_over ? Failure{Error::row_locked, obstacle.sentence()} : Failure{};
+}
 
-  Failure may_go_on(const Failure& obstacle) const {
-    if (thd_->killed != NOT_KILLED) return {Error::cancelled, {}};
-    if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
-    const ulonglong waited_us = microsecond_interval_timer() - thd_->start_utime;
-    const bool is_over = obstacle && waited_us / 1'000'000 >= thd_->variables.lock_wait_timeout;
-    return is_over ? Failure{Error::row_locked, obstacle.sentence()} : Failure{};
+ClusterLock::Resources metadata_locks_for(const std::vector<meta::LockedTable>& tables, const meta::Catalog& catalog) {
+  using meta::TableLockMode;
+  ClusterLock::Resources resources;
+  if (std::ranges::any_of(tables, [](const meta::LockedTable& t) { return t.mode != TableLockMode::read; }))
+    resources.push_back(servers::Resource::right_to_change());
+  for (const meta::LockedTable& locked : tables) {
+    meta::Table future;
+    future.name = locked.name;
+    if (const meta::Database* home = catalog.databases.in_front_of(locked.name)) future.database = home->name;
+    const meta::Table& t = catalog.table(locked.name) != nullptr ? *catalog.table(locked.name) : future;
+    const bool admits_readers = locked.mode != TableLockMode::write;
+    resources.push_back(servers::Resource::of(t, admits_readers ? servers::Mode::shared : servers::Mode::exclusive));
+    if (admits_readers && locked.mode != TableLockMode::read)
+      resources.push_back(servers::Resource::of(t, servers::Mode::upgradable));
   }
-
- private:
-  THD* thd_;
-  const char* stage_;
-};
+  return resources;
+}
 
 meta::TableLockId lock_in_the_way(const meta::Catalog& catalog, const std::string& table, Access access) {
   const auto excludes = [&](const meta::LockedTable& t) {
@@ -80,7 +82,7 @@ HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::
   const auto connection = holder.value_or(current_thd == nullptr ? 0 : current_thd->thread_id);
   id_ = std::max<meta::TableLockId>(meta::TableLockId{++taken} << 32 | connection, 1);
   const std::lock_guard lock(owned_mutex);
-  held_locks[id_] = cluster_;
+  held_locks[id_] = this;
 }
 
 HeldLock::~HeldLock() {
@@ -138,11 +140,17 @@ std::optional<std::uint32_t> holder_of_name(const std::string& name) {
 
 Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<client::Cluster> cluster,
                                                  std::vector<meta::LockedTable> tables) {
+  auto metadata = ClusterLock::take(thd, metadata_locks_for(tables, *cluster->catalog()));
+  if (!metadata) return metadata.failure();
   std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster), std::nullopt));
-  const LockWait wait(thd);
-  const auto patience = [&](const Failure& obstacle) { return wait.may_go_on(obstacle); };
+  lock->metadata_ = std::move(*metadata);
+  lock->ends_everywhere_ = lock->metadata_ != nullptr;  // the statements that have waited must not meet it
+  const LockWait shown(thd, kMetadataLockStage);
+  const auto patience = [&](const Failure& obstacle) { return may_wait_on(*thd, obstacle); };
   if (Failure f = client::TableLocker(*lock->cluster_).lock(lock->id_, std::move(tables), patience)) return f;
   dictionary().refresh(os::monotonic_now());
+  const auto catalog = dictionary().catalog();
+  if (catalog && (*catalog)->locks.contains(lock->id_)) lock->since_ = (*catalog)->locks.at(lock->id_).since;
   if (Failure f = lock->check()) return f;
   return lock;
 }
@@ -150,7 +158,8 @@ Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<clien
 Failure HeldLock::check() const {
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
-  if ((*catalog)->locks.contains(id_) && !(*catalog)->locks.at(id_).ended) return {};
+  const bool is_in_catalog = (*catalog)->locks.contains(id_) && !(*catalog)->locks.at(id_).ended;
+  if (is_in_catalog && (metadata_ == nullptr || !metadata_->is_lost())) return {};
   return {Error::illegal_change, "this server has lost its lock on the table, so others may have written"};
 }
 
@@ -182,7 +191,7 @@ Failure await_access(THD* thd, const meta::Table& t, Access access) {
   if (!catalog || lock_in_the_way(**catalog, t.name, access) == 0) return {};
   Session* session = Session::existing(thd);
   if (session != nullptr && session->has_used(t.id)) return {};
-  const LockWait wait(thd);
+  const LockWait shown(thd, kMetadataLockStage);
   const bool in_transaction = session != nullptr && session->transaction().active();
   const auto locker = [&] { return client::TableLocker(session->transaction().cluster()); };
   const Time began = os::monotonic_now();
@@ -203,7 +212,8 @@ Failure await_access(THD* thd, const meta::Table& t, Access access) {
     }
     last_locked = now;
     if (seems_to_wait_for_us) return {};
-    if (Failure f = wait.may_go_on({Error::row_locked, "another server has locked table '" + t.name + "'"})) return f;
+    if (Failure f = may_wait_on(*thd, {Error::row_locked, "another server has locked table '" + t.name + "'"}))
+      return f;
     // The transaction may have reached the lock's tables in other ways, such as a foreign key. One look does not prove
     // that: workers also deny the grant while a view changes, and once the lock has ended.
     if (now >= look) {
@@ -224,11 +234,14 @@ bool is_write_locked(const meta::Table& t) {
 
 void tend_table_locks() {
   const auto catalog = dictionary().catalog();
-  if (!catalog || (*catalog)->locks.empty()) return;
+  if (!catalog) return;
   std::vector<Owned> held, abandoned;
   {
     const std::lock_guard lock(owned_mutex);
-    for (const auto& [id, cluster] : held_locks) held.push_back({id, cluster});
+    for (const auto& [id, own] : held_locks) {
+      held.push_back({id, own->cluster_});
+      if (own->since_ != 0 && own->metadata_ != nullptr && own->check()) own->metadata_->give_up();
+    }
     for (const Owned& owned : abandoned_locks) {
       if ((*catalog)->locks.contains(owned.id) && !(*catalog)->locks.at(owned.id).ended) abandoned.push_back(owned);
     }

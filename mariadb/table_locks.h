@@ -1,11 +1,12 @@
 // Table locks in the whole cluster (client/table_lock.h), for LOCK TABLES and for ALTER TABLE's copy.
 //
-// MariaDB's metadata locks keep the sessions of this server apart. For the locks of other servers, a statement waits
-// before it opens the table. One that has not heard of a lock yet is refused by the data nodes, and repeated.
+// Metadata locks keep the sessions of all members apart, and the data nodes hold back all other clients. For the locks
+// of those, a statement waits before it opens the table.
 #pragma once
 #include "server.h"
 
 #include "client/table_lock.h"
+#include "cluster_lock.h"
 
 namespace ndb::mariadb {
 
@@ -21,14 +22,18 @@ class HeldLock {
   HeldLock& operator=(const HeldLock&) = delete;
 
   meta::TableLockId id() const { return id_; }
+  Version since() const { return since_; }
   Failure check() const;                              // it has not ended, as far as the dictionary knows
   void end_everywhere() { ends_everywhere_ = true; }  // the destructor then waits until all workers know
 
  private:
+  friend void tend_table_locks();
   HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder);
   void await_everywhere(bool is_held) const;
 
   const std::shared_ptr<client::Cluster> cluster_;
+  std::unique_ptr<ClusterLock> metadata_;
+  std::atomic<Version> since_{0};  // 0: it is not granted yet
   bool ends_everywhere_;
   meta::TableLockId id_ = 0;
   bool is_refused_ = false;
@@ -44,7 +49,8 @@ enum class Access : std::uint8_t { read, write };
 Failure await_access(THD* thd, const meta::Table& t, Access access);
 bool is_write_locked(const meta::Table& t);  // by any server: only one connection can read it
 
-// Periodically: keeps the owners connected to all data nodes, and ends the locks that could not be ended before.
+// Periodically: keeps the owners connected to all data nodes, and ends the locks that could not be ended before. A lock
+// that an operator or a data node has ended loses its metadata locks, too.
 void tend_table_locks();
 
 }  // namespace ndb::mariadb

@@ -47,6 +47,7 @@ void publish_defined_database(THD* thd) {
   // Once the client has its answer, a second attempt could undo its next statement on another server.
   if (std::exchange(published, thd->query_id) == thd->query_id) return;
   const std::string name = decoded_name(folder_name(std::string(view_of(lex.name))));
+  if (same_name(name, "performance_schema") || same_name(name, "sys")) return;  // mariadb-upgrade creates them anew
   const bool built_in = name == meta::kDefaultDatabase || name == meta::kInfoDatabase;
   if (creates && (built_in || (lex.create_info.if_not_exists() && is_listed_database(name)))) return;
   const Failure failure = backlog().publish_database(thd, local_database(thd, name));

@@ -3,6 +3,7 @@
 #include "connections.h"
 #include "database_folders.h"
 #include "local_tables.h"
+#include "membership.h"
 #include "meta/features.h"
 #include "meta/names.h"
 #include "os/files.h"
@@ -64,7 +65,7 @@ Dictionary& dictionary() {
 }
 
 void Dictionary::renew(THD* thd) {
-  if (!connections().in_contact()) return;
+  if (!membership().polls() || !connections().in_contact()) return;
   const Time session_age = static_cast<Time>(microsecond_interval_timer() - thd->thr_create_utime) * kMicrosecond;
   const Time lease = asked_at_ < view_seen_at_ + kShortLeasesFor ? short_lease() : settings::definition_lease();
   const Time since = os::monotonic_now() - std::min(session_age, lease);
@@ -88,6 +89,16 @@ bool Dictionary::refresh(Time since) {
 }
 
 bool Dictionary::refresh_if_in_contact(Time since) { return connections().in_contact() && refresh(since); }
+
+Failure Dictionary::advance(Version version) {
+  if (catalog_version_ >= version) return {};
+  const auto cluster = connections().get();
+  if (!cluster) return cluster.failure();
+  if (Failure f = (*cluster)->wait_for(version, kSecond)) return f;
+  const std::lock_guard lock(refreshing_);
+  adopt((*cluster)->catalog());
+  return {};
+}
 
 Failure Dictionary::await(Version version) {
   const auto cluster = connections().get();
@@ -119,10 +130,13 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   const bool databases = !old || !((*old)->databases == catalog->databases);
   if (databases) match_database_folders(*catalog);
   find_hidden_tables(old ? old->get() : nullptr, *catalog);
+  SCOPE_EXIT([&] {
+    catalog_version_ = catalog->version;
+    membership().follow_level();
+  });
   const std::lock_guard lock(mutex_);
   catalog_ = catalog;
   has_locks_ = std::ranges::any_of(catalog->locks, [](const auto& l) { return !l.second.is_named(); });
-  catalog_version_ = catalog->version;
   if (!databases && (*old)->tables.differences(catalog->tables) == 0) return;
   std::erase_if(known_, [&](const auto& entry) { return catalog->table(entry.first) == nullptr; });
   version_ = catalog->version;
@@ -141,6 +155,7 @@ void Dictionary::forget() {
   known_.clear();
   asked_at_ = 0;
   version_ = 0;
+  catalog_version_ = 0;
   generation_++;
 }
 

@@ -1,8 +1,10 @@
 // What the server knows of the cluster's tables.
 //
-// A statement uses definitions that are at most ndb_definition_lease old, and newer than its session. A statement that
-// changes one waits that long before it returns. So whatever starts afterwards, on any server, sees the change.
-// Changes come in series. After one, all servers therefore take shorter leases for a while, and the next waits less.
+// The registrar's rounds bring each change before it returns (membership/duty_thread.h).
+//
+// While some server is no member, all of them also poll. A statement then uses definitions that are at most
+// ndb_definition_lease old, and newer than its session, and a change waits that long before it returns. Changes come in
+// series, so after one, all servers take shorter leases for a while, and the next waits less.
 #pragma once
 #include "server.h"
 
@@ -44,7 +46,8 @@ struct KnownTable {
 
 class Dictionary {
  public:
-  void renew(THD* thd);  // if the lease has ended
+  void renew(THD* thd);              // if the servers poll, and the lease has ended
+  Failure advance(Version version);  // to that of a round
   // Asks the cluster, unless an answer is from `since` or later. False: it does not answer.
   bool refresh(Time since);
   bool refresh_if_in_contact(Time since);

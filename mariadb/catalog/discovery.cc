@@ -8,6 +8,7 @@
 #include "errors.h"
 #include "guard.h"
 #include "local_tables.h"
+#include "membership.h"
 #include "meta/databases.h"
 #include "meta/names.h"
 #include "object_store.h"
@@ -83,7 +84,7 @@ Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName&
 }
 
 std::mutex altered_mutex;
-std::multiset<std::string, std::less<>> altered_paths;
+std::set<const LocalAlteration*> local_alterations;
 
 struct OpenShare {
   std::string database, table, version;
@@ -128,7 +129,11 @@ void forget_share(THD* thd, const TableName& open) {
 
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   if (only_counts_vector_indexes(*share)) return share->db_plugin = nullptr, 0;  // there are none
-  const auto known = await_image(thd, {share->db.str, share->table_name.str});
+  const TableName name{share->db.str, share->table_name.str};
+  if (thd->thread_id != 0 && dictionary().find(name)) {
+    if (const Failure failure = membership().await_current(thd)) return report(thd, failure);
+  }
+  const auto known = await_image(thd, name);
   const bool exists = known.error() != Error::no_such_table;
   if (!known && exists) return report(thd, known.failure());
   if (exists && (*known)->engine != engine) return HA_ERR_NO_SUCH_TABLE;
@@ -214,20 +219,35 @@ void LockedTableFile::unlock(const TABLE_SHARE& open) {
   if (std::exchange(exists_, false)) remove_own_frm(open.normalized_path.str);
 }
 
-LocalAlteration::LocalAlteration(const TABLE_SHARE& share) : path_(view_of(share.normalized_path)) {
+LocalAlteration::LocalAlteration(const TABLE_SHARE& share)
+    : name_(TableName::of_path(share.normalized_path.str)),
+      version_(view_of(share.tabledef_version.str, share.tabledef_version.length)) {
   const std::lock_guard lock(altered_mutex);
-  altered_paths.insert(path_);
+  local_alterations.insert(this);
 }
 
 LocalAlteration::~LocalAlteration() {
   const std::lock_guard lock(altered_mutex);
-  altered_paths.erase(altered_paths.find(path_));
+  local_alterations.erase(this);
+}
+
+std::optional<std::string> LocalAlteration::old_version_of(const TableName& table) {
+  const std::lock_guard lock(altered_mutex);
+  const auto found =
+      std::ranges::find_if(local_alterations, [&](const LocalAlteration* a) { return a->name_.is(table); });
+  return found == local_alterations.end() ? std::nullopt : std::optional((*found)->version_);
 }
 
 // Outside a transaction, MariaDB gives up the session's locks first.
 bool LocalAlteration::forbids_discovery(THD* thd, const TABLE_SHARE& share) {
-  const std::lock_guard lock(altered_mutex);
-  return thd->in_active_multi_stmt_transaction() && altered_paths.contains(view_of(share.normalized_path));
+  return thd->in_active_multi_stmt_transaction() && old_version_of(TableName::of_path(share.normalized_path.str));
+}
+
+bool LocalAlteration::has_committed(const TableName& table) {
+  const std::optional<std::string> old = old_version_of(table);
+  if (!old) return false;
+  const auto known = dictionary().find(table);
+  return !known || (*known)->version != *old;
 }
 
 void forget_old_definitions(THD* thd) {

@@ -40,8 +40,13 @@ class LocalAlteration {
 
   static bool forbids_discovery(THD* thd, const TABLE_SHARE& share);  // the transaction has to fail instead
 
+  static bool has_committed(const TableName& table);  // the cluster has its new definition
+
  private:
-  std::string path_;
+  static std::optional<std::string> old_version_of(const TableName& table);
+
+  const TableName name_;
+  const std::string version_;
 };
 
 }  // namespace ndb::mariadb

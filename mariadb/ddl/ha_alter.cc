@@ -156,6 +156,8 @@ Failure ha_ndb::begin_to_leave() {
   THD* thd = ha_thd();
   if (TableCopy::of(thd) != nullptr) return {};
   if (!keep_writers_out(*table)) return {Error::cancelled, {}};
+  // MariaDB takes the move for done even if the engine cannot drop the table in the end.
+  if (Failure f = lock_for_change(thd, {servers::Resource::of(definition(), servers::Mode::exclusive)})) return f;
   if (Failure f = TableCopy::begin(*table, definition()).failure()) return f;
   if (Failure f = note_departure(thd, *table_share, definition().id)) return f;
   locked_file_ = {};

@@ -7,11 +7,12 @@
 #include "database_statements.h"
 #include "definition.h"
 #include "meta/names.h"
+#include "object_store.h"
 #include "os/files.h"
 #include "parent_names.h"
 #include "session.h"
 #include "settings.h"
-#include "statement_hooks.h"
+#include "statement_change.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -29,15 +30,16 @@ Failure check_database_name(const meta::Catalog& catalog, const std::string& nam
 }  // namespace
 
 SchemaClient::SchemaClient(THD* thd) : thd_(thd), schema_(admin::management_schema(*this)) {
-  connectstring = settings::connectstring();
+  connectstring = connectstring_with_node_id();
 }
 
 // KILL cancels the job. One that has passed its commit point refuses, and the statement then succeeds.
 SchemaClient::JobWatcher SchemaClient::job_watcher() const {
   if (thd_ == nullptr) return {};
-  return [thd = thd_](const view::Job& job) {
+  return [thd = thd_, lock = alteration_.get()](const view::Job& job) {
     thd_progress_report(thd, job.percent, 100);
-    if (thd->killed == NOT_KILLED) return;
+    if (lock != nullptr) lock->watch(job);
+    if (thd->killed == NOT_KILLED && (lock == nullptr || !lock->timeout())) return;
     admin::Client other;
     other.connectstring = settings::connectstring();
     (void)other.change("ndb cancel reorg", {{"job", std::to_string(job.id)}}, {});
@@ -49,6 +51,19 @@ std::uint64_t SchemaClient::table_lock() const {
   return session != nullptr ? session->table_lock() : 0;
 }
 
+// Work outside a statement is on tables that no session can use.
+bool SchemaClient::is_member() const {
+  if (thd_ != nullptr) return membership().is_active();
+  const auto catalog = dictionary().catalog();
+  return catalog && (*catalog)->feature_level >= meta::kLevelWithSqlServers;
+}
+
+Failure SchemaClient::lock_on_other_servers(const meta::Table& t) {
+  if (thd_ == nullptr) return {};
+  if (Failure f = lock_named_tables_for_change(thd_)) return f;
+  return lock_for_change(thd_, {servers::Resource::of(t, servers::Mode::exclusive)});
+}
+
 bool SchemaClient::is_interrupted() const { return thd_ != nullptr && thd_->killed != NOT_KILLED; }
 
 // Another job may hold the table, as another statement may hold its metadata lock.
@@ -56,12 +71,14 @@ Failure SchemaClient::may_wait(const Failure& busy, Time waited) {
   if (thd_ == nullptr) return busy;
   if (is_interrupted()) return {Error::cancelled, {}};
   const bool is_over = waited >= static_cast<Time>(thd_->variables.lock_wait_timeout) * kSecond;
-  return is_over ? Failure{Error::row_locked, busy.sentence()} : Failure{};
+  if (is_over) return {Error::row_locked, busy.sentence()};
+  return alteration_ != nullptr ? alteration_->yield() : Failure{};
 }
 
 Failure SchemaClient::await(Version version) {
   Failure unknown = dictionary().await(version);
-  if (thd_ != nullptr) outlast_leases(thd_);  // until now, a data node may have given another server the old catalog
+  if (thd_ != nullptr) note_change(thd_, Changed::tables);
+  if (alteration_ != nullptr) alteration_->has_begun();
   return unknown;
 }
 
@@ -69,6 +86,7 @@ Failure SchemaClient::execute(const std::function<Failure(schema::Executor&)>& w
   if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
   const auto cluster = connections().get();
   if (!cluster) return cluster.failure();
+  if (Failure f = thd_ != nullptr ? lock_for_change(thd_, {}) : Failure{}) return f;
   schema::Executor executor(*schema_, **cluster, *this);
   return work(executor);
 }
@@ -86,6 +104,7 @@ Failure SchemaClient::reach() {
 
 // A table is about to get this name. The cluster must put it into exactly this database.
 Failure SchemaClient::prepare_name(const TableName& name) {
+  if (Failure f = check_name_is_not_reserved(name)) return f;
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
   if (Failure f = check_waiting_children(**catalog, name)) return f;
@@ -104,6 +123,7 @@ Failure SchemaClient::create(const meta::Table& t) {
 }
 
 Failure SchemaClient::drop(const meta::Table& t, bool unchecked) {
+  if (Failure f = lock_on_other_servers(t)) return f;
   return in_turn([&] { return unchecked ? schema_->drop_parent(t.name) : schema_->drop_table(t.name, false); });
 }
 
@@ -116,6 +136,7 @@ Failure SchemaClient::rename(const std::vector<std::pair<TableName, TableName>>&
       const auto known = dictionary().find(from);
       if (!known) return known.failure();
       table = (*known)->table.definition().name;
+      if (Failure f = lock_on_other_servers((*known)->table.definition())) return f;
     }
     if (Failure f = prepare_name(to)) return f;
     renames.pairs.push_back({table, to.in_cluster(), to.cluster_database()});
@@ -124,11 +145,15 @@ Failure SchemaClient::rename(const std::vector<std::pair<TableName, TableName>>&
 }
 
 Failure SchemaClient::alter(const meta::AlterTable& change, const meta::Table& t) {
+  if (Failure f = lock_on_other_servers(t)) return f;
   return in_turn([&] { return schema_->alter_table(change, t); });
 }
 
 // A raised counter does no harm if the change then fails.
 Failure SchemaClient::redefine(const meta::Table& t, const meta::TableChange& change, std::uint64_t next_number) {
+  alteration_ = std::make_unique<AlterationLock>(thd_, t);
+  SCOPE_EXIT([this] { alteration_.reset(); });
+  if (Failure f = alteration_->take()) return f;
   if (Failure f = same_place(t, change.table) ? Failure{} : prepare_name(TableName::of(change.table))) return f;
   if (next_number != 0 && std::ranges::any_of(t.columns, &meta::Column::auto_increment)) {
     const auto cluster = connections().get();
@@ -141,10 +166,17 @@ Failure SchemaClient::redefine(const meta::Table& t, const meta::TableChange& ch
   Failure failure = execute(
       [&](schema::Executor& executor) { return executor.change(t, change, client::Schema::Until::ended).failure(); });
   if (failure) dictionary().refresh_if_in_contact(os::monotonic_now());  // even a job that is undone changes the table
-  return failure;
+  return failure && alteration_->timeout() ? alteration_->timeout() : failure;
 }
 
 Failure SchemaClient::exchange(const meta::ExchangeTable& exchange) {
+  const auto catalog = dictionary().catalog();
+  if (catalog && (*catalog)->locks.contains(table_lock())) {
+    for (const meta::LockedTable& changed : (*catalog)->locks.at(table_lock()).changed()) {
+      const meta::Table* t = (*catalog)->table(changed.name);
+      if (Failure f = t != nullptr ? lock_on_other_servers(*t) : Failure{}) return f;
+    }
+  }
   if (Failure f = exchange.result.name == exchange.table ? Failure{} : prepare_name(TableName::of(exchange.result)))
     return f;
   return in_turn([&] { return admin::exchange_table(*this, exchange); });

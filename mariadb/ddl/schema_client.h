@@ -4,6 +4,7 @@
 
 #include "admin/client.h"
 #include "client/schema.h"
+#include "alteration_lock.h"
 #include "dictionary.h"
 #include "schema/executor.h"
 
@@ -29,6 +30,7 @@ class SchemaClient final : public admin::Client, private schema::Requester {
 
   JobWatcher job_watcher() const override;  // shows progress in SHOW PROCESSLIST
   std::uint64_t table_lock() const override;
+  bool is_member() const override;
 
  private:
   bool is_interrupted() const override;
@@ -38,7 +40,10 @@ class SchemaClient final : public admin::Client, private schema::Requester {
   Failure prepare_name(const TableName& name);
   Failure in_turn(const std::function<Result<Version>()>& change);
 
+  Failure lock_on_other_servers(const meta::Table& t);
+
   THD* thd_;
+  std::unique_ptr<AlterationLock> alteration_;  // during redefine()
   std::unique_ptr<client::Schema> schema_;
 };
 

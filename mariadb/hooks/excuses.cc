@@ -23,9 +23,11 @@ bool says_it_is_done(uint error) {
   return std::ranges::count(kErrors, error) != 0;
 }
 
-void excuse(THD* thd, uint error, const char* reason) {
-  after_statement(thd, [thd, error, reason] {
+// `applies` is asked when the statement has released its locks.
+void excuse(THD* thd, uint error, const char* reason, bool (*applies)(THD*) = nullptr) {
+  after_statement(thd, [thd, error, reason, applies] {
     if (!thd->is_error() || thd->get_stmt_da()->sql_errno() != error) return;
+    if (applies != nullptr && !applies(thd)) return;
     thd->clear_error();
     thd->get_stmt_da()->clear_warning_info(thd->query_id);
     warn(thd, reason, Sql_condition::WARN_LEVEL_NOTE);
@@ -37,10 +39,11 @@ void excuse(THD* thd, uint error, const char* reason) {
 
 void consider_excuse(THD* thd, uint error) {
   if (thd->spcont != nullptr) return;  // a stored program would end all the same
+  if (thd->system_thread == SYSTEM_THREAD_EVENT_WORKER) return;
   if (error == ER_PARTITION_MGMT_ON_NONPARTITIONED && adds_fragments(*thd->lex))
     excuse(thd, error, "the cluster chooses the number of fragments; REORGANIZE PARTITION spreads a table");
-  if (says_it_is_done(error) && repeats_another_server(thd))
-    excuse(thd, error, "another server has run this statement for all servers");
+  if (says_it_is_done(error) && may_change_objects(*thd->lex))
+    excuse(thd, error, "another server has run this statement for all servers", repeats_another_server);
 }
 
 }  // namespace ndb::mariadb

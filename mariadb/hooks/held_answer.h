@@ -1,4 +1,4 @@
-// Work between a statement's end and its answer, for a statement that never calls the engine.
+// Work between a statement's end and its answer, for a statement that never calls the engine, and for a login.
 #pragma once
 #include "server.h"
 
@@ -9,7 +9,8 @@ namespace ndb::mariadb {
 // It takes the place of the session's own text protocol, and differs from it in nothing else.
 class HeldAnswer final : public Protocol_text {
  public:
-  HeldAnswer(THD* session, void (*work)(THD*)) : Protocol_text(session), work_(work) {
+  HeldAnswer(THD* session, void (*work)(THD*), bool (*admits_result)(THD*))
+      : Protocol_text(session), work_(work), admits_result_(admits_result) {
     if (thd->protocol == &thd->protocol_text) thd->protocol = this;
   }
   ~HeldAnswer() override {
@@ -27,11 +28,18 @@ class HeldAnswer final : public Protocol_text {
     return Protocol_text::send_ok(status, outcome.unsafe_statement_warn_count(), rows, insert_id, message);
   }
   bool send_error(uint code, const char* message, const char* state) override {
-    if (thd->get_stmt_da()->is_error()) contain([this] { work_(thd); });
-    return Protocol_text::send_error(code, message, state);
+    const Diagnostics_area& outcome = *thd->get_stmt_da();
+    if (!outcome.is_error()) return Protocol_text::send_error(code, message, state);
+    contain([this] { work_(thd); });
+    return Protocol_text::send_error(outcome.sql_errno(), outcome.message(), outcome.get_sqlstate());
+  }
+  bool send_result_set_metadata(List<Item>* columns, uint flags) override {
+    if (!guarded([this] { return admits_result_(thd); }, false)) return true;
+    return Protocol_text::send_result_set_metadata(columns, flags);
   }
 
   void (*work_)(THD*);
+  bool (*admits_result_)(THD*);
 };
 
 }  // namespace ndb::mariadb

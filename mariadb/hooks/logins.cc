@@ -2,21 +2,22 @@
 
 #include <mysql/plugin_auth.h>
 
+#include "admission.h"
 #include "dictionary.h"
 #include "guard.h"
 #include "object_thread.h"
+#include "password_errors.h"
+#include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
 
 st_mysql_auth* default_authentication = nullptr;
 decltype(st_mysql_auth::authenticate_user) own_authentication = nullptr;
+thread_local my_thread_id logging_in = 0;
 
 int authenticate_when_current(MYSQL_PLUGIN_VIO* connection, MYSQL_SERVER_AUTH_INFO* login) {
-  contain([&] {
-    dictionary().renew(login->thd);
-    object_thread().catch_up();
-  });
+  contain([&] { begin_login(login->thd); });
   return own_authentication(connection, login);
 }
 
@@ -27,6 +28,32 @@ my_bool find_default_authentication(THD*, plugin_ref plugin, void*) {
 }
 
 }  // namespace
+
+void begin_login(THD* thd) {
+  if (std::exchange(logging_in, thd->thread_id) == thd->thread_id) return;
+  const bool has_account = thd->get_command() == COM_CHANGE_USER;  // MariaDB has looked it up already
+  note_statement_begins();
+  hold_answers(thd);
+  dictionary().renew(thd);
+  object_thread().catch_up(thd);
+  if (has_account) return;
+  if (!standing().is_certain_since(statement_began())) standing().await_pull(thd);
+  note_statement_begins();
+}
+
+bool finish_login(THD* thd) {
+  if (std::exchange(logging_in, 0) != thd->thread_id) return false;
+  if (thd->get_command() != COM_CONNECT && thd->get_command() != COM_CHANGE_USER) return false;
+  const bool was_accepted = !thd->is_error();
+  if (count_login(thd)) {
+    thd->get_stmt_da()->reset_diagnostics_area();
+    my_error(ER_USER_IS_BLOCKED, MYF(0));
+  } else if (was_accepted) {
+    if (const Failure failure = admit_account(thd)) veto_statement(thd, failure);
+  }
+  if (was_accepted && thd->is_error()) thd->set_killed(KILL_CONNECTION);
+  return true;
+}
 
 void catch_up_before_logins(bool on) {
   if (on) {

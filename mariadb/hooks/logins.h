@@ -6,5 +6,8 @@
 namespace ndb::mariadb {
 
 void catch_up_before_logins(bool on);  // REQUIRES: no session runs
+void begin_login(THD* thd);
+// Before any answer. It refuses a login whose account is in doubt or blocked. False: the answer is not to a login.
+bool finish_login(THD* thd);
 
 }  // namespace ndb::mariadb

@@ -19,12 +19,14 @@ enum class LockFunction : std::uint8_t { get, release, release_all, is_free, is_
 constexpr std::array<std::string_view, 5> kLockFunctions{"get_lock", "release_lock", "release_all_locks",
                                                          "is_free_lock", "is_used_lock"};
 
+constexpr std::size_t kNamedLocksOfSessionMax = 16384;
+
 // One call, with its arguments evaluated. Nothing: NULL.
 class LockCall {
  public:
   using Value = std::optional<longlong>;
   LockCall(THD* thd, std::string name)
-      : thd_(thd), name_(std::move(name)), held_(Session::of(thd).named_locks()), items_(thd->free_list) {}
+      : thd_(thd), name_(std::move(name)), held_(Session::of(thd).locks().named()), items_(thd->free_list) {}
   ~LockCall() { thd_->free_list = items_; }  // those of local() are on the stack
   LockCall(const LockCall&) = delete;
   LockCall& operator=(const LockCall&) = delete;
@@ -41,6 +43,7 @@ class LockCall {
       return warn(thd_, "the lock holds only on this server: " + failure.sentence()), 1;
     local<Item_func_release_lock>();
     if (failure.error == Error::row_locked) return 0;
+    if (failure.error == Error::deadlock) return my_error(ER_LOCK_DEADLOCK, MYF(0)), std::nullopt;
     if (failure.error != Error::cancelled) warn(thd_, "the lock cannot be taken: " + failure.sentence());
     return std::nullopt;
   }
@@ -61,7 +64,7 @@ class LockCall {
   // A session that has the name here may still be waiting for it.
   Value is_used() {
     const Value here = local<Item_func_is_used_lock>();
-    if (thd_->is_error() || !is_shared()) return here;
+    if (thd_->is_error() || !is_shared() || (held_.contains(name_) && !has_lost_it())) return here;
     const Value anywhere = holder_elsewhere();
     return anywhere || (held_.contains(name_) && has_lost_it()) ? anywhere : here;
   }
@@ -80,21 +83,39 @@ class LockCall {
     return settings::shares_locks(thd_) && !thd_->slave_thread &&
            (!catalog || (*catalog)->feature_level >= meta::kLevelWithTableLocks);
   }
-  bool has_lost_it() const { return static_cast<bool>(held_.at(name_)->check()); }
+  bool has_lost_it() const { return held_.at(name_).is_lost(); }
 
   Value holder_elsewhere() const {
-    if (!is_shared() || !dictionary().refresh_if_in_contact(os::monotonic_now())) return std::nullopt;
+    if (!is_shared()) return std::nullopt;
+    if (membership().is_active()) {
+      const auto verdict = ClusterLock::ask(thd_, {{servers::Space::name, {}, name_}});
+      if (!verdict || verdict->state != servers::Verdict::State::blocked) return std::nullopt;
+      return verdict->connection;
+    }
+    if (!dictionary().refresh_if_in_contact(os::monotonic_now())) return std::nullopt;
     return holder_of_name(name_);
   }
 
+  // A lost lock stays with the session until it has a new one.
   Failure take_in_cluster(Time began, double timeout) {
+    if (!membership().is_active()) return take_in_catalog(began, timeout);
+    if (held_.size() >= kNamedLocksOfSessionMax)
+      return {Error::not_supported, fmt::format("a session holds at most {} named locks", kNamedLocksOfSessionMax)};
+    if (Failure f = membership().await_current(thd_)) return f;
+    auto lock = std::make_unique<ClusterLock>(thd_, servers::Claim{.resources = {{servers::Space::name, {}, name_}}});
+    const auto allowed = static_cast<Time>(std::min<double>(timeout, LONG_TIMEOUT) * kSecond);
+    if (Failure f = lock->await(began + allowed - os::monotonic_now(), "User lock")) return f;
+    held_[name_] = {std::move(lock), nullptr};
+    return {};
+  }
+
+  Failure take_in_catalog(Time began, double timeout) {
     constexpr Time kLongestPause = 10 * kMillisecond;
-    held_.erase(name_);
     const char* stage = thd_proc_info(thd_, "User lock");
     SCOPE_EXIT([&] { thd_proc_info(thd_, stage); });
     for (Time pause = kMillisecond;; pause = std::min(2 * pause, kLongestPause)) {
       auto lock = HeldLock::try_name(name_, static_cast<std::uint32_t>(thd_->thread_id));
-      if (lock) return held_[name_] = std::move(*lock), Failure{};
+      if (lock) return held_[name_] = {nullptr, std::move(*lock)}, Failure{};
       if (thd_->killed != NOT_KILLED || !thd_->is_connected()) return {Error::cancelled, {}};
       const bool is_over = static_cast<double>(os::monotonic_now() - began) / kSecond >= timeout;
       if (lock.error() != Error::row_locked || is_over) return lock.failure();
@@ -106,7 +127,7 @@ class LockCall {
 
   THD* thd_;
   const std::string name_;
-  std::map<std::string, std::unique_ptr<HeldLock>>& held_;
+  std::map<std::string, SessionLocks::NamedLock>& held_;
   Item* items_;
 };
 
@@ -213,7 +234,7 @@ void restore_lock_functions() { lock_builders.clear(); }
 void release_ended_names(THD* thd) {
   if (thd->get_command() != COM_RESET_CONNECTION && thd->get_command() != COM_CHANGE_USER) return;
   if (Session* session = Session::existing(thd); session != nullptr && thd->ull_hash.records == 0)
-    session->named_locks().clear();
+    session->locks().named().clear();
 }
 
 }  // namespace ndb::mariadb

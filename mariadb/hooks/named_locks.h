@@ -1,5 +1,6 @@
 // GET_LOCK() and its family across servers. MariaDB's own functions keep the sessions of one server apart, and count
-// repeated calls. The session that has a name there also takes it in the cluster (meta::TableLockMode::named).
+// repeated calls. The session that has a name there also takes it from the registrar, or in the catalog
+// below feature level 11.
 #pragma once
 #include "server.h"
 

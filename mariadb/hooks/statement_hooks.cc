@@ -1,16 +1,22 @@
 #include "statement_hooks.h"
 
+#include <sql_parse.h>
+
+#include "admission.h"
 #include "database_statements.h"
 #include "discovery.h"
 #include "excuses.h"
 #include "guard.h"
 #include "local_tables.h"
+#include "logins.h"
 #include "mysql_collations.h"
 #include "named_locks.h"
 #include "object_statements.h"
 #include "object_thread.h"
 #include "os/files.h"
+#include "read_lock.h"
 #include "session.h"
+#include "statement_change.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -27,30 +33,27 @@ class Epilogue final : public Item_null {
   std::function<void()> work_;
 };
 
-thread_local Time leases_end = 0;
 thread_local query_id_t final_query = 0, finished_query = 0;
-
-void wait_for_leases() {
-  const Time left = leases_end - os::monotonic_now();
-  if (left > 0) my_sleep(static_cast<ulong>(left / kMicrosecond));
-}
+thread_local const THD* awaits_early_end = nullptr;
 
 bool may_define(const LEX& lex) {
   return (sql_command_flags[lex.sql_command] & CF_AUTO_COMMIT_TRANS) != 0 || may_change_objects(lex);
 }
 
+bool has_statement(const THD& thd) {
+  const enum_server_command command = thd.get_command();
+  return command == COM_QUERY || command == COM_STMT_EXECUTE || command == COM_STMT_BULK_EXECUTE ||
+         thd.spcont != nullptr || thd.slave_thread || thd.bootstrap;
+}
+
 // Several hooks can reach the end of the same statement. The first one comes before the client's answer.
-void finish_statement(THD* thd) {
-  release_ended_names(thd);
-  const enum_server_command command = thd->get_command();
-  const bool has_statement =
-      command == COM_QUERY || command == COM_STMT_EXECUTE || thd->spcont != nullptr || thd->slave_thread;
-  if (!has_statement || !may_define(*thd->lex) || std::exchange(finished_query, thd->query_id) == thd->query_id) return;
-  publish_defined_database(thd);
+void share_definitions(THD* thd) {
+  if (!has_statement(*thd) || !may_define(*thd->lex) || std::exchange(finished_query, thd->query_id) == thd->query_id)
+    return;
+  if (!thd->bootstrap) publish_defined_database(thd);
   warn_of_new_local_table(thd);
   note_replaced_collation(thd);
-  if (share_changed_objects(thd)) leases_end = dictionary().end_of_leases();
-  wait_for_leases();
+  share_changed_objects(thd);
 }
 
 bool begins_statement(std::string_view command) {
@@ -58,27 +61,72 @@ bool begins_statement(std::string_view command) {
          command == "Field List";
 }
 
+void end_before_answer(THD* thd) {
+  admit_end(thd);
+  finish_statement(thd);
+}
+
+// MariaDB decides to go on with a query's next statement before it answers, so a held answer would fail too late.
+void end_early(THD* thd) {
+  awaits_early_end = thd;
+  after_statement(thd, [thd] {
+    awaits_early_end = nullptr;
+    end_before_answer(thd);
+  });
+}
+
 void begin_statement(THD* thd, std::string_view command) {
   if (!opt_log && (thd->variables.option_bits & OPTION_LOG_OFF) == 0 && !logger.log_command(thd, COM_CONNECT))
     hear_of_logins();  // SIGHUP has undone it
   dictionary().renew(thd);
   forget_old_definitions(thd);
-  object_thread().catch_up();
-  note_statement_begins();
+  object_thread().catch_up(thd);
   if (command == "Execute") {
+    admit_parsed(thd);
     if (may_define(*thd->lex)) after_statement(thd, [thd] { finish_statement(thd); });
-  } else if (thd->get_command() == COM_QUERY && thd->protocol == &thd->protocol_text) {
-    Session::of(thd).held_answer().emplace(thd, finish_statement);  // it stays, since it costs next to nothing
+  } else if (command == "Query" && thd->get_command() == COM_QUERY && !thd->slave_thread) {
+    hold_answers(thd);
+    admit_query(thd);
+    if (std::memchr(thd->query(), ';', thd->query_length()) != nullptr) end_early(thd);
+  } else {
+    note_statement_begins();
+  }
+}
+
+// The further statements of a query are not announced. EXECUTE reports its inner statement before it has answered.
+void on_status(THD* thd) {
+  uphold_refusal(thd);
+  finish_statement(thd);
+  if (Session* session = Session::existing(thd)) session->locks().end_statement(*thd);
+  if (thd->spcont != nullptr || thd->get_command() != COM_QUERY || !thd->stmt_arena->is_conventional()) return;
+  if (awaits_early_end == thd) thd->free_items();  // the query cache has answered, and frees none
+  if ((thd->server_status & SERVER_MORE_RESULTS_EXISTS) == 0 || thd->is_error() || thd->killed != NOT_KILLED) return;
+  note_statement_begins();
+  end_early(thd);
+}
+
+void on_table_lock(THD* thd, const mysql_event_table& event) {
+  warn_if_it_hides(thd, view_of(event.database), view_of(event.table));
+  if (!has_statement(*thd)) return;
+  if (view_of(event.database) != "mysql") {
+    admit_use(thd);
+  } else if (event.read_only == 0) {
+    prepare_object_change(thd, view_of(event.table));
   }
 }
 
 void on_general_event(THD* thd, const mysql_event_general& event) {
   if (event.event_subclass == MYSQL_AUDIT_GENERAL_ERROR)
     return consider_excuse(thd, static_cast<uint>(event.general_error_code));
-  if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS) return finish_statement(thd);
-  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd->spcont != nullptr) return;
+  if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS) return on_status(thd);
+  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG) return;
+  if (thd->spcont != nullptr) {
+    if (thd->system_thread == SYSTEM_THREAD_EVENT_WORKER) admit_event_run(thd);
+    return admit_parsed(thd);
+  }
   const std::string_view command(event.general_command, event.general_command_length);
-  if (command == "Connect" || command == "Change user") return dictionary().renew(thd);
+  if (command == "Change user") return begin_login(thd);
+  if (command == "Connect") return dictionary().renew(thd);
   if (!begins_statement(command)) return;
   if (thd->slave_thread && event.general_query == thd->query()) finish_statement(thd);  // a replica logs afterwards
   begin_statement(thd, command);
@@ -90,8 +138,7 @@ void on_event(THD* thd, unsigned int kind, const void* data) {
   const auto& event = *static_cast<const mysql_event_table*>(data);
   if (event.event_subclass == MYSQL_AUDIT_TABLE_DROP)
     substitute_engine(thd, event.database.str);  // of CREATE OR REPLACE
-  if (event.event_subclass == MYSQL_AUDIT_TABLE_LOCK)
-    warn_if_it_hides(thd, view_of(event.database), view_of(event.table));
+  if (event.event_subclass == MYSQL_AUDIT_TABLE_LOCK) on_table_lock(thd, event);
 }
 
 }  // namespace
@@ -105,10 +152,20 @@ void hear_of_logins() {
 
 void after_statement(THD* thd, std::function<void()> work) { new (thd->mem_root) Epilogue(thd, std::move(work)); }
 
-void outlast_leases(THD* thd) {
-  leases_end = dictionary().end_of_leases();
-  if (thd->lex->sql_command != SQLCOM_CREATE_DB && thd->lex->sql_command != SQLCOM_ALTER_DB)
-    after_statement(thd, wait_for_leases);
+// It stays, since it costs next to nothing.
+void hold_answers(THD* thd) {
+  const auto before_answer = [](THD* session) {
+    if (!finish_login(session)) end_before_answer(session);
+  };
+  const auto admits_result = [](THD* session) { return !has_statement(*session) || admit_result(session); };
+  if (thd->protocol == &thd->protocol_text) Session::of(thd).held_answer().emplace(thd, before_answer, admits_result);
+}
+
+void finish_statement(THD* thd) {
+  release_ended_names(thd);
+  follow_read_lock(thd);
+  SCOPE_EXIT([thd] { contain([thd] { end_change(thd); }); });
+  share_definitions(thd);
 }
 
 void note_tables_are_final(const THD* thd) { final_query = thd->query_id; }

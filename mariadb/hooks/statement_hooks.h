@@ -8,8 +8,9 @@ namespace ndb::mariadb {
 
 // Runs it when the statement has ended, and before the client hears of that.
 void after_statement(THD* thd, std::function<void()> work);
-// The statement has changed a definition, and returns only when no server trusts the old one.
-void outlast_leases(THD* thd);
+// Shares what the statement has changed, and ends its locks on the other servers. It may be called more than once.
+void finish_statement(THD* thd);
+void hold_answers(THD* thd);  // from now on, the hooks run before each answer in the text protocol
 // The cluster has made the whole ALTER TABLE. MariaDB's further calls to open, rename and drop tables are for its
 // files.
 void note_tables_are_final(const THD* thd);

@@ -1,8 +1,13 @@
-// Lets one server run the shared events: the one with a running scheduler that holds a named lock. The others keep them
-// out of their scheduler's queue, so that all servers show the same definition.
+// Runs the shared events, which no server keeps in the queue of its own scheduler. Each server whose scheduler is on
+// computes their due times, and claims a run in the event's row before it starts MariaDB's worker. The servers that are
+// less fit for an event claim it later, so they get it only if no other one has.
+//
+// A plugin of release 1.2 runs all events while it holds a named lock. While the servers poll, so do the others.
 #pragma once
-#include "local_objects.h"
+#include "object_store.h"
 #include "table_locks.h"
+
+class Event_timed;
 
 namespace ndb::mariadb {
 
@@ -10,21 +15,36 @@ class EventRunner {
  public:
   // Before the server loads its events: its scheduler then starts only with the first call of follow().
   static void hold_scheduler();
-  explicit EventRunner(THD* thd) : thd_(thd) {}
+  // While the result exists, a statement changes an event, and MariaDB's own scheduler may start it.
+  static std::shared_ptr<void> begin_statement();
+  static bool has_statement();
+  static bool has_started(const THD& worker);  // and not MariaDB's scheduler
 
-  static bool has_scheduler();
-  bool leads() const { return lead_ != nullptr; }
-  // `shared`: all such events. `changed`: those that were written, or have become shared or local, since the last call.
-  void follow(const std::set<ObjectName>& shared, const std::set<ObjectName>& changed);
+  EventRunner(THD* thd, ObjectStore& store, const ObjectNames& shared);
+
+  void note_change(const ObjectName& name);  // it was written, or has become shared or local; it need not be an event
+  void follow();                             // those changes
+  void run_due_events();
+  bool admit(const ObjectName& name);                         // a run that MariaDB's own scheduler has started
+  std::uint64_t take_last_local_run(const ObjectName& name);  // its due time, or 0
+  ObjectNames ending() const;  // their last run was here, so MariaDB disables or drops them
 
  private:
-  void choose_role(bool is_wanted);
-  void queue(const ObjectName& event, bool runs);
+  bool may_run_events();
+  bool load(const ObjectName& name, Event_timed* event);
+  my_time_t next_due(Event_timed& event, my_time_t after_s);  // 0: never
+  void plan(const ObjectName& name);
+  void try_run(const ObjectName& name, my_time_t due_s);
 
   THD* thd_;
+  ObjectStore& store_;
+  const ObjectNames& shared_;
   std::unique_ptr<HeldLock> lead_;
-  std::set<ObjectName> unread_;  // their table may have been locked
+  ObjectNames changed_, ending_, unfit_;
+  std::map<ObjectName, my_time_t> due_s_, local_runs_s_;
+  my_time_t idle_until_s_ = 0;
   Time next_try_ = 0;
+  bool was_read_only_ = false;
 };
 
 }  // namespace ndb::mariadb

@@ -9,7 +9,17 @@
 namespace ndb::mariadb {
 
 bool LocalObjects::has_place(const ObjectName& name, Bytes, const meta::Catalog& catalog) const {
+  if (lower_case_table_names == 1 && name.database != lowered(name.database)) return false;
   return is_shared_database(catalog, name.database);
+}
+
+bool LocalObjects::are_alike(const std::optional<std::string>& a, const std::optional<std::string>& b) const {
+  return a == b || (a && b && essence(*a) == essence(*b));
+}
+
+std::optional<std::string> state_in(const Objects& objects, const ObjectName& name) {
+  const auto found = objects.find(name);
+  return found != objects.end() ? std::optional(found->second) : std::nullopt;
 }
 
 std::vector<std::string> shared_databases(const meta::Catalog& catalog) {
@@ -40,8 +50,9 @@ Failure keep_definition_still(THD* thd, const std::string& database, const std::
   if (std::max(database.size(), name.size()) > NAME_LEN) return {Error::bad_definition, "a name is too long"};
   MDL_request request;
   MDL_REQUEST_INIT(&request, MDL_key::TABLE, database.c_str(), name.c_str(), MDL_SHARED_HIGH_PRIO, MDL_TRANSACTION);
-  return thd->mdl_context.acquire_lock(&request, static_cast<double>(thd->variables.lock_wait_timeout)) ? error_of(thd)
-                                                                                                        : Failure{};
+  if (thd->mdl_context.try_acquire_lock(&request)) return error_of(thd);
+  if (request.ticket != nullptr) return {};
+  return {Error::row_locked, fmt::format("a statement of this server is changing '{}.{}'", database, name)};
 }
 
 Failure error_of(THD* thd) {

@@ -9,26 +9,19 @@
 #include <set>
 
 #include "meta/catalog.h"
+#include "object_name.h"
 
 namespace ndb::mariadb {
 
-struct ObjectName {
-  std::string kind;      // VIEW, TRIGGER, EVENT, ACCOUNT, or the type of a routine
-  std::string database;  // of an account: its host
-  std::string name;
-  bool is_account() const { return kind == "ACCOUNT"; }
-  bool is_event() const { return kind == "EVENT"; }
-  friend auto operator<=>(const ObjectName&, const ObjectName&) = default;
-};
-
 using Objects = std::map<ObjectName, std::string>;                       // with their states
 using ObjectChanges = std::map<ObjectName, std::optional<std::string>>;  // nothing: it goes
+
+std::optional<std::string> state_in(const Objects& objects, const ObjectName& name);
 
 // Those of one family. All calls come from one thread, with its session.
 class LocalObjects {
  public:
   virtual ~LocalObjects() = default;
-  virtual bool has_kind(const ObjectName& name) const = 0;
   virtual Result<Objects> read(const meta::Catalog& catalog) = 0;  // all that could be shared
   virtual Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) = 0;
   // False: its database or its table does not exist.
@@ -38,6 +31,8 @@ class LocalObjects {
   // ... and the part whose change makes a local object a new one.
   virtual std::string version(Bytes state) const { return essence(state); }
   virtual std::vector<ObjectName> needs(Bytes) const { return {}; }  // these are shared with it
+  virtual std::string body(Bytes) const { return {}; }               // the SQL that names what it uses
+  bool are_alike(const std::optional<std::string>& a, const std::optional<std::string>& b) const;
 };
 
 std::unique_ptr<LocalObjects> local_views(THD* thd);

@@ -3,6 +3,7 @@
 #include <sql_i_s.h>
 #include <sql_parse.h>
 
+#include "errors.h"
 #include "guard.h"
 #include "object_thread.h"
 
@@ -17,9 +18,10 @@ ST_FIELD_INFO object_list_columns[] = {Show::Column("OBJECT_TYPE", Show::Varchar
 // As for mysql.proc and mysql.global_priv, one needs the right to read that database.
 int fill_object_list(THD* thd, TABLE& table) {
   if (check_access(thd, SELECT_ACL, "mysql", nullptr, nullptr, true, true)) return 0;
-  std::map<ObjectName, bool> objects;
-  object_thread().run([&](ObjectSharer& sharer) { objects = sharer.list(); });
-  for (const auto& [object, is_shared] : objects) {
+  const auto objects = std::make_shared<std::map<ObjectName, bool>>();
+  const auto list = [objects](ObjectSharer& sharer) { *objects = sharer.list(); };
+  if (const Failure failure = object_thread().run(thd, list)) return report_change(thd, failure);
+  for (const auto& [object, is_shared] : *objects) {
     const bool has_host = object.is_account() && !object.database.empty();
     const std::string cells[] = {object.kind, object.database,
                                  has_host ? object.name + "@" + object.database : object.name,

@@ -1,87 +1,103 @@
 // Keeps this server's objects and the cluster's alike. It remembers each local object's state. After a statement, it
-// gives the cluster what differs from that. When the cluster's objects change, it writes them into the server.
+// gives the cluster what differs from that, or restores it. When the cluster's objects change, it writes them into the
+// server. After each call, standing() knows what is still in doubt.
 #pragma once
 #include "event_runner.h"
-#include "object_store.h"
+#include "object_report.h"
 #include "shared_list.h"
+#include "standing.h"
+#include "trigger_marks.h"
 #include "triggers.h"
 
 namespace ndb::mariadb {
 
-enum ObjectFamily : std::uint8_t {
-  kViews = 1,
-  kTriggers = 2,
-  kRoutines = 4,
-  kEvents = 8,
-  kAccounts = 16,
-  kAllFamilies = 31
-};
-
-// What a statement may have done.
-struct ObjectReport {
-  unsigned families = 0;
-  std::uint64_t statement = 0;  // a hash of its text; 0: there is none, and the cluster's changes prevail
-  bool shares_new = false, shares_new_accounts = false;
-  std::function<bool(const ObjectName&)> shares{};  // these, too, even if they have not changed
-  std::set<ObjectName> unshares{};
-  std::vector<std::pair<ObjectName, ObjectName>> renames{};  // of accounts
-  std::optional<TableName> new_table{};                      // the triggers of an earlier one must not return
-  unsigned creates = 0;                               // the families in which it can have made or replaced an object
-  std::function<bool(const ObjectName&)> may_name{};  // false: another statement has made it, and will report it
+struct PushResult {
+  ObjectNames written;      // to the cluster; folded
+  bool needs_lock = false;  // nothing is written yet
+  ObjectNames tied;         // the new objects that stay local with their tables
+  std::vector<std::string> warnings;
+  Failure failure;
+  enum class Fate : std::uint8_t { stays_local, is_sent_later, is_undone };
+  Fate fate = Fate::stays_local;  // of the change, after a failure
 };
 
 class ObjectSharer {
  public:
+  enum class Pull : std::uint8_t {
+    tables,     // it follows the catalog, and repeats what has failed
+    look,       // it also reads the stores, but their silence raises no doubt
+    announced,  // they may have changed
+  };
   explicit ObjectSharer(THD* thd);
 
-  Failure pull();  // a part that fails is tried again by the next call
-  // True: it has written to the cluster. version_moved: another server has changed the same account, and has won.
-  Result<bool> push(const ObjectReport& report);
-  void tend();  // periodically
+  void pull(Pull what);
+  PushResult push(ObjectReport report);
+  void tend();       // periodically
+  void read_anew();  // the server's objects have changed unseen
 
-  bool has_work() const { return !list_.names.empty() || has_triggers_ || has_stores_; }  // false: pull() has none
-  bool is_behind() const { return !due_.empty() || unpushed_ != 0; }
-  std::uint64_t overwritten_accounts() const { return overwritten_accounts_; }  // with changes that were not pushed yet
-  bool claim(std::uint64_t statement);  // another server has run it, and this one has not asked before
-  std::map<ObjectName, bool> list();    // whether each is shared
+  bool has_triggers() const { return !families_.front().known.empty() || objects_.denial; }
+  bool is_behind() const { return static_cast<bool>(failure_); }
+  const std::string& trouble() const { return trouble_; }  // why statements are refused
+  // Another server has run the statement, its result is still there, and this server has not asked before.
+  bool claim(std::uint64_t statement, bool renames);
+  void announce_later() { owes_announcement_ = true; }
+  EventRunner& events() { return runner_; }
+  std::map<ObjectName, bool> list();  // whether each is shared
 
  private:
+  struct Source {
+    ObjectStore store;
+    bool is_owed = true;   // it may have a change that has returned
+    bool is_read = false;  // at least once
+    Failure denial{};      // by the certificate
+  };
   struct Family {
     ObjectFamily bit;
     LocalObjects* objects;
+    Source* source;
     Objects known{};
     bool is_read = false;
+    ObjectChanges unwritten{};  // they undo a statement
   };
-  using Entries = std::map<ObjectName, ObjectStore::Entry>;
 
-  bool is_shared(const ObjectName& name) const { return list_.names.contains(name); }
-  ObjectStore& store_of(const ObjectName& name) { return name.is_account() ? accounts_ : objects_; }
-  Failure prepare();
-  Failure follow_tables();
+  bool is_shared(const ObjectName& name) const { return lists_.shared.contains(name); }
+  void note(Failure failure);
+  void prepare();
+  void follow_tables();
+  void refresh(Source& source);
   Failure apply(Family& family);
-  Entries changes_in(const Family& family, const Objects& now, const ObjectReport& report);
-  void leave_unreported(const Family& family, const ObjectReport& report, const Entries& written, Objects* now) const;
-  Result<bool> push(Family& family, const ObjectReport& report);
-  Result<Objects> read_with_idle_events(Family& family, const ObjectReport& report);
-  void follow_events();
-  Failure save_list();
+  void remember(Family& family, const ObjectName& name, const std::optional<std::string>& state);
+  void add_callers(ObjectNames* doubted) const;
+  void show_roles() const;
+  void show_doubts();
+
+  // object_push.cc
+  void share_tied_objects(ObjectReport* report) const;
+  void warn_of_tied_objects(PushResult* result) const;
+  void push(Family& family, const ObjectReport& report, PushResult* result);
+  Failure store(Family& family, const ObjectReport& report, ObjectStore::Entries entries);
+  PushResult::Fate give_up(Family& family, const ObjectReport& report, const ObjectChanges& changes, Error error);
+  Failure undo(Family& family);
 
   std::shared_ptr<const meta::Catalog> catalog_;
   std::unique_ptr<LocalObjects> views_, routines_, events_, users_;
   Triggers triggers_;
+  Source objects_{ObjectStore(ObjectStore::Of::objects)};
+  Source accounts_{ObjectStore(ObjectStore::Of::accounts)};
   std::array<Family, 5> families_;
-  ObjectStore objects_{ObjectStore::Of::objects}, accounts_{ObjectStore::Of::accounts};
+  ObjectLists lists_;
+  TriggerMarks marks_;
   EventRunner runner_;
-  SharedList list_, saved_list_;
-  std::set<ObjectName> due_;  // the cluster's state has yet to be written here
-  std::set<ObjectName> changed_events_;
+  ObjectNames due_;                  // the cluster's state has yet to be written here
+  ObjectNames unfollowed_;           // the same for a change of their table or database
+  ObjectNames misspelt_;             // tables whose triggers spell their name with other capitals
   std::set<std::uint64_t> claimed_;  // stamps
-  std::uint64_t generation_ = 0;     // of the dictionary, whose tables the triggers have followed
-  std::uint64_t overwritten_accounts_ = 0;
-  unsigned unpushed_ = 0;  // families
-  std::set<ObjectName> unpushed_new_;
-  bool has_triggers_ = false, has_stores_ = false;
-  Time next_look_ = 0;
+  std::uint64_t generation_ = 0;     // of the dictionary, with catalog_
+  std::uint64_t followed_ = 0;       // the same, when the objects last followed their tables
+  Failure failure_;                  // the first of the last pull
+  std::string trouble_;
+  bool owes_announcement_ = false, owes_marks_ = true;
+  Time next_push_ = 0;
 };
 
 }  // namespace ndb::mariadb

@@ -1,195 +1,242 @@
 #include "object_statements.h"
 
-#include <set_var.h>
-#include <sql_acl.h>
+#include <sp_head.h>
+#include <sp_rcontext.h>
 
-#include "base/hash.h"
-#include "compat/rewriter.h"
+#include "admission.h"
 #include "errors.h"
 #include "guard.h"
 #include "local_tables.h"
-#include "meta/features.h"
 #include "object_thread.h"
-#include "os/files.h"
-#include "settings.h"
+#include "password_errors.h"
+#include "statement_change.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
 namespace {
 
-thread_local std::uint64_t overwritten_before = 0;
+thread_local query_id_t prepared_query = 0;
+thread_local ObjectReport* prepared_report = nullptr;  // the statement's epilogue owns it
 
-bool sets_account(const LEX& lex) {
-  return std::ranges::any_of(items_of(lex.var_list), [](set_var_base& assignment) {
-    return dynamic_cast<set_var_password*>(&assignment) != nullptr ||
-           dynamic_cast<set_var_default_role*>(&assignment) != nullptr;
+// A failure would end the server's start, or lose the change for a replica.
+bool must_go_on(const THD& thd) { return thd.bootstrap || thd.slave_thread; }
+
+bool names_shared_object(const ObjectReport& report) {
+  const auto is_shared = [](const ObjectName& name) { return standing().is_shared(name); };
+  const auto is_named = [&](const ObjectName& name) {
+    return (name.family() & report.families) != 0 && report.may_name(name);
+  };
+  return report.named.empty() ? !standing().select(is_named).empty() : std::ranges::any_of(report.named, is_shared);
+}
+
+bool may_share_new_object(const ObjectReport& report) {
+  if (report.shares) return true;
+  if (!report.shares_new || !report.ties.empty()) return false;
+  const auto catalog = dictionary().catalog();
+  return std::ranges::any_of(report.named, [&](const ObjectName& name) {
+    const bool is_in_cluster = catalog && (name.database == "main" || (*catalog)->databases.find(name.database));
+    return name.is_account() || (is_in_cluster && name.database != "mysql");
   });
 }
 
-// The creator of a routine gets privileges on it.
-unsigned families_of(const LEX& lex) {
-  switch (lex.sql_command) {
-    case SQLCOM_CREATE_VIEW:
-    case SQLCOM_DROP_VIEW:
-      return kViews;
-    case SQLCOM_RENAME_TABLE:
-      return kViews | kTriggers;
-    case SQLCOM_CREATE_TRIGGER:
-    case SQLCOM_DROP_TRIGGER:
-    case SQLCOM_CREATE_TABLE:
-    case SQLCOM_ALTER_TABLE:
-    case SQLCOM_DROP_TABLE:
-      return lex.tmp_table() ? 0 : kTriggers;
-    case SQLCOM_CREATE_PROCEDURE:
-    case SQLCOM_CREATE_SPFUNCTION:
-    case SQLCOM_CREATE_PACKAGE:
-    case SQLCOM_CREATE_PACKAGE_BODY:
-    case SQLCOM_ALTER_PROCEDURE:
-    case SQLCOM_ALTER_FUNCTION:
-    case SQLCOM_DROP_PROCEDURE:
-    case SQLCOM_DROP_FUNCTION:
-    case SQLCOM_DROP_PACKAGE:
-    case SQLCOM_DROP_PACKAGE_BODY:
-      return kRoutines | kAccounts;
-    case SQLCOM_CREATE_EVENT:
-    case SQLCOM_ALTER_EVENT:
-    case SQLCOM_DROP_EVENT:
-      return kEvents;
-    case SQLCOM_CREATE_DB:
-      return lex.create_info.or_replace() ? kAllFamilies & ~kAccounts : 0;
-    case SQLCOM_DROP_DB:
-      return kAllFamilies & ~kAccounts;
-    case SQLCOM_CREATE_USER:
-    case SQLCOM_ALTER_USER:
-    case SQLCOM_RENAME_USER:
-    case SQLCOM_DROP_USER:
-    case SQLCOM_CREATE_ROLE:
-    case SQLCOM_DROP_ROLE:
-    case SQLCOM_GRANT:
-    case SQLCOM_GRANT_ROLE:
-    case SQLCOM_REVOKE:
-    case SQLCOM_REVOKE_ROLE:
-    case SQLCOM_REVOKE_ALL:
-      return kAccounts;
-    case SQLCOM_FLUSH:
-      return (lex.type & REFRESH_GRANT) != 0 ? kAccounts : 0;
-    case SQLCOM_SET_OPTION:
-      return sets_account(lex) ? kAccounts : 0;
-    default:
-      return 0;
+// The lock on a view's name waits for the transactions that have used it on other servers.
+Failure lock_objects(THD* thd, const ObjectReport& report) {
+  constexpr std::pair<ObjectFamily, const char*> kNames[] = {
+      {kAccounts, "accounts"}, {kEvents, "events"}, {kRoutines, "routines"}, {kViews, "views"}};
+  if (Failure failure = membership().await_current(thd)) return failure;
+  if (Failure failure = check_contact()) return failure;
+  ClusterLock::Resources resources;
+  for (const auto& [family, name] : kNames) {
+    if ((report.families & family) != 0) resources.push_back({.space = servers::Space::objects, .name = name});
   }
-}
-
-std::uint64_t hash_of_statement(const THD& thd) {
-  std::string text(view_of(thd.db));
-  for (const std::string_view word : split_words({thd.query(), thd.query_length()}, " \t\r\n;"))
-    text.append(" ").append(word);
-  return block_hash(text) | 1;
-}
-
-// MariaDB has freed the parsed names by now, so the text has to tell. Only plain words look the same there in every
-// character set. FLUSH PRIVILEGES names no account, but may bring any. ALTER TABLE may bring its table's triggers.
-std::function<bool(const ObjectName&)> objects_named_in(const THD& thd) {
-  const auto words_of = [](std::string text) {
-    std::ranges::replace_if(
-        text, [](unsigned char c) { return c >= 0x80 || (std::isalnum(c) == 0 && c != '_'); }, ' ');
-    return ' ' + lowered(std::move(text)) + ' ';
-  };
-  return [=, text = words_of({thd.query(), thd.query_length()}),
-          command = thd.lex->sql_command](const ObjectName& object) {
-    const auto table = command == SQLCOM_ALTER_TABLE ? table_of_trigger(object.database, object.name) : std::nullopt;
-    const std::string word = words_of(table.value_or(object.name));
-    return command == SQLCOM_FLUSH || object.name.empty() || std::ranges::count(word, ' ') > 2 ||
-           text.find(word) != std::string::npos;
-  };
-}
-
-// Without a host, the name may be that of a role.
-std::vector<ObjectName> accounts_named(const THD& thd, const LEX_USER& user) {
-  if (user.user.str == current_user.str) return {{"ACCOUNT", thd.security_ctx->priv_host, thd.security_ctx->priv_user}};
-  const std::string name(view_of(user.user));
-  if (user.host.str != nullptr && user.host.length != 0)
-    return {{"ACCOUNT", lowered(std::string(view_of(user.host))), name}};
-  return {{"ACCOUNT", "%", name}, {"ACCOUNT", "", name}};
-}
-
-bool has_shared_mark(const THD& thd) {
-  const std::string_view query(thd.query(), thd.query_length());
-  return (thd.lex->sql_command == SQLCOM_GRANT || thd.lex->sql_command == SQLCOM_REVOKE) &&
-         query.substr(0, query.find_first_of("'\"`")).find(compat::kSharedAccountMark) != query.npos;
-}
-
-void add_named_accounts(THD* thd, ObjectReport* report) {
-  if (thd->lex->sql_command != SQLCOM_RENAME_USER && !has_shared_mark(*thd)) return;  // the list is stale otherwise
-  const auto users = items_of(thd->lex->users_list);
-  for (std::size_t i = 0; thd->lex->sql_command == SQLCOM_RENAME_USER && i + 1 < users.size(); i += 2)
-    report->renames.emplace_back(accounts_named(*thd, users[i]).front(), accounts_named(*thd, users[i + 1]).front());
-  if (!has_shared_mark(*thd) || thd->is_error()) return;
-  if ((thd->security_ctx->master_access & CREATE_USER_ACL) == NO_ACL) {
-    thd->get_stmt_da()->reset_diagnostics_area();
-    return my_error(ER_SPECIFIC_ACCESS_DENIED_ERROR, MYF(0), "CREATE USER");
+  for (const TableName& view : report.views) {
+    if (resources.size() < meta::kLockedTablesMax && standing().is_shared({"VIEW", view.database, view.table}))
+      resources.push_back({.database = view.cluster_database(), .name = view.table});
   }
-  std::set<ObjectName> names;
-  for (const LEX_USER& user : users) std::ranges::copy(accounts_named(*thd, user), std::inserter(names, names.end()));
-  if (thd->lex->sql_command == SQLCOM_REVOKE)
-    report->unshares = std::move(names);
-  else
-    report->shares = [names](const ObjectName& name) { return names.contains(name); };
+  return lock_for_change(thd, std::move(resources));
 }
 
-// A revocation that other servers lack must not pass for one. MariaDB goes on with a query's further statements.
-void tell_of_failure(THD* thd, unsigned families, const Failure& failure) {
-  const bool is_conflict = failure.error == Error::version_moved;
-  const std::string text = is_conflict ? "another server has changed the account at the same time; repeat the statement"
-                           : is_temporary(failure.error)
-                               ? "the other servers get this change later: " + failure.sentence()
-                               : "the other servers do not get this change: " + failure.sentence();
-  const bool can_fail = thd->get_stmt_da()->is_ok() && !thd->slave_thread &&
-                        (thd->spcont != nullptr || (thd->server_status & SERVER_MORE_RESULTS_EXISTS) == 0);
-  if (families != kAccounts || !can_fail) return warn(thd, text);
-  thd->get_stmt_da()->reset_diagnostics_area();
-  my_error(ER_GET_ERRMSG, MYF(0), static_cast<int>(failure.error), text.c_str(), "NDB");
+void fail_object_change(THD* thd, const Failure& failure) {
+  if (thd->get_stmt_da()->is_ok()) thd->get_stmt_da()->reset_diagnostics_area();
+  if (failure.error == Error::row_locked) my_error(ER_LOCK_WAIT_TIMEOUT, MYF(0));
+  if (failure.error == Error::deadlock) my_error(ER_LOCK_DEADLOCK, MYF(0));
+  veto_statement(thd, failure);
 }
 
-bool cluster_shares_objects() {
-  const auto catalog = dictionary().catalog();
-  return !catalog || (*catalog)->feature_level >= meta::kLevelWithSharedObjects;
+// If it is not sure that the statement needs the cluster, the comparison afterwards decides.
+Failure lock_beforehand(THD* thd, ObjectReport* report) {
+  const bool names_shared = names_shared_object(*report);
+  if (!names_shared && !may_share_new_object(*report)) return {};
+  const bool is_sure = names_shared && !report->named.empty();
+  object_thread().begin_early();
+  if (Failure failure = lock_objects(thd, *report)) {
+    const bool has_waited = failure.error == Error::row_locked || failure.error == Error::cancelled;
+    report->refusal = failure;
+    report->needs_lock = false;
+    return is_sure || has_waited ? failure : Failure{};
+  }
+  report->needs_lock = false;
+  standing().await_pull(thd);
+  Failure failure = standing().await(thd, report->named);
+  note_statement_begins();
+  return failure;
+}
+
+Result<PushResult> push_in_thread(THD* thd, ObjectReport report) {
+  const auto result = std::make_shared<std::optional<PushResult>>();
+  const auto push = [result, report](ObjectSharer& sharer) { *result = sharer.push(report); };
+  report.refusal = object_thread().run(thd, push);
+  if (!report.refusal) {
+    if (std::optional<PushResult>& done = *result) return std::move(*done);
+    report.refusal = {Error::os_failed, "the engine has had a fault; see the server's log"};
+  }
+  report.needs_lock = false;
+  object_thread().post([report](ObjectSharer& sharer) {  // for whatever the first attempt leaves
+    (void)sharer.push(report);
+    sharer.announce_later();
+  });
+  return report.refusal;
+}
+
+Result<PushResult> lock_and_push(THD* thd, ObjectReport report) {
+  Result<PushResult> result = push_in_thread(thd, report);
+  if (result && result->needs_lock) {
+    report.refusal = lock_objects(thd, report);
+    report.needs_lock = false;
+    result = push_in_thread(thd, report);
+  }
+  if (!result || result->written.empty()) return result;
+  if (membership().polls()) {
+    if (const Failure failure = announce_change())
+      warn(thd, "the other servers get this change later: " + failure.sentence());
+  }
+  note_change(thd, Changed::objects);
+  return result;
+}
+
+// Without a lock, the object thread may have overwritten the statement's change, or sent it with that of another one.
+// A view that another server has replaced at the same time has merely been replaced once more.
+Failure check_overtaken(THD* thd, const ObjectReport& report, const PushResult& result) {
+  using Cause = Standing::Touch::Cause;
+  const LEX& lex = *thd->lex;
+  if (!report.can_be_undone || lex.sql_command == SQLCOM_FLUSH) return {};
+  const auto is_named = [&](const ObjectName& name) {
+    return name.family() == report.creates && report.may_name(name) && !result.written.contains(name);
+  };
+  const bool must_be_new = lex.sql_command == SQLCOM_CREATE_VIEW && !thd->is_error() &&
+                           lex.create_view->mode == VIEW_CREATE_NEW && !lex.create_info.if_not_exists() &&
+                           !lex.create_info.or_replace();
+  for (const auto& [name, touch] : standing().touched_since(statement_began(), is_named)) {
+    if (touch.cause == Cause::pushed) {
+      note_change(thd, Changed::objects);
+    } else if (touch.cause == Cause::undone || name.is_account()) {
+      return {Error::version_moved, {}};
+    } else if (must_be_new && touch.statement != report.statement) {
+      thd->get_stmt_da()->reset_diagnostics_area();
+      return server_error(ER_TABLE_EXISTS_ERROR, lex.query_tables->table_name.str);
+    }
+  }
+  return {};
+}
+
+void tell_of_failure(THD* thd, const ObjectReport& report, Failure failure, PushResult::Fate fate) {
+  if (failure.error == Error::version_moved)
+    failure.text = "another server has changed the same object at the same time; repeat the statement";
+  if (fate == PushResult::Fate::is_sent_later)
+    return warn(thd, "the other servers get this change later: " + failure.sentence());
+  if (fate == PushResult::Fate::stays_local) {
+    failure.text = "the other servers do not get this change: " + failure.sentence();
+    if (report.families != kAccounts || must_go_on(*thd)) return warn(thd, failure.text);
+  }
+  if (!thd->is_error()) fail_object_change(thd, failure);
+}
+
+// As MariaDB does with its own counts.
+void clear_password_errors(const LEX& lex, const ObjectReport& report) {
+  constexpr enum_sql_command kCommands[] = {SQLCOM_FLUSH,       SQLCOM_ALTER_USER,  SQLCOM_DROP_USER,
+                                            SQLCOM_CREATE_USER, SQLCOM_RENAME_USER, SQLCOM_SET_OPTION};
+  if (std::ranges::count(kCommands, lex.sql_command) != 0) forget_password_errors(report.may_name);
+}
+
+unsigned family_in_table(std::string_view system_table) {
+  if (system_table == "proc") return kRoutines;
+  if (system_table == "event") return kEvents;
+  const bool has_grants = system_table.ends_with("_priv") || system_table == "user" || system_table == "roles_mapping";
+  return has_grants ? unsigned{kAccounts} : 0;
 }
 
 }  // namespace
 
 bool may_change_objects(const LEX& lex) { return families_of(lex) != 0; }
 
-void note_statement_begins() { overwritten_before = object_thread().overwritten_accounts(); }
+void prepare_object_change(THD* thd, std::string_view system_table) {
+  const unsigned families = families_of(*thd->lex);
+  if ((families & family_in_table(system_table)) == 0 || (families & kTriggers) != 0 || opt_bootstrap) return;
+  if (std::exchange(prepared_query, thd->query_id) == thd->query_id) return;
+  if (has_shared_mark(*thd) && (thd->security_ctx->master_access & CREATE_USER_ACL) == NO_ACL)
+    return veto_statement(thd, server_error(ER_SPECIFIC_ACCESS_DENIED_ERROR, "CREATE USER"));
+  const auto report = std::make_shared<ObjectReport>(report_of(thd, true));
+  if (thd->bootstrap && !names_shared_object(*report)) return;
+  const Failure failure = lock_beforehand(thd, report.get());
+  if (failure && !must_go_on(*thd)) return fail_object_change(thd, failure);
+  const std::shared_ptr<void> pause = families == kEvents ? EventRunner::begin_statement() : nullptr;
+  // The thread must know the old states, and must not be noting a run in the event's row.
+  if (families == kEvents || mysqld_server_started == 0) (void)object_thread().run(thd, [](ObjectSharer&) {});
+  after_statement(thd, [thd, report, pause] {
+    SCOPE_EXIT([] { prepared_report = nullptr; });
+    finish_statement(thd);
+  });
+  prepared_report = report.get();
+}
 
-bool share_changed_objects(THD* thd) {
-  const LEX& lex = *thd->lex;
-  ObjectReport report{families_of(lex), hash_of_statement(*thd),
-                      settings::shares_objects(thd) && cluster_shares_objects(), settings::shares_accounts(thd)};
-  if (report.families == 0) return false;
-  report.creates = (report.families & kRoutines) != 0 ? unsigned{kRoutines} : report.families;
-  report.may_name = objects_named_in(*thd);
-  if (report.families == kAccounts) add_named_accounts(thd, &report);
-  if (lex.sql_command == SQLCOM_CREATE_TABLE && !thd->is_error() && !lex.create_info.if_not_exists() &&
-      lex.query_tables != nullptr)
-    report.new_table = {std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
-  const Result<bool> written = object_thread().push(report);
-  const bool is_overwritten =
-      report.families == kAccounts && overwritten_before != object_thread().overwritten_accounts();
-  // A server that has never reached the cluster cannot know of shared objects.
-  const bool is_alone =
-      !dictionary().catalog() && !report.shares && (report.families == kAccounts || report.families == kTriggers);
-  if ((!written && !is_alone) || is_overwritten)
-    tell_of_failure(thd, report.families, written ? Failure{Error::version_moved, {}} : written.failure());
-  return written && *written;
+void share_changed_objects(THD* thd) {
+  const unsigned families = families_of(*thd->lex);
+  if (opt_bootstrap || (thd->bootstrap && prepared_report == nullptr)) return;
+  if (thd->lex->sql_command == SQLCOM_CREATE_DB)  // whatever comes into it from now on is new
+    (void)object_thread().run(thd, [](ObjectSharer& sharer) { sharer.pull(ObjectSharer::Pull::tables); });
+  const bool has_files = (families & (kViews | kTriggers)) != 0;
+  if (families == 0 || (prepared_report == nullptr && !has_files && thd->is_error())) return;
+  ObjectReport report = prepared_report != nullptr ? *prepared_report : report_of(thd, false);
+  if (thd->is_error()) {
+    report.shares = nullptr;
+    report.unshares.clear();
+  } else if (families == kAccounts) {
+    clear_password_errors(*thd->lex, report);
+  }
+  if (must_go_on(*thd)) report.can_be_undone = false;
+  const Result<PushResult> result = lock_and_push(thd, report);
+  if (!result) {
+    if (!report.can_be_undone || (!names_shared_object(report) && !may_share_new_object(report))) return;
+    const Failure unknown{result.error(), "check whether the change has been made: " + result.failure().sentence()};
+    return tell_of_failure(thd, report, unknown, PushResult::Fate::is_undone);
+  }
+  if (result->failure) return tell_of_failure(thd, report, result->failure, result->fate);
+  for (const std::string& warning : result->warnings) warn(thd, warning);
+  if (const Failure failure = check_overtaken(thd, report, *result))
+    tell_of_failure(thd, report, failure, PushResult::Fate::is_undone);
 }
 
 bool repeats_another_server(THD* thd) {
-  const std::uint64_t statement = hash_of_statement(*thd);
-  bool repeats = false;
-  if (may_change_objects(*thd->lex) && thd->lex->sql_command != SQLCOM_CREATE_TABLE)
-    object_thread().run([&](ObjectSharer& sharer) { repeats = sharer.claim(statement); });
-  return repeats;
+  const enum_sql_command command = thd->lex->sql_command;
+  if (!may_change_objects(*thd->lex) || command == SQLCOM_CREATE_TABLE || thd->bootstrap) return false;
+  const auto repeats = std::make_shared<bool>(false);
+  const auto ask = [repeats, command, statement = hash_of_statement(*thd)](ObjectSharer& sharer) {
+    *repeats = sharer.claim(statement, command == SQLCOM_RENAME_TABLE);
+  };
+  return !object_thread().run(thd, ask) && *repeats;
+}
+
+void admit_event_run(THD* thd) {
+  static thread_local bool is_decided = false;  // each run has a thread of its own
+  const sp_head& program = *thd->spcont->m_sp;
+  if ((program.m_flags & sp_head::LOG_GENERAL_LOG) == 0 || std::exchange(is_decided, true)) return;
+  const ObjectName event = ObjectName::of("EVENT", program.m_db, program.m_name);
+  if (EventRunner::has_started(*thd) || (!EventRunner::has_statement() && !standing().is_shared(event))) return;
+  const auto runs = std::make_shared<bool>(false);
+  const Failure failure =
+      object_thread().run(thd, [runs, event](ObjectSharer& sharer) { *runs = sharer.events().admit(event); });
+  if (failure ? standing().is_shared(event) : !*runs)
+    thd->set_killed(KILL_CONNECTION, static_cast<int>(ER_QUERY_INTERRUPTED), "another server has this run");
 }
 
 int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value* value) {
@@ -202,13 +249,16 @@ int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_v
     const auto catalog = dictionary().catalog();
     if (catalog && database != "*" && !is_shared_database(**catalog, database))
       return my_error(ER_BAD_DB_ERROR, MYF(0), database.c_str()), 1;
-    const auto is_named = [&](const ObjectName& name) {
+    const auto is_named = [database](const ObjectName& name) {
       return database == "*" || same_in_mariadb(name.database, database);
     };
-    const Result<bool> written =
-        object_thread().push({.families = kAllFamilies & ~kAccounts, .statement = 1, .shares = is_named});
-    if (!written) return report_change(thd, written.failure()), 1;
-    outlast_leases(thd);
+    const Result<PushResult> pushed = lock_and_push(thd, {.families = kAllFamilies & ~kAccounts,
+                                                          .statement = 1,
+                                                          .may_name = [](const ObjectName&) { return false; },
+                                                          .shares = is_named,
+                                                          .can_be_undone = true,
+                                                          .needs_lock = true});
+    if (const Failure failure = pushed ? pushed->failure : pushed.failure()) return report_change(thd, failure), 1;
     return 0;
   };
   return text == nullptr ? 0 : guarded(share, 1);

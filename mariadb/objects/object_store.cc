@@ -2,19 +2,21 @@
 
 #include <random>
 
+#include "base/hash.h"
 #include "client/reads/aggregate.h"
 #include "client/retry.h"
 #include "connections.h"
 #include "meta/names.h"
 #include "os/files.h"
 #include "schema_client.h"
+#include "table_locks.h"
 
 namespace ndb::mariadb {
 namespace {
 
 using store::Value;
 
-constexpr std::string_view kObjectTables[] = {"ndb_objects", "ndb_accounts"};
+constexpr std::string_view kObjectTables[] = {"ndb_objects", "ndb_accounts", "ndb_triggered"};
 constexpr std::uint64_t kDropRemembered_s = std::uint64_t{7} * 24 * 3600;
 enum ObjectColumn : std::uint8_t {
   kKindColumn,
@@ -52,6 +54,36 @@ std::array<Value, 3> key_of_object(const ObjectName& name) {
 bool is_object_table(const TableName& name) {
   return name.database == "mysql" &&
          std::ranges::any_of(kObjectTables, [&](auto own) { return same_name(name.table, own); });
+}
+
+Failure check_name_is_not_reserved(const TableName& name) {
+  for (const std::string_view own : kObjectTables) {
+    if (!is_object_table(name) && same_name(name.in_cluster(), meta::full_name("mysql", own)))
+      return {Error::bad_definition, fmt::format("the engine needs the name '{}' for itself", name.in_cluster())};
+  }
+  return {};
+}
+
+std::uint64_t own_server() { return block_hash(fmt::format("{} {}", glob_hostname, mysql_real_data_home)); }
+
+Failure check_contact() {
+  if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
+  return dictionary().catalog().failure();
+}
+
+bool is_lack_of_right(Error e) {
+  return e == Error::no_read_right || e == Error::no_write_right || e == Error::not_authorised;
+}
+
+// Taking a lock makes a new version of the catalog.
+Failure announce_change() {
+  const std::string name = fmt::format("{}objects {}", '\0', os::random_seed());
+  return HeldLock::try_name(name, 0).failure();
+}
+
+std::optional<std::string> ObjectStore::state_of(const ObjectName& name) const {
+  const auto entry = entries_.find(name);
+  return entry != entries_.end() ? entry->second.state : std::nullopt;
 }
 
 ObjectStore::ObjectStore(Of what) : name_{"mysql", std::string(kObjectTables[static_cast<std::size_t>(what)])} {}
@@ -107,9 +139,12 @@ Result<std::set<ObjectName>> ObjectStore::read(client::Snapshot& snapshot, const
 }
 
 Result<std::set<ObjectName>> ObjectStore::refresh(const meta::Catalog& catalog) {
+  if (catalog.version == 0) return {Error::unreachable, connections().trouble()};
   if (!exists(catalog)) return entries_.clear(), std::set<ObjectName>();
+  if (Failure failure = check_contact()) return failure;
   const auto cluster = connections().get();
   const auto table = cluster ? open(**cluster) : cluster.failure();
+  if (table.error() == Error::bad_definition) return std::set<ObjectName>();  // no server can have written to it
   const Result<bool> changed = table ? has_changed(**cluster, *table) : table.failure();
   if (!changed) return changed.failure();
   if (!*changed) return std::set<ObjectName>();
@@ -124,11 +159,14 @@ Failure ObjectStore::put(client::Transaction& x, const client::Table& table, con
   const Result<bool> found = x.read(table, key, &image, client::Lock::exclusive);
   if (!found) return found.failure();
   const std::uint64_t stamp = *found ? table.shape().get(image, kStampColumn).u : 0;
-  if (if_unchanged && stamp != (entries_.contains(name) ? entries_.at(name).stamp : 0))
-    return {Error::version_moved, {}};
-  if (entry.stamp == 0) return *found ? x.remove(table, key) : Failure{};
+  const bool has_moved = stamp != (entries_.contains(name) ? entries_.at(name).stamp : 0);
+  if (entry.stamp == 0) return has_moved ? Failure{} : x.remove(table, key);
+  if (if_unchanged && has_moved) return {Error::version_moved, {}};
+  std::uint64_t written_s = entry.written_s;
+  if (name.is_event() && *found && !table.shape().get(image, kStateColumn).is_null())
+    written_s = std::max(written_s, table.shape().get(image, kWrittenColumn).u);
   return x.write(table, {{key[0], key[1], key[2], Value::of_uint(entry.stamp), Value::of_uint(entry.statement),
-                          Value::of_uint(entry.server), Value::of_uint(entry.written_s),
+                          Value::of_uint(entry.server), Value::of_uint(written_s),
                           entry.state ? Value::of_bytes(*entry.state) : Value::null()}});
 }
 
@@ -141,14 +179,17 @@ Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchange
   if (!table) return table.failure();
   const auto now_s = static_cast<std::uint64_t>(os::unix_now_ns() / kSecond);
   std::random_device random;
-  for (auto& [name, entry] : entries) entry.stamp = std::uint64_t{random()} + 1, entry.written_s = now_s;
+  for (auto& [name, entry] : entries) {
+    entry.stamp = std::uint64_t{random()} + 1;
+    if (!name.is_event() || !entry.state) entry.written_s = now_s;
+  }
   for (const auto& [name, old] : entries_) {
     if (!old.state && old.written_s + kDropRemembered_s < now_s) entries.try_emplace(name);  // its row goes
   }
   Failure failure = client::Retry(**cluster, kPatience).also(client::Remedy::restart_snapshot).run([&] {
     client::Transaction x = (*cluster)->begin({client::Isolation::repeatable_read, kPatience});
     for (auto& [name, entry] : entries) {
-      if (Failure refused = put(x, *table, name, entry, if_unchanged || entry.stamp == 0)) return refused;
+      if (Failure refused = put(x, *table, name, entry, if_unchanged)) return refused;
     }
     return x.commit(true);
   });
@@ -156,6 +197,27 @@ Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchange
   for (auto& [name, entry] : entries)
     entry.stamp == 0 ? void(entries_.erase(name)) : void(entries_[name] = std::move(entry));
   return {};
+}
+
+// The stamp stays, so no server reads the row again.
+Result<bool> ObjectStore::claim_run(const ObjectName& event, std::uint64_t due_s) const {
+  constexpr Time kLockWait = 100 * kMillisecond;
+  if (Failure failure = check_contact()) return failure;
+  const auto cluster = connections().get();
+  const auto table = cluster ? open(**cluster) : cluster.failure();
+  if (!table) return table.failure();
+  const auto key = key_of_object(event);
+  client::Transaction x = (*cluster)->begin({client::Isolation::read_committed, kLockWait});
+  std::string image;
+  const Result<bool> found = x.read(*table, key, &image, client::Lock::exclusive);
+  if (!found) return found.failure();
+  if (!*found || !entries_.contains(event)) return false;
+  if (table->shape().get(image, kWrittenColumn).u >= due_s) return false;
+  if (table->shape().get(image, kStampColumn).u != entries_.at(event).stamp) return {Error::version_moved, {}};
+  const std::pair<std::uint16_t, Value> claim[] = {{kWrittenColumn, Value::of_uint(due_s)}};
+  if (Failure failure = x.update(*table, key, claim)) return failure;
+  if (Failure failure = x.commit()) return failure;
+  return true;
 }
 
 }  // namespace ndb::mariadb

@@ -10,26 +10,37 @@
 namespace ndb::mariadb {
 
 bool is_object_table(const TableName& name);
+// No user's table may take the cluster's name of such a table, as main.`mysql.ndb_objects` would.
+Failure check_name_is_not_reserved(const TableName& name);
+
+std::uint64_t own_server();  // as in ObjectStore::Entry
+Failure check_contact();
+bool is_lack_of_right(Error e);
+Failure announce_change();  // to servers that poll
 
 class ObjectStore {
  public:
   struct Entry {
     std::optional<std::string> state;  // nothing: the object was dropped not long ago
-    std::uint64_t statement = 0;       // a hash of the one that has created or dropped it,
+    std::uint64_t statement = 0;       // a hash of the one that has made this state,
     std::uint64_t server = 0;          // ... and of that server
     std::uint64_t stamp = 0;           // random; it changes with each write
-    std::uint64_t written_s = 0;
+    std::uint64_t written_s = 0;       // in the row of an event: the due time of its last claimed run
   };
-  enum class Of : std::uint8_t { objects, accounts };
+  using Entries = std::map<ObjectName, Entry>;
+  enum class Of : std::uint8_t { objects, accounts, marks };
   explicit ObjectStore(Of what);
 
   // Returns the names whose entries have changed.
   Result<std::set<ObjectName>> refresh(const meta::Catalog& catalog);
   bool exists(const meta::Catalog& catalog) const { return find_table(catalog, name_) != nullptr; }
   const std::map<ObjectName, Entry>& entries() const { return entries_; }
+  std::optional<std::string> state_of(const ObjectName& name) const;
 
   // All or nothing, and durably. `if_unchanged`: version_moved if another server has written one since refresh().
   Failure write(std::map<ObjectName, Entry> entries, bool if_unchanged);
+  // False: this run or a later one is taken. version_moved: the event has changed since refresh().
+  Result<bool> claim_run(const ObjectName& event, std::uint64_t due_s) const;
 
  private:
   Result<client::Table> open(client::Cluster& cluster) const;

@@ -1,11 +1,13 @@
-// The thread that runs the ObjectSharer, in a session of its own that has all privileges and writes no log.
+// The thread that runs the ObjectSharer, in a background session.
 //
-// A change of objects ends with a new version of the catalog. A statement that sees a new version waits until the
-// thread has looked at the objects, so these follow the lease of the dictionary, and cost no round trip otherwise.
+// The cluster tells each member of a change, and the thread pulls it before the member acknowledges. If that fails or
+// takes too long, the doubt is recorded instead (standing.h). So statements wait for the thread only if they change
+// objects themselves, or while the servers poll.
 #pragma once
 #include "server.h"
 
 #include <condition_variable>
+#include <list>
 #include <thread>
 
 #include "object_sharer.h"
@@ -14,32 +16,43 @@ namespace ndb::mariadb {
 
 class ObjectThread {
  public:
-  void start();  // before MariaDB loads its events; the work begins when the server is ready
+  using Work = std::function<void(ObjectSharer&)>;  // it owns its data, since it may outlast its caller
+
+  void start();        // before MariaDB loads its events; the work begins when the server is ready
+  void begin_early();  // ... or when init_file or a replica needs it
   void stop();
 
-  void catch_up();  // with the dictionary's catalog
-  Result<bool> push(
-      const ObjectReport& report);  // true: it has changed the cluster's objects, and all data nodes say so
-  bool run(const std::function<void(ObjectSharer&)>& work);  // false: the thread does not run
-  std::uint64_t overwritten_accounts() const { return overwritten_accounts_; }
+  // After the dictionary has adopted a catalog. It does not block. Without `reads_stores`, only tables have changed.
+  std::uint64_t request_pull(bool reads_stores);
+  // True: that pull is done, or all that it concerns is refused until it is.
+  bool settle(std::uint64_t ticket, Time most);
+  void catch_up(THD* thd);  // with the dictionary's catalog, while the servers poll
+
+  // The wait is bounded, and KILL ends it. The work then runs later. REQUIRES: the session has locked no system table.
+  Failure run(THD* thd, Work work);
+  void post(Work work);
+  bool may_have_triggers(const meta::Catalog& catalog) const;
 
  private:
   void serve();
-  void work_in(THD* thd, ObjectSharer& sharer, const std::function<void(ObjectSharer&)>& work, ulong lock_wait_s);
-  void pull(ObjectSharer& sharer);
+  bool await_server();
+  void pull_requested(ObjectSharer& sharer);
+  void beat(ObjectSharer& sharer);
+  void tell_of_trouble(const std::string& trouble);
+  std::uint64_t enqueue(Work work);  // 0: the thread does not run
 
-  struct Request {
-    const std::function<void(ObjectSharer&)>* work;
-    bool is_done = false;
-  };
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<Request*> requests_;  // taking them must allocate nothing
-  bool is_running_ = false;
-  std::atomic<Version> checked_{0};
-  std::atomic<bool> is_idle_{false};  // there are no shared objects and no triggers
-  std::atomic<std::uint64_t> overwritten_accounts_{0};
-  std::string trouble_;
+  std::list<Work> queue_;
+  std::uint64_t queued_ = 0, worked_ = 0;
+  std::uint64_t requested_ = 1, pulled_ = 0;  // tickets
+  std::uint64_t last_of_stores_ = 1, overdue_ = 1;
+  Time requested_at_ = 0;  // of the oldest ticket that is not done
+  bool is_running_ = false, begins_early_ = false;
+  std::atomic<Version> checked_{0};  // of the catalog, when the stores were last read
+  std::atomic<bool> has_triggers_{false};
+  Time next_look_ = 0, trouble_since_ = kNever;
+  std::string told_trouble_;
   std::thread thread_;
 };
 

@@ -1,4 +1,5 @@
 // The state of a routine or an event is its row in mysql.proc or mysql.event.
+#include <sp.h>
 #include <sp_cache.h>
 
 #include "local_objects.h"
@@ -34,6 +35,8 @@ class RowObjects : public LocalObjects {
         rows);
   }
 
+  std::string body(Bytes state) const override { return row_of(state)["body_utf8"]; }
+
  protected:
   static ObjectName name_in(const SystemRow& row) {
     return {row.contains("type") ? row.at("type") : "EVENT", row.at("db"), row.at("name")};
@@ -54,17 +57,37 @@ class RowObjects : public LocalObjects {
 
 class Routines final : public RowObjects {
  public:
-  explicit Routines(THD* thd) : RowObjects(thd, "proc") {}
-  bool has_kind(const ObjectName& name) const override {
-    return name.kind == "PROCEDURE" || name.kind == "FUNCTION" || name.kind.starts_with("PACKAGE");
+  explicit Routines(THD* thd) : RowObjects(thd, "proc"), thd_(thd) {}
+
+  // As in MariaDB, the grants go with DROP PROCEDURE, but not with DROP DATABASE.
+  Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) override {
+    if (Failure failure = RowObjects::write(changes, catalog)) return failure;
+    if (sp_automatic_privileges == 0 || opt_noacl) return {};
+    for (const auto& [name, state] : changes) {
+      if (state || !is_shared_database(catalog, name.database)) continue;
+      if (Failure failure = revoke(name)) return failure;
+    }
+    return {};
   }
+
+ private:
+  Failure revoke(const ObjectName& name) {
+    SCOPE_EXIT([this] { close_mysql_tables(thd_); });
+    for (const enum_sp_type type : {SP_TYPE_FUNCTION, SP_TYPE_PROCEDURE, SP_TYPE_PACKAGE, SP_TYPE_PACKAGE_BODY}) {
+      const Sp_handler* kind = Sp_handler::handler(type);
+      if (name.kind != kind->type_str()) continue;
+      if (!revoke_routine_grants(thd_, name.database.c_str(), name.name.c_str(), kind)) return error_of(thd_);
+    }
+    return {};
+  }
+
+  THD* thd_;
 };
 
 // The scheduler notes each run in the row. Other servers must know that only of an event that runs once.
 class ScheduledEvents final : public RowObjects {
  public:
   explicit ScheduledEvents(THD* thd) : RowObjects(thd, "event") {}
-  bool has_kind(const ObjectName& name) const override { return name.is_event(); }
   std::string essence(Bytes state) const override {
     SystemRow row = row_of(state);
     if (!row.contains("execute_at")) row.erase("last_executed");

@@ -1,11 +1,13 @@
 #include "trigger_files.h"
 
+#include <sp_cache.h>
 #include <sql_trigger.h>
 
 #include "discovery.h"
 #include "foreign_keys.h"
 #include "local_objects.h"
 #include "os/files.h"
+#include "standing.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -84,6 +86,8 @@ Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& be
   if (Failure f = now.empty() ? os::remove_file(path) : os::write_file_atomically(path, trigger_file(now), 0660))
     return f;
   forget_share(thd, table);
+  sp_cache_invalidate();  // a stored program remembers the tables of its statements' triggers
+  standing().touch(ObjectName::triggers_of(table.database, table.table), Standing::Touch::Cause::pulled);
   for (const auto& [name, parts] : before) {
     const bool is_stale = !now.contains(name) && table_of_trigger(table.database, name) == table.table;
     if (Failure f = is_stale ? os::remove_file(path_of(table.database, name, TRN_EXT)) : Failure{}) return f;

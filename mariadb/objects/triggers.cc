@@ -31,6 +31,7 @@ std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Cat
   request.u64(number);
   request.u32(0);
   request.u8(meta::kNewestLevel);
+  if (!connections().in_contact()) return {};
   const auto cluster = connections().get();
   for (const auto& [id, node] : catalog.nodes) {
     if (!cluster || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
@@ -48,9 +49,20 @@ std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Cat
 
 std::string Triggers::table_in(Bytes state) { return parts_in(state)["table"]; }
 std::string Triggers::version(Bytes state) const { return parts_in(state)["created"]; }
+std::string Triggers::body(Bytes state) const { return parts_in(state)["tail"]; }
 
 bool Triggers::has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const {
-  return find_table(catalog, {name.database, table_in(state)}) != nullptr;
+  const TableName table{name.database, table_in(state)};
+  if (lower_case_table_names == 1 && table.in_cluster() != lowered(table.in_cluster())) return false;
+  return find_table(catalog, table) != nullptr;
+}
+
+bool Triggers::has_table_in_any_case(const ObjectName& name, Bytes state, const meta::Catalog& catalog) {
+  return catalog.table(TableName{name.database, table_in(state)}.in_cluster()) != nullptr;
+}
+
+ObjectName subject_of(const ObjectName& name, Bytes state) {
+  return name.family() == kTriggers ? ObjectName::triggers_of(name.database, Triggers::table_in(state)) : name;
 }
 
 void Triggers::note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {

@@ -5,19 +5,23 @@
 
 namespace ndb::mariadb {
 
+// What a statement uses: of a trigger, the triggers of its table; else the object itself.
+ObjectName subject_of(const ObjectName& name, Bytes state);
+
 class Triggers final : public LocalObjects {
  public:
   explicit Triggers(THD* thd) : thd_(thd) {}
 
-  bool has_kind(const ObjectName& name) const override { return name.kind == "TRIGGER"; }
   Result<Objects> read(const meta::Catalog& catalog) override;
   Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) override;
   bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const override;
   std::string version(Bytes state) const override;
+  std::string body(Bytes state) const override;
 
   // What the changes of the cluster's tables mean for these triggers.
   ObjectChanges following(const Objects& triggers, const meta::Catalog& catalog);
   static std::string table_in(Bytes state);
+  static bool has_table_in_any_case(const ObjectName& name, Bytes state, const meta::Catalog& catalog);
 
  private:
   struct Subject {

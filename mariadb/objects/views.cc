@@ -21,8 +21,6 @@ class Views final : public LocalObjects {
  public:
   explicit Views(THD* thd) : thd_(thd) {}
 
-  bool has_kind(const ObjectName& name) const override { return name.kind == "VIEW"; }
-
   Result<Objects> read(const meta::Catalog& catalog) override {
     Objects views;
     for (const std::string& database : shared_databases(catalog)) {
@@ -33,6 +31,11 @@ class Views final : public LocalObjects {
       }
     }
     return views;
+  }
+
+  std::string body(Bytes state) const override {
+    const Bytes query = state.substr(state.find('=', kViewHead.size()) + 1);
+    return std::string(query.substr(0, query.find('\n')));
   }
 
   // A local table of the same name stays.

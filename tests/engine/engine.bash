@@ -50,6 +50,16 @@ trips() {
   for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
 }
 
+# without_server SERVER STATEMENTS: the other one of two servers runs them while this one stands still. A change outlasts its lease.
+without_server() {
+  local pid status=0
+  pid=$(head -n 1 "$DIR/box/sql/$1.pid")
+  freeze "$pid"
+  on $((3 - $1)) "$2" || status=$?
+  kill -CONT "$pid"
+  return "$status"
+}
+
 # open_session SERVER: a client that stays connected. `say STATEMENTS` prints its answer as `gives` expects it.
 open_session() {
   coproc SESSION {
@@ -66,4 +76,6 @@ say() {
   while IFS= read -r -t 120 -u "$FROM_SESSION" line && [ "$line" != "end of answer" ]; do answer+=("${line//$'\t'/ }"); done
   (IFS=';' && echo "${answer[*]}")
 }
+# hold_up_jobs: until the session commits, the job of an ALTER TABLE stays in its first steps.
+hold_up_jobs() { [ "$(say "CREATE OR REPLACE TABLE brake (n INT); BEGIN; INSERT INTO brake VALUES (1)")" = "" ]; }
 close_session() { end_ours KILL "$DIR/session.started"; }

@@ -131,11 +131,12 @@ END
 # ---- statements that are held up in the middle
 
 # across_a_rebuild STATEMENTS [OPTION..]: they have opened table t on server 2 when server 1 rebuilds it, and read it
-# only afterwards. A row of table gate, which is InnoDB's, holds them up until then.
+# only afterwards. A row of table gate, which is InnoDB's, holds them up until then. The rebuild would wait for them,
+# unless their server lost its lease.
 across_a_rebuild() {
   begin_at_gate "$@"
   WIDTH=$((WIDTH + 1))
-  on 1 "ALTER TABLE t MODIFY name VARCHAR($WIDTH)"
+  without_server 2 "ALTER TABLE t MODIFY name VARCHAR($WIDTH)"
   [ "$(say COMMIT)" = "" ]
   outcome
 }

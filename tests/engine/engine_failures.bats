@@ -77,7 +77,7 @@ kill_query() {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_2000"
   before=$(on 2 "SHOW CREATE TABLE t")
   open_session 2
-  say "BEGIN; UPDATE t SET n = 1 WHERE id = 1" # the job cannot end before this does
+  hold_up_jobs
   fails 1 "ALTER TABLE t MODIFY n BIGINT" 1317 3>&- &
   has_job() { ndb-reorg status --format=json | grep -qF "$DB.t"; }
   until_true has_job

@@ -53,6 +53,20 @@ crash() {
   [[ $status -eq 1 && $output == *' is missing in list '* ]]
 }
 
+outlast_lease() { without_server "$1" 'CREATE OR REPLACE TABLE passed (n INT); DO sleep(1)'; }
+
+@test "no server works under old objects, accounts or locks, and no event runs twice, while servers pause and die" {
+  rules_hold 'outlast_lease 1' 'crash 2 2'
+}
+
+# bats test_tags=long
+@test "the same in many rounds" {
+  for _ in $(seq "${NDB_ROUNDS:-12}"); do
+    faults+=("outlast_lease $((RANDOM % 2 + 1))" "crash $((RANDOM % 4 + 1)) $((RANDOM % 2 + 1))")
+  done
+  rules_hold "${faults[@]}"
+}
+
 # bats test_tags=long
 @test "no violation in many rounds, in which a server also dies in its own ALTER TABLE" {
   open_bank

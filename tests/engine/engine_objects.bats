@@ -123,20 +123,147 @@ shown() {
            GROUP BY 1, 2" 'own NO 300;sha YES 20'
 }
 
-@test "an event runs on one server at a time, and on another when that one is killed" {
-  on 1 "CREATE TABLE runs (server INT, at DATETIME(6))"
-  for server in 1 2; do on $server 'SET GLOBAL event_scheduler = ON'; done
-  on 2 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO runs VALUES (@@server_id, sysdate(6))'
-  has_runs() { [ "$(on "$1" "SELECT count(*) FROM runs WHERE $2")" -ge "$3" ]; }
-  until_true has_runs 1 TRUE 2
+has_runs() { [ "$(on "$1" "SELECT count(*) FROM runs WHERE $2")" -ge "$3" ]; }
+start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_scheduler = ON'; done; }
+
+@test "an event runs once for each due time, and on another server when its own is read-only or killed" {
+  on 1 'CREATE TABLE runs (server INT)'
+  start_schedulers
+  on 2 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO runs VALUES (@@server_id)'
+  until_true has_runs 1 TRUE 4
+  gives 1 "SELECT (SELECT count(*) FROM runs) <= 1 + timestampdiff(SECOND, starts, sysdate()) FROM information_schema.events
+           WHERE event_name = 'tick'" 1
+  on 2 'SET GLOBAL read_only = ON; DELETE FROM runs'
+  until_true has_runs 1 'server = 1' 1
+  kill_server sql/2
   on 1 'DELETE FROM runs'
-  until_true has_runs 1 TRUE 3
-  gives 1 'SELECT count(DISTINCT server) FROM runs' 1
-  leader=$(on 1 'SELECT max(server) FROM runs')
-  kill_server "sql/$leader"
-  PATIENCE=90 until_true has_runs $((3 - leader)) "server != $leader" 1
+  PATIENCE=90 until_true has_runs 1 'server = 1' 1
   start_again
   on 1 'DROP EVENT tick'
+}
+
+@test "an event for one moment runs once, and then goes from all servers" {
+  on 1 'CREATE TABLE runs (n INT)'
+  start_schedulers
+  for n in {1..6}; do
+    on $((n % 2 + 1)) "CREATE EVENT once$n ON SCHEDULE AT now() + INTERVAL $((n / 5)) SECOND DO INSERT INTO runs VALUES ($n)"
+  done
+  for server in 1 2; do until_true gives $server 'SHOW EVENTS' ''; done
+  gives 1 'SELECT n FROM runs ORDER BY n' '1;2;3;4;5;6'
+}
+
+@test "objects of local tables differ between servers, until their table moves into the cluster" {
+  start_schedulers
+  for server in 1 2; do
+    on $server "CREATE TABLE runs (n INT) ENGINE=InnoDB; CREATE VIEW v AS SELECT DISTINCT n + $server FROM runs;
+      CREATE PROCEDURE p() INSERT INTO runs VALUES ($server); CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO CALL p()"
+  done
+  for server in 1 2; do until_true gives $server 'SELECT * FROM v' $((2 * server)); done
+  for server in 1 2; do on $server 'DROP EVENT e'; done
+  on 1 'CREATE TABLE t ENGINE=InnoDB SELECT 7 AS n; CREATE VIEW a AS SELECT n FROM t; CREATE VIEW b AS SELECT n FROM a;
+        CREATE PROCEDURE q() SELECT n FROM b'
+  fails 2 'CALL q()' 1305
+  on 1 'ALTER TABLE t ENGINE=NDB'
+  gives 2 'CALL q()' 7
+}
+
+@test "a local object follows its table through renames, and no table that is named like its column" {
+  on 2 'CREATE TABLE t (status INT) ENGINE=InnoDB; CREATE VIEW v0 AS SELECT count(status) FROM t; RENAME TABLE v0 TO v;
+        CREATE FUNCTION F() RETURNS INT RETURN (SELECT count(status) FROM t); CREATE PROCEDURE p() SELECT f();
+        CREATE TABLE status (status INT)'
+  fails 1 'SELECT * FROM v' 1146
+  fails 1 'SELECT f()' 1305
+  kill_server sql/2
+  start_again
+  on 2 'RENAME TABLE t TO old, status TO t'
+  gives 1 'SELECT * FROM v; CALL p()' '0;0'
+}
+
+@test "a shared object that uses a local one draws a warning, whichever comes first" {
+  local create='CREATE FUNCTION f() RETURNS INT RETURN (SELECT count(*) FROM own)'
+  on 1 "CREATE TABLE own (n INT) ENGINE=InnoDB; CREATE TABLE t (n INT); $create"
+  for change in 'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = f()' "DROP FUNCTION f; $create"; do
+    [[ $(on 1 "$change" --show-warnings) == *"seems to use function '$DB.f'"* ]]
+  done
+}
+
+@test "a change of a view waits for another server's transaction that has used it" {
+  on 1 'CREATE TABLE t SELECT 1 AS n; CREATE VIEW V AS SELECT n FROM t'
+  open_session 1
+  [ "$(say 'BEGIN; SELECT * FROM V')" = 1 ]
+  for change in 'ALTER VIEW V AS SELECT 2' 'DROP VIEW V'; do fails 2 "SET lock_wait_timeout = 0; $change" 1205; done
+  gives 2 'SELECT * FROM V' 1
+  [ "$(say 'SELECT * FROM V; COMMIT')" = 1 ]
+  on 2 'ALTER VIEW V AS SELECT 2'
+  gives 1 'SELECT * FROM V' 2
+}
+
+@test "an event for one moment runs again when it gets a new one" {
+  start_schedulers
+  on 1 'CREATE TABLE runs (n INT);
+        CREATE EVENT e ON SCHEDULE AT now() ON COMPLETION PRESERVE DO INSERT INTO runs VALUES (1)'
+  for server in 1 2; do until_true gives $server "SELECT status FROM mysql.event WHERE db = '$DB'" DISABLED; done
+  on 1 'ALTER EVENT e ON SCHEDULE AT now() + INTERVAL 2 SECOND ENABLE'
+  until_true gives 1 'SELECT count(*) FROM runs' 2
+}
+
+@test "changes of one account on two servers all hold, and one of two new views of a name fails" {
+  on 1 'CREATE USER busy; GRANT NDB_STORED_USER ON *.* TO busy'
+  for server in 1 2; do
+    {
+      on $server "$(seq -f "GRANT SELECT ON d${server}x%g.* TO busy;" 15)"
+      for n in {1..10}; do on $server "CREATE VIEW v$n AS SELECT $server; SELECT $n, $server" || true; done >"$DIR/won$server"
+    } 3>&- &
+    jobs_started+=($!)
+  done
+  wait "${jobs_started[@]}"
+  for server in 1 2; do
+    gives $server "SELECT count(*) FROM mysql.db WHERE user = 'busy'" 30
+    diff <(grep -h '^[0-9]' "$DIR"/won? | sort -n) <(on $server "$(for n in {1..10}; do echo "SELECT $n, v$n.* FROM v$n;"; done)")
+  done
+}
+
+@test "a blocked account stays blocked when another one changes" {
+  on 1 "SET GLOBAL max_password_errors = 2; CREATE USER guessed IDENTIFIED BY 'other', bystander;
+        GRANT NDB_STORED_USER ON *.* TO bystander"
+  for word in a b; do
+    is_denied guessed 1 'DO 1'
+    on 2 "ALTER USER bystander IDENTIFIED BY '$word'"
+  done
+  [[ $(as guessed 1 'DO 1' 2>&1) == *4150* ]]
+  on 1 "ALTER USER guessed IDENTIFIED BY 'sesame'"
+  as guessed 1 'DO 1'
+  on 1 'SET GLOBAL max_password_errors = DEFAULT'
+}
+
+@test "grants go with their routine, a role keeps its administrator, and an account stays shared through renames" {
+  on 1 'CREATE PROCEDURE p() DO 1'
+  on 2 "CREATE USER caller IDENTIFIED BY 'sesame'; GRANT EXECUTE ON PROCEDURE p TO caller"
+  on 1 'DROP PROCEDURE p; CREATE PROCEDURE p() DO 2'
+  is_denied caller 2 "CALL $DB.p()"
+  on 1 'CREATE ROLE clerk; CREATE USER x1, x2; GRANT clerk TO x1; GRANT NDB_STORED_USER ON *.* TO x1;
+        RENAME USER x1 TO x3, x2 TO x1, x3 TO x2'
+  gives 2 "REVOKE clerk FROM x2; SELECT user FROM mysql.user WHERE user LIKE 'x_'" x2
+  gives 1 "SELECT user FROM mysql.user WHERE user LIKE 'x_' ORDER BY 1" 'x1;x2'
+}
+
+@test "a session's procedure meets another server's new trigger, and a repetition needs its result" {
+  on 1 "$OBJECTS; CREATE TABLE audit (id INT); CREATE VIEW w AS SELECT 1; ALTER VIEW w AS SELECT 2"
+  open_session 2
+  say 'CALL p(1)'
+  on 1 'CREATE TRIGGER auditing AFTER INSERT ON t FOR EACH ROW INSERT INTO audit VALUES (NEW.id)'
+  [ "$(say 'CALL p(2); SELECT id FROM audit')" = 2 ]
+  fails 2 'CREATE VIEW w AS SELECT 1' 1050
+}
+
+@test "procedures, EXECUTE and queries of several statements share their changes, also beside the query cache" {
+  on 1 "CREATE TABLE own ENGINE=MyISAM SELECT 1 AS n; SET GLOBAL query_cache_type = ON;
+        CREATE PROCEDURE p() CREATE USER made1; SET ndb_share_accounts = ON; CALL p(); EXECUTE IMMEDIATE 'CREATE USER made2'"
+  gives 1 "DELIMITER //
+    CREATE VIEW a AS SELECT 1; EXECUTE IMMEDIATE 'CREATE VIEW b AS SELECT 2'; CREATE FUNCTION f() RETURNS INT RETURN 3; DO 1//
+    $(for _ in 1 2 3; do echo "SELECT n FROM own WHERE ';' != ''// DO 1; SELECT n FROM own//"; done)" '1;1;1;1;1;1'
+  on 1 'SET GLOBAL query_cache_type = OFF'
+  gives 2 "SELECT *, f() FROM a, b; SELECT count(*) FROM mysql.user WHERE user LIKE 'made_'" '1 2 3;2'
 }
 
 # The INSERT stands for a CREATE EVENT that has written its row, but has not ended yet.

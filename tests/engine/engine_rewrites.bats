@@ -95,9 +95,10 @@ listed_table() {
   odd="6 + GET_LOCK('pause', 600)"
   for write in "INSERT INTO t VALUES ($odd)" "BEGIN; INSERT INTO t VALUES ($odd), (8); COMMIT"; do
     say "DO GET_LOCK('pause', 600)"
-    begin 2 "$write"
+    begin 2 "SET ndb_share_locks = OFF; $write"
     until_state 2 'User lock'
-    on 1 "ALTER TABLE t DROP PARTITION odd"
+    fails 1 "ALTER TABLE t NOWAIT DROP PARTITION odd" 1205
+    without_server 2 "ALTER TABLE t DROP PARTITION odd"
     say "DO RELEASE_LOCK('pause')"
     outcome
     [[ $OUTCOME == 'ERROR 1213'* ]]
@@ -106,8 +107,11 @@ listed_table() {
   say "DO GET_LOCK('pause', 600)"
   begin 2 "INSERT INTO t VALUES ($odd)"
   until_state 2 'User lock'
-  on 1 "ALTER TABLE t ADD PARTITION (PARTITION negative VALUES IN (-1))"
+  on 1 "ALTER TABLE t ADD PARTITION (PARTITION negative VALUES IN (-1))" 3>&- &
+  adding=$!
+  until_waiting 1
   say "DO RELEASE_LOCK('pause')"
+  wait $adding
   outcome
   gives 1 "SELECT id FROM t ORDER BY id" "2;4;7"
 }

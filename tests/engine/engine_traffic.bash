@@ -8,6 +8,16 @@ kill_server() {
   end_ours KILL "$DIR/box/$1.pid"
   until_true gone "$pid"
 }
+# restart_by_hand SQL-SERVER [OPTION..]: the test ends it by $DIR/restarted.pid.
+restart_by_hand() {
+  local process command
+  process=/proc/$(head -n 1 "$DIR/box/sql/$1.pid")
+  mapfile -d '' command <"$process/cmdline"
+  command[0]=$(readlink "$process/exe")
+  kill_server "sql/$1"
+  "${command[@]}" "${@:2}" >/dev/null 2>&1 3>&- &
+  echo $! >"$DIR/restarted.pid"
+}
 
 # ---- traffic
 
@@ -41,9 +51,11 @@ open_bank() {
 }
 traffic_goes_on() {
   local file
+  local -A lines
   has_more() { [ "$(wc -l <"$1")" -gt "$2" ]; }
-  for file in "$DIR/$DB".*.out; do
-    PATIENCE=120 until_true has_more "$file" $(($(wc -l <"$file") + 3)) && continue
+  for file in "$DIR/$DB".*.out; do lines[$file]=$(wc -l <"$file"); done
+  for file in "${!lines[@]}"; do
+    PATIENCE=120 until_true has_more "$file" $((${lines[$file]} + 3)) && continue
     echo "$file does not grow"
     tail -n 5 "$DIR/$DB".*.err "$DIR"/box/sql/?.log
     ndb-mgm why
@@ -97,4 +109,19 @@ check_lists() {
   "$BIN/tests/ndb-history" <"$DIR/$DB.history"
   wait "$PREDICATES"
   "$BIN/tests/ndb-history" --predicates <"$DIR/$DB.predicates"
+}
+
+# rules_hold FAULT..: runs shared_rules.py beside the faults, each of which is a command.
+rules_hold() {
+  local fault rules
+  touch "$DIR/$DB.running" "$DIR/$DB.view.out"
+  python3 "$BATS_TEST_DIRNAME/shared_rules.py" "$DB" "$DIR/$DB" "$(socket_of 1)" "$(socket_of 2)" 3>&- &
+  rules=$!
+  for fault; do
+    traffic_goes_on
+    $fault
+  done
+  traffic_goes_on
+  stop_traffic
+  wait "$rules"
 }

@@ -82,19 +82,24 @@ has_waited() { [ "$(count_waits)" -gt "$1" ]; }
 
 is_paused() { gives 2 "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" 1; }
 
-# overtaken SETTINGS QUERY: server 1 locks t after the query has opened it, and before it reads it.
+# overtaken SETTINGS QUERY: server 1 locks t after the query has opened it, and before it reads it. For that, the query's
+# server has to lose its lease.
 overtaken() {
+  local pid answer
+  pid=$(head -n 1 "$DIR/box/sql/2.pid")
   say "UNLOCK TABLES; DO GET_LOCK('pause', 3600)"
-  begin 2 "SET $1; SELECT if(GET_LOCK('pause', 3600), ($2), 0) FROM seq_1_to_2"
+  begin 2 "SET $1; SELECT if(coalesce(GET_LOCK('pause', 3600), 1), ($2), 0) FROM seq_1_to_2"
   until_true is_paused >/dev/null
-  [ "$(say "LOCK TABLES t WRITE; DO RELEASE_LOCK('pause')")" = "" ]
+  freeze "$pid"
+  answer=$(say "LOCK TABLES t WRITE; DO RELEASE_LOCK('pause')")
+  kill -CONT "$pid"
+  [ "$answer" = "" ]
 }
 
 @test "a read that a table lock overtakes waits for it, and ends with the error of its cause" {
-  on 1 "CREATE TABLE other LIKE t"
   for level in READ-UNCOMMITTED REPEATABLE-READ; do
     for query in "SELECT n FROM t WHERE id = seq" "SELECT sum(n + seq) FROM t"; do
-      overtaken "tx_isolation = '$level', innodb_lock_wait_timeout = 1, autocommit = 0; DELETE FROM other" "$query"
+      overtaken "tx_isolation = '$level', innodb_lock_wait_timeout = 1, autocommit = 0" "$query"
       outcome
       [[ $OUTCOME == "ERROR 1205 "* ]] || { echo "$level: $query: $OUTCOME" && false; }
     done

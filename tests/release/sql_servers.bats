@@ -18,6 +18,7 @@ setup() {
 }
 teardown() {
   stop_traffic
+  close_session
   stop_cluster
 }
 
@@ -42,6 +43,23 @@ teardown() {
     fails $other 'UPDATE t SET n = 0' 4025
     on $other "UPDATE t SET n = 2 WHERE name = 'zoe'; ALTER TABLE t ADD more INT DEFAULT 7"
     gives $maker 'SELECT name, kind, date(made), twice, more FROM t; DROP TABLE t' 'Zoë b 2020-02-02 4 7'
+  done
+}
+
+@test "both SQL servers obey each other's objects and locks, before and after the feature level is raised" {
+  [ -n "$(on 2 "SHOW VARIABLES LIKE 'ndb_share_locks'")" ] || skip 'the old plugin shares only tables'
+  replace new mgmd 1 2
+  for round in 1 2 3 4; do
+    maker=$((round % 2 + 1)) other=$((3 - maker))
+    if [ $round -eq 3 ]; then ndb-mgm upgrade; fi
+    open_session $maker
+    [ "$(say "SELECT get_lock('a', 60); CREATE TABLE t (n INT); CREATE OR REPLACE VIEW v AS SELECT $round AS n;
+              CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = $round")" = 1 ]
+    gives $other "INSERT INTO t VALUES (0); SELECT get_lock('a', 0), t.n, v.n FROM t, v" "0 $round $round"
+    [ "$(say "ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD CHECK (n > 0); LOCK TABLES t READ")" = "" ]
+    fails $other 'SET lock_wait_timeout = 0; DELETE FROM t' 1205
+    [ "$(say "UNLOCK TABLES; DROP TABLE t; SELECT release_lock('a')")" = 1 ]
+    close_session
   done
 }
 

@@ -1,0 +1,61 @@
+#include "early_lock.h"
+
+#include "dictionary.h"
+#include "session.h"
+
+namespace ndb::mariadb {
+namespace {
+
+// MariaDB would lock the tables that are only read one by one, as it opens them, and strengthen those locks afterwards.
+// It must not wait for any of that under the cluster's lock.
+Failure lock_listed_tables(THD* thd) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || Session::of(thd).change().is_open) return Session::of(thd).change().refusal;
+  ClusterLock::Resources resources;
+  for (const TABLE_LIST* named = thd->lex->query_tables; named != nullptr; named = named->next_global) {
+    const bool is_temporary = named->table != nullptr && named->table->s->tmp_table != NO_TMP_TABLE;
+    if (is_temporary || named->prelocking_placeholder != TABLE_LIST::PRELOCK_NONE) continue;
+    const meta::Table* t =
+        find_table(**catalog, {std::string(view_of(named->db)), std::string(view_of(named->table_name))});
+    if (t == nullptr) continue;
+    const enum_mdl_type type = named->mdl_request.type;
+    MDL_request request;
+    MDL_REQUEST_INIT_BY_KEY(&request, &named->mdl_request.key, type == MDL_SHARED_READ ? MDL_SHARED_READ_ONLY : type,
+                            MDL_TRANSACTION);
+    if (thd->mdl_context.try_acquire_lock(&request) || request.ticket == nullptr) return {};
+    resources.push_back(servers::Resource::of(
+        *t, named->lock_type >= TL_FIRST_WRITE ? servers::Mode::exclusive : servers::Mode::shared));
+  }
+  if (resources.empty() || resources.size() > meta::kLockedTablesMax / 2) return {};
+  return lock_for_change(thd, std::move(resources));
+}
+
+}  // namespace
+
+bool alters_table(enum_sql_command command) {
+  return command == SQLCOM_ALTER_TABLE || command == SQLCOM_CREATE_INDEX || command == SQLCOM_DROP_INDEX;
+}
+
+Failure lock_before_opening(THD* thd, const TABLE_SHARE& share, const meta::Table& t) {
+  const enum_sql_command command = thd->lex->sql_command;
+  if (share.tmp_table != NO_TMP_TABLE || !membership().is_active()) return {};
+  if (command == SQLCOM_LOCK_TABLES) return lock_listed_tables(thd);
+  const bool excludes_all =
+      command == SQLCOM_CREATE_TRIGGER || command == SQLCOM_DROP_TRIGGER || command == SQLCOM_TRUNCATE;
+  if (!excludes_all && !alters_table(command)) return {};
+  if (!thd->mdl_context.is_lock_owner(MDL_key::TABLE, share.db.str, share.table_name.str, MDL_SHARED_UPGRADABLE))
+    return {};
+  return lock_for_change(
+      thd, {servers::Resource::of(t, excludes_all ? servers::Mode::exclusive : servers::Mode::upgradable)});
+}
+
+bool has_early_lock(THD* thd) {
+  const StatementChange& change = Session::of(thd).change();
+  return change.is_open && !change.changed && thd->locked_tables_mode == LTM_NONE;
+}
+
+void drop_early_lock(THD* thd) {
+  if (has_early_lock(thd)) end_change(thd);
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,41 @@
+#include "session_locks.h"
+
+namespace ndb::mariadb {
+
+Failure SessionLocks::open_table(THD* thd) {
+  meta::LeaseId lease = 0;
+  do {
+    lease = membership().lease();
+    if (Failure f = membership().await_current(thd)) return f;
+  } while (lease != membership().lease());
+  if (std::exchange(statement_, thd->query_id) != thd->query_id || thd->system_thread != NON_SYSTEM_THREAD)
+    statement_lease_ = lease;
+  return {};
+}
+
+// Changes have not waited for the metadata locks of a transaction whose lease has ended.
+Failure SessionLocks::begin_statement() {
+  if (read_lock_.has_failed || std::ranges::any_of(read_lock_.parts, &ClusterLock::is_lost))
+    return {Error::fenced, "the global read lock of this session does not hold on the other servers; release it"};
+  const meta::LeaseId lease = transaction_lease_ != 0 ? transaction_lease_ : statement_lease_;
+  if (lease != 0 && lease != membership().lease()) {
+    statement_ = 0;  // a repetition has the same id, but opens its tables anew
+    return {Error::lease_expired, {}};
+  }
+  transaction_lease_ = lease;
+  return {};
+}
+
+void SessionLocks::end_statement(const THD& thd) {
+  const bool starts_afresh = thd.get_command() == COM_RESET_CONNECTION || thd.get_command() == COM_CHANGE_USER;
+  if (starts_afresh || thd.lex->sql_command == SQLCOM_UNLOCK_TABLES) has_lost_tables_ = false;
+}
+
+Failure SessionLocks::check_may_write() const {
+  if (has_lost_tables_) return {Error::fenced, "this session has lost its table locks; run UNLOCK TABLES"};
+  const auto lost = std::ranges::find_if(named_, [](const auto& lock) { return lock.second.is_lost(); });
+  if (lost == named_.end()) return {};
+  return {Error::fenced, fmt::format("this session has lost the named lock '{}'; release it", lost->first)};
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,46 @@
+// What a session relies on in the whole cluster: the lease under which its transaction began, its named locks, and the
+// global read lock. A lock ends with its lease, but stays here until the session releases it.
+#pragma once
+#include "server.h"
+
+#include "cluster_lock.h"
+#include "table_locks.h"
+
+namespace ndb::mariadb {
+
+class SessionLocks {
+ public:
+  struct NamedLock {
+    std::unique_ptr<ClusterLock> at_registrar;
+    std::unique_ptr<HeldLock> in_catalog;  // instead, below feature level 11
+    bool is_lost() const {
+      return at_registrar != nullptr ? at_registrar->is_lost() : static_cast<bool>(in_catalog->check());
+    }
+  };
+  struct ReadLock {
+    enum class Reach : std::uint8_t { nothing, definitions, commits } reach = Reach::nothing;
+    std::vector<std::unique_ptr<ClusterLock>> parts;
+    bool has_failed = false;
+  };
+
+  std::map<std::string, NamedLock>& named() { return named_; }
+  ReadLock& read_lock() { return read_lock_; }
+  // A refused change can end LOCK TABLES without the application's knowledge. The session then stays fenced.
+  void note_lost_tables() { has_lost_tables_ = true; }
+  void end_statement(const THD& thd);
+
+  Failure open_table(THD* thd);  // waits until the server is current
+  Failure begin_statement();
+  Failure check_may_write() const;
+  void end_transaction() { transaction_lease_ = 0; }
+  meta::LeaseId lease() const { return transaction_lease_; }
+
+ private:
+  std::map<std::string, NamedLock> named_;
+  ReadLock read_lock_;
+  bool has_lost_tables_ = false;
+  query_id_t statement_ = 0;
+  meta::LeaseId statement_lease_ = 0, transaction_lease_ = 0;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,27 @@
+// A statement's change of definitions: it locks on all servers, commits, publishes, and unlocks.
+#pragma once
+#include "server.h"
+
+#include "cluster_lock.h"
+
+namespace ndb::mariadb {
+
+// What a session keeps for the functions below.
+struct StatementChange {
+  std::vector<std::unique_ptr<ClusterLock>> locks;
+  std::set<servers::Resource> locked;
+  Failure refusal;  // MariaDB may go on with the next table, which must not wait again
+  std::optional<Changed> changed;
+  bool is_open = false;
+};
+
+// Until the statement ends. Unless all are shared, it also keeps the global read lock of all servers away.
+Failure lock_for_change(THD* thd, ClusterLock::Resources resources);
+// The cluster's tables that the statement has locked at home in order to drop or rename them.
+Failure lock_named_tables_for_change(THD* thd);
+// The statement returns only when all servers obey its change.
+void note_change(THD* thd, Changed what);
+// Publishes and unlocks, unless that is done. It must come before the client's answer.
+void end_change(THD* thd);
+
+}  // namespace ndb::mariadb

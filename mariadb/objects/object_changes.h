@@ -1,0 +1,28 @@
+// Finds what a statement has done to one family of objects, by comparing them with their known states.
+#pragma once
+#include "object_report.h"
+#include "object_store.h"
+#include "shared_list.h"
+
+namespace ndb::mariadb {
+
+struct ObjectComparison {
+  const ObjectReport& report;
+  unsigned family;
+  const LocalObjects& kind;
+  const Objects &known, &now;
+  const ObjectLists& lists;
+  const ObjectStore& store;
+
+  ObjectStore::Entries entries() const;  // for the cluster
+  ObjectNames local_changes() const;     // the statement's own, of objects that are not shared
+
+ private:
+  bool may_have_made(const ObjectName& name) const;
+  bool is_its_business(const ObjectName& name) const;
+  std::map<ObjectName, bool> renamed() const;  // whether each is shared afterwards
+  bool joins(const ObjectName& name, Bytes state) const;
+  void sign(ObjectStore::Entries* entries) const;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,214 @@
+#include "object_report.h"
+
+#include <event_parse_data.h>
+#include <set_var.h>
+#include <sp.h>
+#include <sp_head.h>
+
+#include "base/hash.h"
+#include "compat/rewriter.h"
+#include "meta/features.h"
+#include "settings.h"
+#include "trigger_files.h"
+#include "used_tables.h"
+
+namespace ndb::mariadb {
+namespace {
+
+bool sets_account(const LEX& lex) {
+  return std::ranges::any_of(items_of(lex.var_list), [](set_var_base& assignment) {
+    return dynamic_cast<set_var_password*>(&assignment) != nullptr ||
+           dynamic_cast<set_var_default_role*>(&assignment) != nullptr;
+  });
+}
+
+bool cluster_shares_objects() {
+  const auto catalog = dictionary().catalog();
+  return !catalog || (*catalog)->feature_level >= meta::kLevelWithSharedObjects;
+}
+
+// Without a host, the name may be that of a role.
+std::vector<ObjectName> accounts_named(const THD& thd, const LEX_USER& user) {
+  if (user.user.str == current_user.str) return {{"ACCOUNT", thd.security_ctx->priv_host, thd.security_ctx->priv_user}};
+  const std::string name(view_of(user.user));
+  if (user.host.str != nullptr && user.host.length != 0)
+    return {{"ACCOUNT", lowered(std::string(view_of(user.host))), name}};
+  return {{"ACCOUNT", "%", name}, {"ACCOUNT", "", name}};
+}
+
+// FLUSH PRIVILEGES names no account, but may bring any. ALTER TABLE may bring its table's triggers.
+std::function<bool(const ObjectName&)> objects_in_text(const THD& thd) {
+  const PlainWords words({thd.query(), thd.query_length()});
+  const ObjectName own{"ACCOUNT", thd.security_ctx->priv_host, thd.security_ctx->priv_user};
+  return [words, own, command = thd.lex->sql_command](const ObjectName& object) {
+    if (command == SQLCOM_FLUSH) return true;
+    if (command == SQLCOM_SET_OPTION && !words.has("for")) return object == own;
+    const auto table = command == SQLCOM_ALTER_TABLE ? table_of_trigger(object.database, object.name) : std::nullopt;
+    return words.may_have(table.value_or(object.name));
+  };
+}
+
+void report_accounts(THD* thd, ObjectReport* report) {
+  const enum_sql_command command = thd->lex->sql_command;
+  const bool may_create = command == SQLCOM_CREATE_USER || command == SQLCOM_CREATE_ROLE || command == SQLCOM_GRANT ||
+                          command == SQLCOM_GRANT_ROLE || command == SQLCOM_FLUSH;
+  report->shares_new = may_create && settings::shares_accounts(thd);
+  if (command == SQLCOM_FLUSH || command == SQLCOM_SET_OPTION) return;  // the list is stale
+  const auto users = items_of(thd->lex->users_list);
+  const bool begins_with_role = command == SQLCOM_GRANT_ROLE || command == SQLCOM_REVOKE_ROLE;
+  for (std::size_t i = begins_with_role ? 1 : 0; i < users.size(); i++) {
+    for (const ObjectName& name : accounts_named(*thd, users[i])) report->named.insert(name.folded());
+  }
+  for (std::size_t i = 0; command == SQLCOM_RENAME_USER && i + 1 < users.size(); i += 2)
+    report->renames.emplace_back(accounts_named(*thd, users[i]).front(), accounts_named(*thd, users[i + 1]).front());
+  if (!has_shared_mark(*thd)) return;
+  if (command == SQLCOM_REVOKE) {
+    report->unshares = report->named;
+  } else {
+    report->shares = [names = report->named](const ObjectName& name) { return names.contains(name); };
+  }
+}
+
+void report_views(const THD& thd, ObjectReport* report) {
+  const LEX& lex = *thd.lex;
+  std::vector<ObjectName> views;
+  for (const TABLE_LIST* view = lex.query_tables; view != nullptr; view = view->next_global) {
+    views.push_back(ObjectName::of("VIEW", view->db, view->table_name));
+    report->named.insert(views.back().folded());
+    report->views.push_back({views.back().database, views.back().name});
+    if (lex.sql_command != SQLCOM_CREATE_VIEW) continue;
+    report->ties = ties_of(view->next_global);
+    return;
+  }
+  report->shares_new = false;
+  for (std::size_t i = 0; lex.sql_command == SQLCOM_RENAME_TABLE && i + 1 < views.size(); i += 2)
+    report->renames.emplace_back(views[i], views[i + 1]);
+}
+
+// A local routine or event becomes shared only with a new body.
+void report_program(THD* thd, ObjectReport* report) {
+  const LEX& lex = *thd->lex;
+  const std::string_view kind =
+      report->families == kEvents ? "EVENT" : Sp_handler::handler(lex.sql_command)->type_str();
+  const Database_qualified_name* name = lex.spname;
+  if (lex.sphead != nullptr) name = lex.sphead;
+  if (lex.sql_command == SQLCOM_CREATE_EVENT || lex.sql_command == SQLCOM_ALTER_EVENT)
+    name = lex.event_parse_data->identifier;
+  const ObjectName object = ObjectName::of(kind, name->m_db, name->m_name);
+  report->named.insert(object.folded());
+  if (lex.sql_command == SQLCOM_ALTER_EVENT && lex.spname != nullptr) {
+    report->renames.emplace_back(object, ObjectName::of(kind, lex.spname->m_db, lex.spname->m_name));
+    report->named.insert(report->renames.back().second.folded());
+  }
+  if (lex.sphead == nullptr) {
+    report->shares_new = false;
+  } else if (!kind.starts_with("PACKAGE")) {
+    report->ties = ties_of(thd, *lex.sphead);
+  }
+}
+
+void report_table(const THD& thd, ObjectReport* report) {
+  const LEX& lex = *thd.lex;
+  if (thd.is_error() || lex.query_tables == nullptr) return;
+  report->table = {std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
+  report->is_new_table = lex.sql_command == SQLCOM_CREATE_TABLE && !lex.create_info.if_not_exists();
+}
+
+}  // namespace
+
+// The creator of a routine gets privileges on it.
+unsigned families_of(const LEX& lex) {
+  switch (lex.sql_command) {
+    case SQLCOM_CREATE_VIEW:
+    case SQLCOM_DROP_VIEW:
+      return kViews;
+    case SQLCOM_RENAME_TABLE:
+      return kViews | kTriggers;
+    case SQLCOM_CREATE_TRIGGER:
+    case SQLCOM_DROP_TRIGGER:
+    case SQLCOM_CREATE_TABLE:
+    case SQLCOM_ALTER_TABLE:
+    case SQLCOM_DROP_TABLE:
+      return lex.tmp_table() ? 0 : kTriggers;
+    case SQLCOM_CREATE_PROCEDURE:
+    case SQLCOM_CREATE_SPFUNCTION:
+    case SQLCOM_CREATE_PACKAGE:
+    case SQLCOM_CREATE_PACKAGE_BODY:
+    case SQLCOM_ALTER_PROCEDURE:
+    case SQLCOM_ALTER_FUNCTION:
+    case SQLCOM_DROP_PROCEDURE:
+    case SQLCOM_DROP_FUNCTION:
+    case SQLCOM_DROP_PACKAGE:
+    case SQLCOM_DROP_PACKAGE_BODY:
+      return kRoutines | kAccounts;
+    case SQLCOM_CREATE_EVENT:
+    case SQLCOM_ALTER_EVENT:
+    case SQLCOM_DROP_EVENT:
+      return kEvents;
+    case SQLCOM_CREATE_DB:
+      return lex.create_info.or_replace() ? kAllFamilies & ~kAccounts : 0;
+    case SQLCOM_DROP_DB:
+      return kAllFamilies & ~kAccounts;
+    case SQLCOM_CREATE_USER:
+    case SQLCOM_ALTER_USER:
+    case SQLCOM_RENAME_USER:
+    case SQLCOM_DROP_USER:
+    case SQLCOM_CREATE_ROLE:
+    case SQLCOM_DROP_ROLE:
+    case SQLCOM_GRANT:
+    case SQLCOM_GRANT_ROLE:
+    case SQLCOM_REVOKE:
+    case SQLCOM_REVOKE_ROLE:
+    case SQLCOM_REVOKE_ALL:
+      return kAccounts;
+    case SQLCOM_FLUSH:
+      return (lex.type & REFRESH_GRANT) != 0 ? kAccounts : 0;
+    case SQLCOM_SET_OPTION:
+      return sets_account(lex) ? kAccounts : 0;
+    default:
+      return 0;
+  }
+}
+
+std::uint64_t hash_of_statement(const THD& thd) {
+  std::string text(view_of(thd.db));
+  for (const std::string_view word : split_words({thd.query(), thd.query_length()}, " \t\r\n;"))
+    text.append(" ").append(word);
+  return block_hash(text) | 1;
+}
+
+bool has_shared_mark(const THD& thd) {
+  const std::string_view query(thd.query(), thd.query_length());
+  return (thd.lex->sql_command == SQLCOM_GRANT || thd.lex->sql_command == SQLCOM_REVOKE) &&
+         query.substr(0, query.find_first_of("'\"`")).find(compat::kSharedAccountMark) != query.npos;
+}
+
+ObjectReport report_of(THD* thd, bool is_running) {
+  const enum_sql_command command = thd->lex->sql_command;
+  ObjectReport report{.families = families_of(*thd->lex), .statement = hash_of_statement(*thd)};
+  const bool is_routine = report.families == (kRoutines | kAccounts);
+  report.creates = is_routine ? unsigned{kRoutines} : report.families;
+  report.shares_new = settings::shares_objects(thd) && cluster_shares_objects();
+  if (command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE || command == SQLCOM_RENAME_TABLE)
+    report.may_move_table = report.shares_new && !thd->is_error();
+  if (command == SQLCOM_CREATE_DB || command == SQLCOM_DROP_DB) {
+    report.creates = 0;
+  } else if (report.families == kAccounts) {
+    report_accounts(thd, &report);
+  } else if ((report.families & kViews) != 0) {
+    report_views(*thd, &report);
+  } else if (command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE) {
+    report_table(*thd, &report);
+  } else if (is_running) {
+    report_program(thd, &report);
+  }
+  if (thd->bootstrap) report.shares_new = false;  // init_file belongs to one server
+  report.may_name = objects_in_text(*thd);
+  if (!report.named.empty())
+    report.may_name = [names = report.named](const ObjectName& name) { return names.contains(name.folded()); };
+  report.needs_lock = (report.families & kTriggers) == 0;
+  report.can_be_undone = report.needs_lock || command == SQLCOM_CREATE_TRIGGER || command == SQLCOM_DROP_TRIGGER;
+  return report;
+}
+
+}  // namespace ndb::mariadb
