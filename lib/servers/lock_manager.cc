@@ -175,6 +175,7 @@ void LockManager::leave_queue(Time now, Ticket ticket, const std::map<std::strin
   if (!has_room_for(claim)) return tell(entry, {0, State::blocked, Error::ok, 0, "room for more locks"});
   if (claim.has_objects) round_.objects++;
   const bool needs_round = claim.kind == Claim::Kind::publication || needs_members(claim);
+  if (entry.verdict.state == State::blocked) tell(entry, {0, State::blocked, Error::ok, 0, "the other servers"});
   enter(now, ticket, needs_round ? Stage::gathering : Stage::granted);
 }
 

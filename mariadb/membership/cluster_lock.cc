@@ -15,6 +15,7 @@ using ClaimState = servers::Verdict::State;
 constexpr Time kClaimLook = 20 * kMillisecond;
 constexpr Time kReleasePatience = 2 * kSecond;
 constexpr Time kUndecidedIsBlocked = 10 * kSecond;
+constexpr int kSightingsOfDeadlock = 15;  // in a row, since the parts of a cycle are seen at different times
 
 std::mutex claimants_mutex;
 std::map<const ClusterLock*, my_thread_id> table_claimants;
@@ -91,6 +92,7 @@ Failure ClusterLock::await(Time timeout, const char* stage) {
   const LockWait shown(thd_, stage);
   const Time began = os::monotonic_now();
   Time next_search = kSecond;
+  int sightings = 0;
   for (servers::Verdict last;;) {
     membership().wait(kClaimLook, [&] {
       const ClaimState before = std::exchange(last, agent_->verdict(id_)).state;
@@ -107,8 +109,9 @@ Failure ClusterLock::await(Time timeout, const char* stage) {
       return {Error::row_locked, "it waited for " + (last.reason.empty() ? "the cluster" : last.reason)};
     if (waited < next_search) continue;
     const bool is_backup = stage != nullptr && std::string_view(stage) == kBackupLockStage;
-    if (waits_here_for(last.connection, thd_, is_backup)) return {Error::deadlock, {}};
-    next_search = waited + kSecond;
+    sightings = waits_here_for(last.connection, thd_, is_backup) ? sightings + 1 : 0;
+    if (sightings == kSightingsOfDeadlock) return {Error::deadlock, {}};
+    if (sightings == 0) next_search = waited + kSecond;
   }
 }
 

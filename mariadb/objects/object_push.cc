@@ -61,6 +61,7 @@ void ObjectSharer::warn_of_tied_objects(PushResult* result) const {
 
 Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectStore::Entries entries) {
   Source& source = *family.source;
+  const meta::LeaseId lease = membership().lease();
   if (report.refusal) return report.refusal;
   if (Failure failure = check_contact()) return failure;
   if (Failure failure = meta::level_needed(*catalog_, meta::kLevelWithSharedObjects)) return failure;
@@ -74,7 +75,9 @@ Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectSt
     if (is_outdated) return {Error::version_moved, {}};
   }
   if (Failure failure = marks_.add(entries, *catalog_)) return failure;
-  if (Failure failure = source.store.write(entries, family.bit == kAccounts || report.statement == 0)) {
+  const bool if_unchanged =
+      family.bit == kAccounts || report.statement == 0 || source.is_owed || membership().lease() != lease;
+  if (Failure failure = source.store.write(entries, if_unchanged)) {
     if (is_lack_of_right(failure.error)) return failure;
     source.is_owed = true;  // another server was first, or the commit may have succeeded
     if (failure.error != Error::version_moved) announce_later();

@@ -6,6 +6,7 @@
 #include "client/reads/aggregate.h"
 #include "client/retry.h"
 #include "connections.h"
+#include "membership.h"
 #include "meta/names.h"
 #include "os/files.h"
 #include "schema_client.h"
@@ -172,6 +173,8 @@ Failure ObjectStore::put(client::Transaction& x, const client::Table& table, con
 
 Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchanged) {
   constexpr Time kPatience = 5 * kSecond;
+  const meta::LeaseId lease = membership().lease();
+  if (!membership().is_current()) if_unchanged = true;
   const auto catalog = dictionary().catalog();
   if (Failure f = !catalog ? catalog.failure() : exists(**catalog) ? Failure{} : create()) return f;
   const auto cluster = connections().get();
@@ -191,6 +194,9 @@ Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchange
     for (auto& [name, entry] : entries) {
       if (Failure refused = put(x, *table, name, entry, if_unchanged)) return refused;
     }
+    // Without the lease, the statement has lost its lock, and the rows may hold a later change.
+    if (Failure lapse = membership().await_current(current_thd)) return lapse;
+    if (membership().lease() != lease && lease != 0) return Failure{Error::fenced, {}};
     return x.commit(true);
   });
   if (failure) return failure;

@@ -29,7 +29,7 @@ drill() { python3 -B "$BATS_TEST_DIRNAME/drills.py" "$@"; }
 @test "a sandbox prints the address of its page, and show lists the SQL servers" {
   ndb-sandbox start | grep -E '^its status page is http://127\.0\.0\.1:[0-9]+/$'
   for port in $NDB_SQL_PORTS; do ndb-mgm show | grep -E "^mariadbd\[[0-9]+\] +$(uname -n) +127.0.0.1 +$port "; done
-  [ "$(ndb-mgm -e SHOW | grep -c '^id=0.@127.0.0.1')" = 2 ]
+  [ "$(ndb-mgm -e SHOW | sed -n '/mysqld(API)/,$p' | grep -cE '^id=(0|50).@127.0.0.1')" = 2 ]
 }
 
 @test "plan names the indexes whose look-ups ask every fragment" {

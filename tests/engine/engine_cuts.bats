@@ -14,7 +14,7 @@ teardown() {
 
 # lose_packets to|from: of server 2, for longer than its lease.
 lose_packets() {
-  ip rule add pref 1 "$1" 127.0.0.9 blackhole
+  ip rule add pref 1 "$1" 127.0.0.9 ipproto tcp blackhole
   fails 2 'INSERT INTO t VALUES (1)' 1296
   on 1 'CREATE OR REPLACE TABLE passed (n INT)'
   gives 2 "SHOW STATUS LIKE 'Ndb_connected'" 'Ndb_connected 0'
