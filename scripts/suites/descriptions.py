@@ -59,7 +59,7 @@ def is_table_status(answer: Answer) -> bool:
 
 
 def comparable_rows(sql: str, answer: Answer) -> list[Row]:
-    """Without the engine's own databases, notes and folders, the reserved AUTO_INCREMENT numbers, and the positions in a scan."""
+    """Without the engine's own databases, notes and folders, reserved AUTO_INCREMENT numbers, and the positions in a scan."""
     if not CATALOG.search(sql):
         return answer.rows
     if answer.names == ["level", "code", "message"]:
