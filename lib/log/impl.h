@@ -72,6 +72,7 @@ struct Log::Impl {
   void settle() { raft.settle(memberships.empty() ? 0 : memberships.rbegin()->first); }
   void at(Time t);
   void hold_back();
+  void await_membership();
   template <class Call>
   bool change(Time t, Call call);
   void fail(Error error, std::string text);

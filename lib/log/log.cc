@@ -101,6 +101,7 @@ void Log::tick(Time now) {
   i.sent_in_tick = 0;
   i.send_pieces();
   i.hold_back();
+  i.await_membership();
   i.before_self_election();
   i.raft.tick();
   i.run_until_idle();
@@ -419,6 +420,16 @@ void Log::Impl::hold_back() {
   constexpr auto kLeast = static_cast<unsigned>(2 * limits::kMetaElection / kMillisecond);
   unsigned& patience = raft.follower_state.randomized_election_timeout;
   if (patience < kLeast) patience += kLeast / 2 + static_cast<unsigned>(limits::kMetaReluctance / kMillisecond);
+}
+
+// libraft adopts a membership when it is stored, and only as a follower. A candidate would win votes with its new log,
+// and count them among old voters. So this member only forgets its silent leader, which lets it vote for others.
+void Log::Impl::await_membership() {
+  if (raft.state != RAFT_FOLLOWER || memberships.upper_bound(stored_index) == memberships.end()) return;
+  const auto ms = static_cast<raft_time>(now / kMillisecond);
+  if (ms - raft.election_timer_start < raft.follower_state.randomized_election_timeout) return;
+  raft.follower_state.current_leader.id = 0;
+  raft.election_timer_start = ms;
 }
 
 // libraft makes a lone voter leader when its time-out ends, without an election and in the current term. Here it first

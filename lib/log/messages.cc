@@ -58,7 +58,8 @@ void Log::Impl::receive(std::uint64_t from, codec::Message&& m) {
       set_pre_vote(&out.request_vote_result, m.pre_vote);
       break;
     case kTimeoutNow:
-      if (lone_voter(log.members(), id)) return;  // libraft would lead without an election
+      if (lone_voter(log.members(), id)) return;                               // libraft would lead without an election
+      if (memberships.upper_bound(stored_index) != memberships.end()) return;  // see await_membership()
       out.timeout_now.term = m.term;
       out.timeout_now.last_log_index = m.index;
       out.timeout_now.last_log_term = m.index_term;

@@ -164,10 +164,7 @@ int Log::Impl::set_vote(RaftId voted) {
 }
 
 int Log::Impl::send(raft_io_send* request, const raft_message& message, raft_io_send_cb cb) {
-  // libraft adopts a membership only once it is stored. A candidate whose disk lags would win votes with its new log,
-  // and count them among old voters, whose majority need not overlap that of the present ones.
-  const bool has_old_voters = memberships.upper_bound(stored_index) != memberships.end();
-  const bool unfit = message.type == kRequestVote && (raft_last_index(&raft) < known_committed || has_old_voters);
+  const bool unfit = message.type == kRequestVote && raft_last_index(&raft) < known_committed;
   if (message.server_id != 0 && message.server_id != id && !unfit) {  // 0: an answer without a known leader is dropped
     raft_message m = message;
     if (m.type == kAppendEntriesResult) {

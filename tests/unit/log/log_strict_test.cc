@@ -248,6 +248,25 @@ TEST_CASE("a follower takes an overwritten entry again only when its first write
   CHECK(log.commit_index() == last + 3);
 }
 
+TEST_CASE("a member whose disk has hung through an election timeout still adopts the membership that it was storing") {
+  World w(GENERATE(1u, 2u, 3u));
+  w.boot();
+  for (std::uint64_t id = 2; id <= 5; ++id) w.join(id, id <= 3 ? Role::voter : Role::standby);
+  w.run(kSecond);
+  w.stuck = {2};
+  w.give(4, Role::voter);
+  w.give(5, Role::voter);
+  w.run(kSecond);
+  for (const std::uint64_t a : {1u, 4u, 5u}) {
+    for (const std::uint64_t b : {2u, 3u}) w.cut[{a, b}] = w.cut[{b, a}] = true;
+  }
+  const auto minority_leads = [&] { return w.at(2).leader() || w.at(3).leader(); };
+  CHECK_FALSE(w.run_until(minority_leads, 5 * kSecond));
+  w.stuck.clear();
+  CHECK_FALSE(w.run_until(minority_leads, 5 * kSecond));
+  CHECK(std::ranges::count(w.at(2).members(), Role::voter, &log::MemberInfo::role) == 5);
+}
+
 // Figure 8 of the paper: an entry of an older term must not be committed by counting its copies.
 TEST_CASE("an entry of an older term is committed only with one of the leader's own") {
   World w(8);
