@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "feed/redo_redaction.h"
 
 namespace ndb::feed {
 
@@ -12,15 +13,6 @@ using store::RedoBlockHead;
 namespace {
 constexpr std::uint32_t kProbeBytes = limits::kRedoBlockBytes + (32u << 10);  // nearly always has the head of a block
 constexpr std::uint64_t kNearEnough = 4096;
-
-// The first head of a block in these bytes of a log.
-std::optional<RedoBlockHead> first_head(std::uint64_t position, Bytes bytes) {
-  for (std::size_t i = 0; i + sizeof(RedoBlockHead) <= bytes.size(); i++) {
-    if (load<std::uint32_t>(bytes.data() + i) != RedoBlockHead::kMagic) continue;
-    if (const auto h = load<RedoBlockHead>(bytes.data() + i); h.position == position + i) return h;
-  }
-  return {};
-}
 }  // namespace
 
 // ---- finding the place

@@ -68,6 +68,11 @@ setup() {
   run ndb-changes
   [[ $output == *confidential* && $output == *'left out'* && $output != *hashed* && $output != *686173686564* ]]
   ndb-sql -e 'DROP TABLE mysql.ndb_accounts; DROP DATABASE mysql'
+  ndb-sql -e "CREATE TABLE large (id INT PRIMARY KEY, b LONGBLOB); INSERT INTO large VALUES (1, randomblob(3000000))"
+  for holder in reader auditor; do as $holder ndb-changes --table=large | grep '"insert"' >"$DIR/$holder.json"; done
+  cmp "$DIR"/{reader,auditor}.json
+  [ "$(wc -c <"$DIR/reader.json")" -gt 3000000 ]
+  ndb-sql -e 'DROP TABLE large'
 }
 
 @test "every port refuses no, expired, foreign, revoked and wrong-host certificates" {

@@ -2,6 +2,7 @@
 #include <cstdint>
 
 #include "base/hash.h"
+#include "feed/redo_redaction.h"
 #include "store/redo.h"
 #include "store/redo_file.h"
 
@@ -62,5 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   NDB_CHECK(r.position() == end && end <= size);
   (void)dump_redo(log, size / 2);
+  feed::redact(0, {1}, &bytes);
+  NDB_CHECK(bytes.size() <= size);
   return 0;
 }

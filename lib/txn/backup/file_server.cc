@@ -2,6 +2,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "feed/redo_redaction.h"
 
 namespace ndb::txn {
 
@@ -37,7 +38,9 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   Call call{.link = link, .request = r.u32(), .redo = type == wire::Type::redo_read};
   if (!clients_.allows(*client, right_for(type), 0))
     return refuse(call, {Error::no_read_right, client->restricted->lacks(right_for(type)) + " on all tables"});
-  if (type == wire::Type::backup_read && client->restricted && client->restricted->lacks_passwords) {
+  const bool lacks_passwords = client->restricted && client->restricted->lacks_passwords;
+  call.is_redacted = call.redo && lacks_passwords;
+  if (type == wire::Type::backup_read && lacks_passwords) {
     if (const meta::Table* accounts = context_.catalog->table("mysql.ndb_accounts"))
       return refuse(call,
                     {Error::no_read_right, client->restricted->lacks(env::Right::read) + " on " + accounts->name});
@@ -134,14 +137,34 @@ void FileServer::reply_redo(const Call& call, Bytes bytes) {
   reply(call, extent, bytes);
 }
 
+// Only whole blocks can be redacted, so the answer may be longer or shorter than the reader has asked for.
+void FileServer::gather(Call call, Bytes bytes) {
+  const std::uint64_t start = call.position - call.gathered.size();
+  call.gathered += bytes;
+  call.position += bytes.size();
+  call.bytes -= std::min<std::uint64_t>(call.bytes, bytes.size());
+  const std::size_t needed = feed::bytes_through_first_block(start, call.gathered);
+  if (needed > limits::kFrameBytesMax - limits::kFrameBytesFull)
+    return refuse(call, {Error::no_feed, "a block of the redo log is too large for a reader without the accounts"});
+  if (call.bytes == 0 && needed > call.gathered.size())
+    call.bytes = std::min<std::uint64_t>(needed - call.gathered.size(), limits::kFileReadBytes);
+  const bool has_more = !bytes.empty() && call.position < persistence_.disk().durable();
+  if (call.bytes != 0 && has_more) return reads_.push_front(std::move(call));
+  feed::redact(start, password_tables_.as_of(*context_.catalog), &call.gathered);
+  reply_redo(call, call.gathered);
+}
+
 void FileServer::on_disk() {
-  const Call call = reads_.front();
-  if (call.redo && call.from != persistence_.file_with(call.position)) return next_read();  // overtaken: once more
+  const Call& first = reads_.front();
+  if (first.redo && first.from != persistence_.file_with(first.position)) return next_read();  // overtaken: once more
+  Call call = std::move(reads_.front());
   reads_.pop_front();
   std::uint64_t size = 0;
   const Result<Bytes> bytes = call.redo ? persistence_.disk().read_result() : backup_.files()->read_result(&size);
   if (!bytes) {
     refuse(call, bytes.failure());
+  } else if (call.is_redacted) {
+    gather(std::move(call), *bytes);
   } else {
     call.redo ? reply_redo(call, *bytes) : reply(call, size, *bytes);
   }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "txn/backup/backup_writer.h"
+#include "txn/backup/password_tables.h"
 #include "txn/commit/clients.h"
 #include "txn/context.h"
 #include "txn/commit/dropped_indexes.h"
@@ -37,6 +38,8 @@ class FileServer {
     std::uint64_t position = 0, bytes = 0;
     feed::PartName part{};
     store::RedoFile from = store::RedoFile::none;
+    bool is_redacted = false;
+    std::string gathered{};  // of a redacted read: the bytes before `position`
   };
   void refuse_old(const Call& call);
   void tell_state(const Call& call, Reader& r);
@@ -44,6 +47,7 @@ class FileServer {
   void next_read();
   bool begin_read(Call& call);  // false: it is answered
   void reply_redo(const Call& call, Bytes bytes);
+  void gather(Call call, Bytes bytes);
   template <class Head>
   void reply(const Call& call, const Head& head, Bytes bytes, Error error = Error::ok);
   void refuse(const Call& call, const Failure& failure);
@@ -61,6 +65,7 @@ class FileServer {
   };
   std::map<env::LinkId, Feed> feeds_;
   std::set<env::LinkId> too_old_;  // to read the redo log
+  PasswordTables password_tables_;
 };
 
 }  // namespace ndb::txn

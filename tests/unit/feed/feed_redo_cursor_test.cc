@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "feed/redo_cursor.h"
+#include "feed/redo_redaction.h"
 #include "store/record.h"
 
 using namespace ndb;
@@ -14,6 +15,7 @@ struct Log {
   std::string bytes;
   std::uint64_t begin = 0;
   meta::History history;
+  std::set<TableId> hidden;
 
   void record(RecordKind kind, std::uint64_t txn, Epoch epoch, std::size_t size = 30) {
     Writer w;
@@ -35,14 +37,20 @@ struct Log {
     bytes += writer.take(0, epoch);
     writer.clear();
   }
+  std::string piece(std::uint64_t position, std::size_t wanted) const {
+    std::string part = position < begin ? "" : bytes.substr(position, wanted);
+    if (hidden.empty()) return part;
+    part = bytes.substr(position, std::max(wanted, feed::bytes_through_first_block(position, part)));
+    feed::redact(position, hidden, &part);
+    return part;
+  }
   // The transactions after an epoch, then "gap" if there is one.
   std::string read(Epoch after, Epoch durable) const {
     feed::RedoCursor cursor(after);
     Writer entries;
     for (int i = 0; i < 1000 && cursor.through() < durable && cursor.gap() == 0; i++) {
       if (const auto w = cursor.wanted())
-        cursor.on_bytes(w->position, {begin, bytes.size(), durable},
-                        w->position < begin ? Bytes() : Bytes(bytes).substr(w->position, w->bytes));
+        cursor.on_bytes(w->position, {begin, bytes.size(), durable}, piece(w->position, w->bytes));
       cursor.advance(durable, history);
       cursor.take(cursor.through(), &entries);
     }
@@ -104,4 +112,26 @@ TEST_CASE("a feed goes back for the pieces of a record, and reports a gap if the
   CHECK(log.read(10, 12) == "11 99 12 end");
   log.begin = 100;
   CHECK(log.read(10, 12) == "11 gap");
+}
+
+TEST_CASE("no piece of a redacted log shows a hidden table's bytes, and a cursor reads all the rest") {
+  const std::size_t size = GENERATE(30u, 700'000u);
+  const std::string secret(40, '#');
+  Log log;
+  for (Epoch e = 1; e <= 4; e++) {
+    log.writer.state({2, 0}, e, secret);
+    log.record(RecordKind::write, e, e, size);
+    log.writer.record({2, 0}, 0, e, secret);
+    log.complete(e);
+  }
+  log.hidden = {2};
+  CHECK(log.read(0, 4) == "1 0 2 0 3 0 4 0 end");
+  CHECK(log.read(3, 4) == "4 0 end");
+  for (const bool is_damaged : {false, true}) {
+    if (is_damaged) log.bytes[sizeof(store::RedoBlockHead) + offsetof(store::RedoEntryHead, table)] = 1;
+    for (std::size_t at = 0; at < log.bytes.size(); at += 1 + log.bytes.size() / 100) {
+      for (const std::size_t wanted : {10u, 150u, 1000u}) REQUIRE(log.piece(at, wanted).find("####") == Bytes::npos);
+    }
+  }
+  CHECK(log.read(0, 4) == "gap");
 }
