@@ -44,6 +44,9 @@ inline void warn(THD* thd, const std::string& text,
   push_warning(thd, level, ER_GET_ERRMSG, ("NDB: " + text).c_str());
 }
 
+// For a definition that earlier releases have accepted. scripts/suites/lockstep.py looks for these words.
+inline void warn_as_unportable(THD* thd, const std::string& text) { warn(thd, text + "; InnoDB may refuse that"); }
+
 inline LEX_CSTRING lex_string(const std::string& text) { return {text.c_str(), text.size()}; }
 
 inline std::string in_data_directory(std::string_view name) { return mysql_real_data_home + std::string(name); }

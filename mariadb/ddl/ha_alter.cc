@@ -53,6 +53,7 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
     report(thd, failure);
     return HA_ALTER_ERROR;
   }
+  warn_of_retyped_key_column(*table, *info->alter_info);
   const bool renames = (info->handler_flags & ALTER_RENAME) != 0;
   alteration.plan_online(
       *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));

@@ -56,6 +56,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
   if (!failure) failure = check_keys_on_generated_columns(*form, *t);
   if (failure) return report(thd, failure);
+  warn_of_waiting_children(thd, *t);
   add_supporting_indexes(&*t);
   take_storage_of_model(thd, &*t);
   take_storage_options(thd, *info, &*t);

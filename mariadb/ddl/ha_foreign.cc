@@ -49,7 +49,18 @@ void warn_if_name_is_taken(THD* thd, const meta::Table& t, const std::string& na
   for (const auto& [id, other] : (*catalog)->tables) {
     if (other->owner != 0 || other->database != t.database || other->name == t.name) continue;
     if (std::ranges::any_of(other->foreign, has_it))
-      return warn(thd, fmt::format("another table of this database has a foreign key named '{}'", name));
+      return warn_as_unportable(thd, fmt::format("another table of this database has a foreign key named '{}'", name));
+  }
+}
+
+void warn_if_types_differ(THD* thd, const meta::Table& child, const meta::ForeignKey& key, const meta::Table& parent) {
+  for (std::size_t i = 0; i < std::min(key.columns.size(), key.parent_columns.size()); i++) {
+    const int referenced = parent.column(key.parent_columns[i]);
+    if (referenced < 0) continue;
+    const meta::Type own = child.columns[key.columns[i]].type;
+    const meta::Type other = parent.columns[static_cast<std::size_t>(referenced)].type;
+    if (is_integer(own) && is_integer(other) && own != other)
+      return warn_as_unportable(thd, fmt::format("foreign key '{}' joins integers of different types", key.name));
   }
 }
 
@@ -125,9 +136,21 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
       made.parent_columns.emplace_back(view_of(part.field_name));
     if (Failure f = resolve_parent(thd, *t, parent, &made)) return f;
     if (given.constraint_name.length != 0) warn_if_name_is_taken(thd, *t, made.name);
+    if (const auto known = dictionary().find(parent)) warn_if_types_differ(thd, *t, made, (*known)->table.definition());
     t->foreign.push_back(std::move(made));
   }
   return {};
+}
+
+void warn_of_waiting_children(THD* thd, const meta::Table& parent) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0) return;
+  for (const TableId id : (*catalog)->tables.without_parents()) {
+    const meta::Table& child = *(*catalog)->table(id);
+    for (const meta::ForeignKey& key : child.foreign) {
+      if (same_name(key.parent, parent.name)) warn_if_types_differ(thd, child, key, parent);
+    }
+  }
 }
 
 std::string violated_constraint(const meta::Table& t, const Failure& failure) {

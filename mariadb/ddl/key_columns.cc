@@ -14,6 +14,12 @@ struct KeyColumn {
   bool is_named_elsewhere = false;      // by the key of another table
 
   bool is_renamed() const { return !same_identifier(given->field_name.str, given->field->field_name.str); }
+  bool has_new_type() const {
+    if (given == nullptr) return false;
+    Create_field plain = *given;
+    plain.flags &= ~uint{AUTO_INCREMENT_FLAG};
+    return !plain.field->is_equal(plain);
+  }
 };
 
 std::vector<KeyColumn> key_columns(TABLE& old, const Alter_info& statement) {
@@ -55,11 +61,13 @@ bool keeps_values(const THD* thd, const Field& old, const Field& field) {
 
 bool changes_key_column(TABLE& old, const Alter_info& statement) {
   return std::ranges::any_of(key_columns(old, statement), [](const KeyColumn& column) {
-    if (column.given == nullptr) return false;
-    Create_field given = *column.given;
-    given.flags &= ~uint{AUTO_INCREMENT_FLAG};
-    return column.is_renamed() || !given.field->is_equal(given);
+    return column.given != nullptr && (column.is_renamed() || column.has_new_type());
   });
+}
+
+void warn_of_retyped_key_column(TABLE& old, const Alter_info& statement) {
+  if (std::ranges::any_of(key_columns(old, statement), &KeyColumn::has_new_type))
+    warn_as_unportable(old.in_use, "the statement changes the type of a foreign key's column");
 }
 
 bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {

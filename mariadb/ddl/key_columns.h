@@ -12,5 +12,6 @@ bool changes_key_column(TABLE& old, const Alter_info& statement);  // so that Ma
 // They are then hidden until the statement ends.
 bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_inplace_info& info);
 bool are_key_columns_hidden(const THD* thd);
+void warn_of_retyped_key_column(TABLE& old, const Alter_info& statement);
 
 }  // namespace ndb::mariadb

@@ -69,7 +69,7 @@ std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, c
       my_error(ER_WRONG_PARTITION_NAME, MYF(0));
       return std::nullopt;
     }
-    warn(table.in_use, "the statement names a partition twice");
+    warn_as_unportable(table.in_use, "the statement names a partition twice");
   }
   for (const partition_element& p : partitions)
     named.insert(named.end(), std::max(p.subpartitions.elements, 1u), all || is_named_in(statement, p));

@@ -16,7 +16,7 @@ from .script import Interpreter, Script
 from .servers import FOLDER, Lost, Servers
 
 OPEN_ANSWERS = ROOT / "tests/mariadb/open-answers.tsv"
-KINDS = ("wrong", "refused", "harmless", "unfinished")
+KINDS = ("wrong", "refused", "warned", "harmless", "unfinished")
 SUITES = ("innodb", "innodb_fts", "gcol", "json", "parts", "sql_sequence", "main", "vcol")
 VARIABLES = {"MYSQLTEST_VARDIR": FOLDER, "MYSQL_TEST_DIR": FOLDER, "MYSQL_TMP_DIR": f"{FOLDER}/tmp"}
 

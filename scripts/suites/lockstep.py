@@ -129,6 +129,11 @@ class Lockstep:
         details = f"InnoDB: {excerpt(innodb, ndb)}\nNDB:    {excerpt(ndb, innodb)}"
         self.differences.append(Difference(kind, reason, statement, details))
 
+    def warning_of_portability(self) -> str:
+        """The engine cannot refuse a definition that an earlier release has accepted, so it has to warn."""
+        texts = [(row[2] or b"").decode("latin1") for row in self.ndb.ask("SHOW WARNINGS").rows]
+        return next((text for text in texts if text.endswith("InnoDB may refuse that")), "")
+
     def judge(self, statement: Statement, innodb: Answer, ndb: Answer) -> None:
         sql = statement.sql
         if {innodb.error, ndb.error} & OUT_OF_TIME:
@@ -137,6 +142,8 @@ class Lockstep:
             kind, reason = "harmless", "another error"
         elif ndb.error:
             kind, reason = "refused", ndb.message
+        elif innodb.error and DEFINES.match(sql) and (warning := self.warning_of_portability()):
+            kind, reason = "warned", warning
         elif innodb.error:
             own_limit = REFUSAL_OF_INNODB.search(innodb.message) or innodb.error in LIMITS_OF_INNODB
             kind, reason = ("harmless", "a limit of InnoDB") if own_limit else ("wrong", "only NDB accepts it")
