@@ -159,6 +159,10 @@ class SequenceHandler final : public ha_ndb {
         file_.unlock(*table_share);
         return type == F_UNLCK ? end_statement() : await_read_lock();
       }
+      if (thd->lex->sql_command == SQLCOM_ALTER_SEQUENCE) {
+        const auto sequence = servers::Resource::of(known_->table.definition(), servers::Mode::exclusive);
+        if (Failure failure = lock_for_change(thd, {sequence})) return failure;
+      }
       if (Failure failure = file_.lock(thd, *table_share, *known_)) return failure;
       return begin_statement(*thd);
     });

@@ -20,6 +20,7 @@ class Activity {
       report(desk);
   }
   bool has_old_sql_server() const { return !old_sql_servers_.empty(); }  // one that cannot be a member
+  bool is_member(env::LinkId link) const { return sql_servers_.contains(link) && !old_sql_servers_.contains(link); }
 
  private:
   void report(const ServerDesk& desk);

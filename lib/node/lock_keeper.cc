@@ -50,7 +50,8 @@ void LockKeeper::on_call(const wire::Message& m, env::LinkId link, ServerDesk& d
   if (refusal) return reply(caller, {refusal.error, refusal.text, {}, false});
   if (!x.tables.empty() && x.tables.front().mode == meta::TableLockMode::named) {
     caller.name = x.tables.front().name;
-    if (const Failure f = desk.check_name_is_free(*caller.name)) return reply(caller, {f.error, f.text, {}, false});
+    if (const Failure f = desk.check_name_is_free(*caller.name, link, x.id))
+      return reply(caller, {f.error, f.text, {}, false});
   }
   meta::Command command;
   command.body = x.tables.empty() ? meta::CommandBody(meta::UnlockTables{x.id, x.owner}) : x;

@@ -148,10 +148,11 @@ void ServerDesk::step(Time serves_until) {
 }
 
 // Only the registrar knows the named locks of the members. A client then tries the next node.
-Failure ServerDesk::check_name_is_free(const std::string& name) {
+Failure ServerDesk::check_name_is_free(const std::string& name, env::LinkId asker, meta::TableLockId lock) {
   if (context_.catalog->feature_level < meta::kLevelWithSqlServers) return {};
   follow_catalog();
-  return office_ ? office_->registrar().check_name_is_free(name) : Failure{Error::not_ready, {}};
+  const std::uint32_t connection = activity_.is_member(asker) ? static_cast<std::uint32_t>(lock) : 0;
+  return office_ ? office_->registrar().check_name_is_free(name, connection) : Failure{Error::not_ready, {}};
 }
 
 std::vector<wire::ServerNote> ServerDesk::notes() const {

@@ -25,7 +25,7 @@ class ServerDesk {
       step(serves_until);
   }
 
-  Failure check_name_is_free(const std::string& name);  // for a named lock in the catalog
+  Failure check_name_is_free(const std::string& name, env::LinkId asker, meta::TableLockId lock);  // of the catalog
   std::vector<wire::ServerNote> notes() const;
 
  private:

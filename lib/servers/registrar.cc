@@ -141,8 +141,13 @@ void Registrar::on_guest(NodeId guest, const GuestClaims& claims) {
   locks_.keep_only(kFirstGuest + guest, named);
 }
 
-Failure Registrar::check_name_is_free(const std::string& name) const {
+Failure Registrar::check_name_is_free(const std::string& name, std::uint64_t connection) const {
   if (is_in_grace()) return {Error::not_ready, {}};
+  for (const auto& [id, lease] : leases_) {
+    for (const Claim* claim : locks_.named_locks_of(id)) {
+      if (connection != 0 && claim->connection == connection && claim->resources.front().name == name) return {};
+    }
+  }
   if (locks_.is_wanted({Space::name, {}, name})) return {Error::row_locked, "another client has a lock of this name"};
   return {};
 }

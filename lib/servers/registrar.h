@@ -42,7 +42,8 @@ class Registrar {
   // After each of these calls, and with every limits::kBeat. REQUIRES: the node's own lease is valid.
   void step(Time now);
 
-  Failure check_name_is_free(const std::string& name) const;  // for a named lock in the catalog
+  // For a named lock in the catalog. A member's `connection` may copy its own lock there; others pass 0.
+  Failure check_name_is_free(const std::string& name, std::uint64_t connection) const;
   std::vector<NamedLocks::Item> named_locks(std::size_t most) const;
   std::vector<NamedLocks::Item> kill(const wire::Kill& order);  // returns those that it concerns
   std::vector<std::string> waits() const { return locks_.waits(); }

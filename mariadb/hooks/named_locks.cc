@@ -102,11 +102,20 @@ class LockCall {
     if (held_.size() >= kNamedLocksOfSessionMax)
       return {Error::not_supported, fmt::format("a session holds at most {} named locks", kNamedLocksOfSessionMax)};
     if (Failure f = membership().await_current(thd_)) return f;
+    if (const auto lost = held_.find(name_); lost != held_.end() && lost->second.at_registrar != nullptr)
+      lost->second.in_catalog.reset();
     auto lock = std::make_unique<ClusterLock>(thd_, servers::Claim{.resources = {{servers::Space::name, {}, name_}}});
     const auto allowed = static_cast<Time>(std::min<double>(timeout, LONG_TIMEOUT) * kSecond);
     if (Failure f = lock->await(began + allowed - os::monotonic_now(), "User lock")) return f;
-    held_[name_] = {std::move(lock), nullptr};
+    held_[name_] = {std::move(lock), copy_for_old_plugins()};
     return {};
+  }
+
+  // Their IS_USED_LOCK() looks only into the catalog. The lock excludes them even if this fails.
+  std::unique_ptr<HeldLock> copy_for_old_plugins() const {
+    if (!membership().polls()) return nullptr;
+    auto copy = HeldLock::try_name(name_, static_cast<std::uint32_t>(thd_->thread_id));
+    return copy ? std::move(*copy) : nullptr;
   }
 
   Failure take_in_catalog(Time began, double timeout) {

@@ -8,6 +8,7 @@
 #include "discovery.h"
 #include "guard.h"
 #include "meta/names.h"
+#include "standing.h"
 #include "table_tickets.h"
 
 namespace ndb::mariadb {
@@ -69,6 +70,7 @@ class ProxyLocks::Proxy {
       lock.unlock();
       thd->mdl_context.acquire_lock(&request_, LONG_TIMEOUT);
       thd->clear_error(true);
+      thd->mdl_context.reset();  // or MariaDB would choose a session as the next victim
       lock.lock();
     }
     changed_.wait(lock, [this] { return ends_; });
@@ -90,6 +92,7 @@ ProxyLocks::ProxyLocks(THD* thd) : thd_(thd) {}
 ProxyLocks::~ProxyLocks() = default;
 
 // After a job's commit, its ALTER TABLE still has the old definition open, and needs the table for itself once more.
+// A statement that opened the table before its triggers are written would have to fail.
 void ProxyLocks::keep_exactly(const std::vector<servers::Resource>& locks) {
   const std::set<servers::Resource> wanted(locks.begin(), locks.end());
   for (const servers::Resource& lock : wanted) {
@@ -100,7 +103,9 @@ void ProxyLocks::keep_exactly(const std::vector<servers::Resource>& locks) {
   has_surplus_ = false;
   std::erase_if(proxies_, [&](const auto& proxy) {
     if (wanted.contains(proxy.first)) return false;
-    if (!LocalAlteration::has_committed(local_name_of(proxy.first))) return true;
+    const TableName table = local_name_of(proxy.first);
+    const bool awaits_triggers = standing().is_due(ObjectName::triggers_of(table.database, table.table));
+    if (!awaits_triggers && !LocalAlteration::has_committed(table)) return true;
     has_surplus_ = true;
     return false;
   });

@@ -12,7 +12,7 @@ class SessionLocks {
  public:
   struct NamedLock {
     std::unique_ptr<ClusterLock> at_registrar;
-    std::unique_ptr<HeldLock> in_catalog;  // instead, below feature level 11
+    std::unique_ptr<HeldLock> in_catalog;  // instead below feature level 11, and besides for older plugins
     bool is_lost() const {
       return at_registrar != nullptr ? at_registrar->is_lost() : static_cast<bool>(in_catalog->check());
     }

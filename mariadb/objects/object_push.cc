@@ -20,6 +20,23 @@ ObjectUses ties_after_renames(ObjectUses ties, const ObjectReport& report) {
 
 }  // namespace
 
+void ObjectSharer::keep_changes_of_init_file() {
+  if (startup_.empty()) return;
+  const bool has_ended = mysqld_server_started != 0;
+  for (Family& family : families_) {
+    if (family.bit != kViews && family.bit != kTriggers) continue;
+    const Result<Objects> now = family.is_read ? family.objects->read(*catalog_) : Error::not_ready;
+    if (!now) continue;
+    for (const ObjectName& name : startup_.changed(family.bit, *family.objects, *now)) {
+      if (!is_shared(name)) continue;
+      remember(family, name, state_in(*now, name));
+      lists_.send_later(name);
+    }
+    if (has_ended) startup_.forget(family.bit);
+  }
+  note(lists_.save());
+}
+
 // A table that joins the cluster brings the objects that were local for its sake, and those that use them.
 void ObjectSharer::share_tied_objects(ObjectReport* report) const {
   if (!report->may_move_table) return;
@@ -113,8 +130,8 @@ PushResult::Fate ObjectSharer::give_up(Family& family, const ObjectReport& repor
     remember(family, name, state);
     if (is_final) {
       lists_.unsent.erase(name);
-    } else if (lists_.unsent.insert(name).second) {
-      lists_.unsent_at_s = static_cast<std::uint64_t>(os::unix_now_ns() / kSecond);
+    } else {
+      lists_.send_later(name);
     }
   }
   return is_final ? PushResult::Fate::stays_local : PushResult::Fate::is_sent_later;

@@ -33,7 +33,7 @@ std::shared_ptr<const meta::Catalog> remembered_catalog() {
 
 }  // namespace
 
-ObjectSharer::ObjectSharer(THD* thd)
+ObjectSharer::ObjectSharer(THD* thd, StartupFiles startup)
     : views_(local_views(thd)),
       routines_(local_routines(thd)),
       events_(local_events(thd)),
@@ -44,6 +44,7 @@ ObjectSharer::ObjectSharer(THD* thd)
                  {kRoutines, routines_.get(), &objects_},
                  {kEvents, events_.get(), &objects_},
                  {kAccounts, users_.get(), &accounts_}}},
+      startup_(std::move(startup)),
       runner_(thd, objects_.store, lists_.shared),
       due_(lists_.shared) {}
 
@@ -58,6 +59,7 @@ void ObjectSharer::remember(Family& family, const ObjectName& name, const std::o
     family.known.erase(name);
   }
   lists_.tied.erase(name);
+  startup_.note(name);
 }
 
 void ObjectSharer::read_anew() {
@@ -93,6 +95,7 @@ void ObjectSharer::prepare() {
     family.known.merge(*now);
     family.is_read = true;
   }
+  keep_changes_of_init_file();
   for (Family& family : families_) note(undo(family));
   if (catalog && followed_ != generation_) follow_tables();
 }

@@ -6,6 +6,7 @@
 #include "object_report.h"
 #include "shared_list.h"
 #include "standing.h"
+#include "startup_files.h"
 #include "trigger_marks.h"
 #include "triggers.h"
 
@@ -28,7 +29,7 @@ class ObjectSharer {
     look,       // it also reads the stores, but their silence raises no doubt
     announced,  // they may have changed
   };
-  explicit ObjectSharer(THD* thd);
+  ObjectSharer(THD* thd, StartupFiles startup);
 
   void pull(Pull what);
   PushResult push(ObjectReport report);
@@ -72,6 +73,7 @@ class ObjectSharer {
   void show_doubts();
 
   // object_push.cc
+  void keep_changes_of_init_file();
   void share_tied_objects(ObjectReport* report) const;
   void warn_of_tied_objects(PushResult* result) const;
   void push(Family& family, const ObjectReport& report, PushResult* result);
@@ -86,6 +88,7 @@ class ObjectSharer {
   Source accounts_{ObjectStore(ObjectStore::Of::accounts)};
   std::array<Family, 5> families_;
   ObjectLists lists_;
+  StartupFiles startup_;
   TriggerMarks marks_;
   EventRunner runner_;
   ObjectNames due_;                  // the cluster's state has yet to be written here

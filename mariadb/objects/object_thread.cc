@@ -28,7 +28,7 @@ void ObjectThread::start() {
   const std::lock_guard lock(mutex_);
   standing().set_awaited(kAllFamilies);
   is_running_ = true;
-  thread_ = std::thread([this] { serve(); });
+  thread_ = std::thread([this, startup = StartupFiles(lists.shared)] { serve(startup); });
 }
 
 void ObjectThread::begin_early() {
@@ -159,11 +159,11 @@ bool ObjectThread::await_server() {
   return is_running_;
 }
 
-void ObjectThread::serve() {
+void ObjectThread::serve(const StartupFiles& startup) {
   if (!await_server()) return;
   BackgroundSession session;
   std::optional<ObjectSharer> sharer;
-  while (!contain([&] { sharer.emplace(session.thd()); })) std::this_thread::sleep_for(kObjectBeat);
+  while (!contain([&] { sharer.emplace(session.thd(), startup); })) std::this_thread::sleep_for(kObjectBeat);
   // Statements wait for this thread. So what has failed before must not wait for a lock again.
   const auto in_session = [&](const auto& work) {
     contain([&] { session.run(sharer->is_behind() ? 0 : 1, work); });

@@ -34,7 +34,7 @@ class ObjectThread {
   bool may_have_triggers(const meta::Catalog& catalog) const;
 
  private:
-  void serve();
+  void serve(const StartupFiles& startup);
   bool await_server();
   void pull_requested(ObjectSharer& sharer);
   void beat(ObjectSharer& sharer);

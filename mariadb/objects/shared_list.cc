@@ -59,6 +59,10 @@ ObjectLists::ObjectLists() {
   standing().set_names(shared, listed_names(tied));
 }
 
+void ObjectLists::send_later(const ObjectName& name) {
+  if (unsent.insert(name).second) unsent_at_s = static_cast<std::uint64_t>(os::unix_now_ns() / kSecond);
+}
+
 template <class List>
 Failure ObjectLists::save(std::string_view file, const List& list, List* saved) const {
   if (list == *saved) return {};

@@ -8,6 +8,7 @@ class ObjectLists {
  public:
   ObjectLists();   // as they were saved
   Failure save();  // the sessions see them from then on
+  void send_later(const ObjectName& name);
 
   std::uint64_t cluster = 0;
   // Those that it has from the cluster, or has given to it. So it finds out which were dropped while it was down.

@@ -77,6 +77,7 @@ Result<Objects> Triggers::read(const meta::Catalog& catalog) {
   for (const std::string& database : shared_databases(catalog)) {
     for (const std::string& table : names_in(database, TRG_EXT)) {
       const auto triggers = read_triggers(thd_, {database, table});
+      if (!triggers && find_table(catalog, {database, table}) == nullptr) continue;  // a local table's damaged file
       if (!triggers) return triggers.failure();
       for (const auto& [name, parts] : *triggers) {
         const ObjectName trigger{"TRIGGER", database, name};

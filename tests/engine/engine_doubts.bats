@@ -85,17 +85,33 @@ restart_with() {
   until_true as clerk 'SELECT 1'
 }
 
-@test "init_file changes a shared account on all servers" {
-  on 1 'CREATE USER booted; GRANT NDB_STORED_USER ON *.* TO booted'
-  echo 'GRANT SELECT ON early.* TO booted;' >"$DIR/init.sql"
+@test "init_file changes shared accounts, views and triggers on all servers, and undoes no change that its server has missed" {
+  local fires='BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n +'
+  on 1 "CREATE USER booted; GRANT NDB_STORED_USER ON *.* TO booted; CREATE TABLE t (n INT)"
+  for name in replaced dropped missed; do on 1 "CREATE VIEW $name AS SELECT 1 AS n; CREATE TRIGGER $name $fires 1"; done
+  printf '%s;\n' "USE $DB" 'ALTER VIEW replaced AS SELECT 2 AS n' 'DROP TRIGGER dropped' 'GRANT SELECT ON early.* TO booted' \
+    'DROP VIEW dropped' "CREATE OR REPLACE DEFINER = root@localhost TRIGGER replaced $fires 20" >"$DIR/init.sql"
   local words
   mapfile -d '' words <"/proc/$(head -n 1 "$DIR/box/sql/2.pid")/cmdline"
   kill_server sql/2
+  on 1 "ALTER VIEW missed AS SELECT 3 AS n; CREATE OR REPLACE TRIGGER missed $fires 300"
   "${words[@]}" --init-file="$DIR/init.sql" >/dev/null 2>&1 3>&- &
   echo $! >"$DIR/box/booted.pid"
   for server in 1 2; do PATIENCE=90 until_true gives $server "SELECT db FROM mysql.db WHERE user = 'booted'" early; done
+  for server in 1 2; do
+    until_true gives $server 'SELECT * FROM replaced, missed' '2 3'
+    until_true fails $server 'SELECT * FROM dropped' 1146
+    until_true gives $server 'INSERT INTO t VALUES (0) RETURNING n' 320
+  done
   kill_server booted
   start_again
+}
+
+@test "a damaged trigger file of a local table keeps no other trigger from being shared" {
+  on 1 'CREATE TABLE t (n INT); CREATE TABLE own (n INT) ENGINE=InnoDB'
+  echo damaged >"$DIR/box/sql/1/$DB/own.TRG"
+  on 1 'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 7'
+  gives 2 'INSERT INTO t VALUES (0) RETURNING n' 7
 }
 
 @test "a server with other lower_case_table_names refuses the writes whose triggers it cannot have" {

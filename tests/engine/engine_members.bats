@@ -35,6 +35,16 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   [ "$(say "UPDATE t SET n = 1; COMMIT; SELECT sum(n) FROM t")" = 2 ]
 }
 
+@test "a change of a sequence waits for the transactions that have drawn from it" {
+  open_session 1
+  [ "$(say "CREATE SEQUENCE s; BEGIN; SELECT nextval(s)")" = 1 ]
+  for server in 1 2; do
+    for statement in 'ALTER SEQUENCE s RESTART 9' 'RENAME TABLE s TO r' 'DROP SEQUENCE s'; do waits $server "$statement"; done
+  done
+  [ "$(say "SELECT nextval(s); COMMIT")" = 2 ]
+  gives 2 'ALTER SEQUENCE s RESTART 9; SELECT nextval(s)' 9
+}
+
 @test "'why' names the connection in the way, KILL ends the wait, and the transaction goes on" {
   open_session 1
   connection=$(say "BEGIN; INSERT INTO t VALUES (3, 0); SELECT connection_id()")
@@ -169,14 +179,29 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   [ "$(say "UNLOCK TABLES; INSERT INTO t VALUES (4, 0); SELECT count(*) FROM t")" = 4 ]
 }
 
-@test "LOCK TABLES of several tables from many sessions neither hangs nor fails" {
+# errors_of_sessions STATEMENTS..: each runs 15 times in a session of its own on each server, all at once.
+errors_of_sessions() {
   for server in 1 2; do
-    for tables in 't WRITE, other READ' 'other WRITE' 'other READ, t READ'; do
-      on $server "SET lock_wait_timeout = 300; $(printf "LOCK TABLES $tables; UNLOCK TABLES; %.0s" {1..15})" 3>&- &
-      sessions+=($!)
+    for statements; do
+      yes "${statements//SERVER/$server};" | head -n 15 | mariadb --no-defaults --socket="$(socket_of $server)" --force \
+        --skip-print-query-on-error --init-command='SET lock_wait_timeout = 100' "$DB" 2>&1 3>&- &
     done
-  done
-  for session in "${sessions[@]}"; do wait "$session"; done
+  done | cut -d ' ' -f 1,2 | sort -u
+}
+
+# MariaDB takes a READ lock in two steps. Beside WRITE locks, that gives deadlocks with InnoDB on one server, too.
+@test "LOCK TABLES from many sessions never hangs, and fails only where it does with InnoDB" {
+  run errors_of_sessions 'LOCK TABLES '{'t WRITE, other WRITE','other WRITE','other WRITE, t WRITE'}'; UNLOCK TABLES'
+  [ "$output" = "" ]
+  run errors_of_sessions 'LOCK TABLES '{'t WRITE, other READ','other WRITE','other READ, t READ'}'; UNLOCK TABLES'
+  [[ $output == "" || $output == "ERROR 1213" ]]
+}
+
+@test "transactions wait for the changes of their table's triggers from both servers, and none fails" {
+  run errors_of_sessions 'CREATE TRIGGER gSERVER BEFORE UPDATE ON t FOR EACH ROW DO 0; DROP TRIGGER gSERVER' \
+    "$(printf 'BEGIN; UPDATE t SET n = n + 1 WHERE id = SERVER; COMMIT; %.0s' {1..10}) DO 0"
+  [ "$output" = "" ]
+  gives 1 'SELECT n FROM t' '150;150'
 }
 
 @test "a server that misses a table's way out of the cluster and back keeps its triggers" {

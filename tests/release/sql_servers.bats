@@ -11,8 +11,10 @@ setup() {
   DEFAULTS=HeartbeatIntervalDbDb=1500 old start_mgmd 1 2
   for node in 1 2; do old start_node $node; done
   await_sync
-  new start_sql_server "$DIR/sql1"
-  old start_sql_server "$DIR/sql2"
+  new install_system_tables "$DIR/sql1"
+  old install_system_tables "$DIR/sql2"
+  new start_sql_server "$DIR/sql1" --skip-grant-tables=0
+  old start_sql_server "$DIR/sql2" --skip-grant-tables=0
   export NDB_SQL_SOCKETS="$DIR/sql1/socket $DIR/sql2/socket"
   new_database
 }
@@ -48,7 +50,9 @@ teardown() {
 
 @test "both SQL servers obey each other's objects and locks, before and after the feature level is raised" {
   [ -n "$(on 2 "SHOW VARIABLES LIKE 'ndb_share_locks'")" ] || skip 'the old plugin shares only tables'
+  open_bank
   replace new mgmd 1 2
+  close_bank
   for round in 1 2 3 4; do
     maker=$((round % 2 + 1)) other=$((3 - maker))
     if [ $round -eq 3 ]; then ndb-mgm upgrade; fi
@@ -56,9 +60,11 @@ teardown() {
     [ "$(say "SELECT get_lock('a', 60); CREATE TABLE t (n INT); CREATE OR REPLACE VIEW v AS SELECT $round AS n;
               CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = $round")" = 1 ]
     gives $other "INSERT INTO t VALUES (0); SELECT get_lock('a', 0), t.n, v.n FROM t, v" "0 $round $round"
+    gives $other "SELECT is_free_lock('a'), is_used_lock('a')" "0 $(say 'SELECT connection_id()')"
     [ "$(say "ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD CHECK (n > 0); LOCK TABLES t READ")" = "" ]
     fails $other 'SET lock_wait_timeout = 0; DELETE FROM t' 1205
     [ "$(say "UNLOCK TABLES; DROP TABLE t; SELECT release_lock('a')")" = 1 ]
+    gives $other "SELECT is_free_lock('a')" 1
     close_session
   done
 }
