@@ -1,6 +1,6 @@
 #!/bin/bash
 # Grows a cluster from two data nodes to four with the statements of NDB Cluster's manual, through the mariadb client.
-# Meanwhile sysbench reads and writes through two SQL servers.
+# It also restarts the nodes, and shrinks the cluster again. Meanwhile sysbench writes through two SQL servers, and never retries.
 #
 #   examples/add-node-sql.sh [--rows N] [--json]
 #
@@ -8,7 +8,7 @@
 #   --json     what is done goes to standard error; standard output is one JSON line
 #
 # It needs the storage engine, mariadb, sysbench and jq; 'scripts/demo --sql' gets them and runs it.
-# Exit status: 0 nothing lost, nothing doubled, no client saw an error but 1205 and 1213. 1 otherwise. 2 usage.
+# Exit status: 0 nothing lost, nothing doubled, no client saw an error. 1 otherwise. 2 usage.
 rows=0 json=false
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -36,11 +36,12 @@ mgm() { printf 'ndb_mgm> %s\n' "$1" && ndb-mgm -e "$1"; }
 # load TEST SOCKET ARGUMENT..: each test of sysbench has a database of its name.
 bench_rows=$((rows > 0 && rows < 10000 ? rows : 10000))
 load() { sysbench "$1" --mysql-socket="$2" --mysql-user=root --mysql-db="$1" --table-size="$bench_rows" "${@:3}"; }
-# sysbench counts its transactions only when its time is up, so it runs in rounds. It repeats a transaction after error
-# 1205 or 1213, and ends at any other.
+# sysbench counts its transactions only when its time is up, so it runs in rounds. Any error ends a round.
+# Each table has one session, so there are no real conflicts. The list of ignored errors cannot be empty; no server sends 1.
 traffic() {
   until [ -e stop ]; do
-    load "$1" "$2" --threads=2 --time=2 --rand-type=uniform run >>"$1.log" 2>&1 || return 1
+    load "$1" "$2" --time=2 --rand-type=uniform --mysql-ignore-errors=1 run >>"$1.log" 2>&1 ||
+      { echo "failed rounds: 1" >>"$1.log" && sleep 1; }
   done
 }
 # total LABEL LOG..: the sum of a figure over all rounds.
@@ -73,12 +74,12 @@ loaded=$(fingerprint)
 [ "${loaded%$'\t'*}" = "$rows" ] || fail "${loaded%$'\t'*} of $rows rows arrived"
 
 step "3. Start sysbench: transactions through the first SQL server, and increments through the second."
-for test in oltp_read_write oltp_update_index; do
+for test in oltp_write_only oltp_update_index; do
   value "CREATE DATABASE $test"
   load "$test" "${sockets[0]}" --mysql-storage-engine=ndbcluster prepare >/dev/null
 done
 counted_before=$(counted)
-traffic oltp_read_write "${sockets[0]}" &
+traffic oltp_write_only "${sockets[0]}" &
 clients=($!)
 traffic oltp_update_index "${sockets[1]}" &
 clients+=($!)
@@ -101,21 +102,29 @@ sql "SELECT node_id, used FROM ndbinfo.memoryusage"
 step "6. Spread each table over both groups, and reclaim the space on the old nodes."
 sql "SELECT TABLE_SCHEMA, TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE ENGINE = 'NDBCLUSTER'"
 sql "ALTER TABLE ips ALGORITHM=INPLACE, REORGANIZE PARTITION"
-sql "ALTER TABLE oltp_read_write.sbtest1 ALGORITHM=INPLACE, REORGANIZE PARTITION"
+sql "ALTER TABLE oltp_write_only.sbtest1 ALGORITHM=INPLACE, REORGANIZE PARTITION"
 sql "ALTER ONLINE TABLE oltp_update_index.sbtest1 REORGANIZE PARTITION"
 sql "OPTIMIZE TABLE ips"
 sql "SELECT node_id, used FROM ndbinfo.memoryusage"
 mgm "ALL REPORT MEMORY"
+spread=$(value "SELECT sum(fixed_elem_count) DIV 2 FROM ndbinfo.memory_per_fragment WHERE fq_name = 'n/def/ips' AND node_id > 2")
 
-step "7. Stop sysbench, and compare the tables with what it was told."
+step "7. Move the rows back, and drop the new group."
+run ndb-reorg start --all --drain=1 --wait
+run ndb-nodegroup drop 1
+for id in 3 4; do run ndb-mgm stop "$id" --wait; done
+
+step "8. Stop sysbench, and compare the tables with what it was told."
 touch stop
-for pid in "${clients[@]}"; do wait "$pid" || fail "sysbench has failed: $(grep -h FATAL oltp_*.log)"; done
+wait "${clients[@]}"
 [ "$(fingerprint)" = "$loaded" ] || fail "the rows of ips have changed"
-[ "$(value 'SELECT count(*) FROM oltp_read_write.sbtest1')" = "$bench_rows" ] || fail "sysbench's table has lost rows"
-jq -nc --argjson rows "$rows" --argjson transactions "$(total transactions oltp_read_write.log)" \
+[ "$(value 'SELECT count(*) FROM oltp_write_only.sbtest1')" = "$bench_rows" ] || fail "sysbench's table has lost rows"
+jq -nc --argjson rows "$rows" --argjson transactions "$(total transactions oltp_write_only.log)" \
   --argjson increments "$(total transactions oltp_update_index.log)" \
   --argjson increments_found "$(($(counted) - counted_before))" --argjson repeated "$(total 'ignored errors' oltp_*.log)" \
-  --argjson rows_on_new_nodes "$(value "SELECT sum(fixed_elem_count) DIV 2 FROM ndbinfo.memory_per_fragment
-                                        WHERE fq_name = 'n/def/ips' AND node_id > 2")" '$ARGS.named' >result.json
+  --argjson errors "$(total 'failed rounds' oltp_*.log)" \
+  --argjson longest_wait_ms "$(awk '$1 == "max:" && $2 > most { most = $2 } END { print most + 0 }' oltp_*.log)" \
+  --argjson rows_on_new_nodes "$spread" '$ARGS.named' >result.json
 if $json; then cat result.json >&3; else jq . result.json; fi
+jq -e '.errors == 0' result.json >/dev/null || fail "sysbench has seen errors: $(grep -h FATAL oltp_*.log)"
 jq -e '.increments == .increments_found' result.json >/dev/null || fail "increments were lost or doubled"

@@ -56,7 +56,8 @@ Failure ha_ndb::bind() {
   const char* path = table_share->normalized_path.str;
   const auto known = dictionary().find(is_copy_ ? TableCopy::of(ha_thd())->name_at(path) : TableName::of_path(path));
   if (!known) return known.failure();
-  if ((*known)->version != view_of(table_share->tabledef_version.str, table_share->tabledef_version.length))
+  const LEX_CUSTRING& version = table_share->tabledef_version;
+  if (!LocalAlteration::fits(view_of(version.str, version.length), (*known)->version))
     return {Error::version_moved, {}};
   if (binding_ == nullptr || &binding_->known() != known->get()) {
     auto binding = Binding::make(*table, *known);

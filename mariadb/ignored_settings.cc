@@ -18,7 +18,6 @@ constexpr const char* kNoEffect = "Accepted for scripts of NDB Cluster; it has n
   MYSQL_THDVAR_BOOL(name, PLUGIN_VAR_OPCMDARG, kNoEffect, nullptr, store_in_vain<my_bool>, value)
 #define IGNORED_NUMBER(name, value) \
   MYSQL_THDVAR_UINT(name, PLUGIN_VAR_RQCMDARG, kNoEffect, nullptr, store_in_vain<uint>, value, 0, UINT_MAX, 0)
-IGNORED_FLAG(allow_copying_alter_table, TRUE);
 IGNORED_FLAG(deferred_constraints, FALSE);
 IGNORED_FLAG(force_send, TRUE);
 IGNORED_FLAG(fully_replicated, FALSE);
@@ -42,8 +41,7 @@ IGNORED_NUMBER(optimized_node_selection, 3);
 }  // namespace
 
 std::vector<st_mysql_sys_var*> ignored_variables() {
-  return {MYSQL_SYSVAR(allow_copying_alter_table),
-          MYSQL_SYSVAR(deferred_constraints),
+  return {MYSQL_SYSVAR(deferred_constraints),
           MYSQL_SYSVAR(force_send),
           MYSQL_SYSVAR(fully_replicated),
           MYSQL_SYSVAR(index_stat_enable),

@@ -6,7 +6,9 @@
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
+#include "online_clauses.h"
 #include "schema/server_image.h"
+#include "schema_client.h"
 #include "sequence_lock.h"
 #include "sequence_state.h"
 #include "statement_hooks.h"
@@ -196,9 +198,14 @@ class SequenceHandler final : public ha_ndb {
         [&] { return reserve().lock.run_locked([&] { return write_change(SequenceState::of_record(*table)); }); });
   }
 
-  enum_alter_inplace_result check_if_supported_inplace_alter(TABLE*, Alter_inplace_info*) override {
-    run(sequence_cannot_be_altered);
-    return HA_ALTER_ERROR;
+  // MariaDB passes on none of the later calls of an ALTER TABLE, so this one does the work.
+  enum_alter_inplace_result check_if_supported_inplace_alter(TABLE*, Alter_inplace_info* info) override {
+    const int error = run([&] {
+      if (!reorganises(*info)) return sequence_cannot_be_altered();
+      remove_frm_afterwards(ha_thd(), table_share->normalized_path.str);
+      return SchemaClient(ha_thd()).reorganise(known_->table.definition());
+    });
+    return error != 0 ? HA_ALTER_ERROR : HA_ALTER_INPLACE_INSTANT;
   }
 
  private:

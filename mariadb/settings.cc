@@ -78,6 +78,8 @@ MYSQL_THDVAR_BOOL(share_objects, PLUGIN_VAR_OPCMDARG, "New views, triggers, rout
 MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
                   "New accounts and roles hold on all servers, as if they were granted NDB_STORED_USER", nullptr,
                   nullptr, FALSE);
+MYSQL_THDVAR_BOOL(allow_copying_alter_table, PLUGIN_VAR_OPCMDARG,
+                  "ALTER TABLE may make writers wait even without ALGORITHM=COPY", nullptr, nullptr, TRUE);
 MYSQL_THDVAR_BOOL(share_read_lock, PLUGIN_VAR_OPCMDARG,
                   "FLUSH TABLES WITH READ LOCK and BACKUP STAGE stop the commits of all servers", nullptr, nullptr,
                   TRUE);
@@ -119,6 +121,7 @@ st_mysql_sys_var** variables() {
                            MYSQL_SYSVAR(share_accounts),
                            MYSQL_SYSVAR(share_locks),
                            MYSQL_SYSVAR(share_read_lock),
+                           MYSQL_SYSVAR(allow_copying_alter_table),
                            MYSQL_SYSVAR(share_existing),
                            MYSQL_SYSVAR(nodeid),
                            nullptr});
@@ -159,6 +162,7 @@ Time lock_wait_timeout(THD* thd) {
 LocalTables local_tables(THD* thd) { return static_cast<LocalTables>(THDVAR(thd, local_tables)); }
 bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
 bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }
+bool allows_copying_alter(THD* thd) { return THDVAR(thd, allow_copying_alter_table) != 0; }
 bool shares_read_lock(THD* thd) { return THDVAR(thd, share_read_lock) != 0; }
 bool shares_locks(THD* thd) { return THDVAR(thd, share_locks) != 0; }
 

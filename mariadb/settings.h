@@ -24,6 +24,7 @@ LocalTables local_tables(THD* thd);
 bool shares_objects(THD* thd);
 bool shares_accounts(THD* thd);
 bool shares_locks(THD* thd);
+bool allows_copying_alter(THD* thd);
 bool shares_read_lock(THD* thd);
 std::string stop_word_table(THD* thd);         // as InnoDB's variables name it; empty = none
 meta::FullTextIndex fulltext_rules(THD* thd);  // by InnoDB's variables; without name and columns

@@ -58,8 +58,7 @@ struct Start final : Command {
     const admin::ReorgStart start = admin::ReorgStart::of(*r);
     behind = start.behind;
     if (r->value("only_groups") == "1" && !wait)
-      tool.note(
-          "the nodes lack the memory to spread the rows over their workers, too; start again when this job is done");
+      tool.note("the nodes lack the memory for further workers and copies; start again when this job is done");
     return follow(tool, job, start.changed, [&] {
       const auto again = [&] { return tool.change("ndb start reorg", keys, {}, bulk); };
       return admin::await_placement(tool, start, again, static_cast<Time>(timeout_s) * kSecond, [] { return false; });

@@ -50,7 +50,17 @@ Failure Client::connect() {
 Result<Client::Reply> Client::request(const std::string& command, const Keys& keys, const std::string& bulk,
                                       Time timeout) {
   if (auto f = connect()) return f;
-  return management_->request(command, framed(keys), bulk, timeout);
+  has_asked_for_change_ = true;
+  return tell_of_drains(management_->request(command, framed(keys), bulk, timeout));
+}
+
+Result<Client::Reply> Client::tell_of_drains(Result<Reply> reply) {
+  for (int number = 1; reply && has_asked_for_change_; number++) {
+    const std::string& sentence = reply->value(fmt::format("drain{}", number));
+    if (sentence.empty()) break;
+    if (std::ranges::count(told_of_drains_, sentence) == 0) note(told_of_drains_.emplace_back(sentence));
+  }
+  return reply;
 }
 
 void Client::set_timeout(std::uint64_t seconds) {
@@ -63,7 +73,7 @@ Result<Client::Reply> Client::ask(const std::string& command, const Keys& keys, 
   os::Waiting waiting("for a management server");
   while (true) {
     auto f = connect();
-    auto r = f ? Result<Reply>(f) : management_->ask(command, framed(keys));
+    auto r = f ? Result<Reply>(f) : tell_of_drains(management_->ask(command, framed(keys)));
     if (r || !silent(r.failure())) return r;
     if (os::monotonic_now() >= deadline) {
       // A question has no outcome to be unsure about.
@@ -84,11 +94,15 @@ Result<Client::Reply> Client::change(const std::string& command, Keys keys, cons
   const Time began = os::monotonic_now();
   const os::Waiting waiting("for the outcome of '" + command +
                             "'; 'ndb-mgm why' says whether the cluster has a majority");
-  while (true) {
+  for (Time drained_for = 0;;) {
     const Time left = std::clamp(patience_max_ - (os::monotonic_now() - began), kRepeatPause, kAskTimeout);
     auto r = request(command, keys, bulk, left);
     if (r || !silent(r.failure())) return r;
-    if (os::monotonic_now() - began >= std::min(kChangePatience, patience_max_)) {
+    const Time waited = os::monotonic_now() - began;
+    if (waited >= kAskTimeout && waited < patience_max_) {
+      if (const auto news = ask("ndb check connection"); news && !news->value("drain1").empty()) drained_for = waited;
+    }
+    if (waited - drained_for >= kChangePatience || waited >= patience_max_) {
       if (options.dry_run) return Failure{Error::unreachable, r.failure().text};
       return Failure{Error::timed_out,
                      "no answer to '" + command + "'; the outcome is unknown, running the same command again is safe"};

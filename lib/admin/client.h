@@ -74,11 +74,14 @@ class Client {
 
  private:
   Failure connect();
+  Result<Reply> tell_of_drains(Result<Reply> reply);
   Result<Reply> request(const std::string& command, const Keys& keys, const std::string& bulk,
                         Time timeout = kAskTimeout);
 
   std::unique_ptr<Management> management_;
   Time patience_max_ = kNever;
+  bool has_asked_for_change_ = false;
+  std::vector<std::string> told_of_drains_;
 };
 
 // "3,4" or "3 4", each 1 to 255; fails with the word that is none.

@@ -11,6 +11,7 @@ namespace ndb::admin {
 namespace {
 
 constexpr int kMovesMax = 8;  // jobs for one request
+constexpr Time kReportsAwaited = 5 * kSecond;
 
 // The job of this answer, and those that make copies of fully replicated tables beside it. Below feature level 10 these
 // look like any other alteration.
@@ -30,6 +31,15 @@ Result<std::vector<std::uint64_t>> jobs_of(Client& tool, const ReorgStart& start
 bool is_overruled(const std::vector<Job>& jobs, const Job& first) {
   return std::ranges::any_of(
       jobs, [&](const Job& j) { return j.id > first.id && j.kind == "reorganise" && j.drain != first.drain; });
+}
+
+// The nodes report the memory that a job has freed a moment after its end.
+Result<text::Answer> ask_when_memory_is_reported(Client& tool, const std::function<Result<text::Answer>()>& ask) {
+  const Time deadline = os::monotonic_now() + kReportsAwaited;
+  for (std::uint64_t version = 0;; version = tool.wait_for_change(version, 100 * kMillisecond)) {
+    auto answer = ask();
+    if (answer.error() != Error::not_enough_memory || os::monotonic_now() >= deadline) return answer;
+  }
 }
 
 }  // namespace
@@ -64,7 +74,7 @@ Result<Job> await_placement(Client& tool, ReorgStart start, const std::function<
     });
     if (failed != jobs->end()) return read_job(tool, failed->id);
     if (first.id != 0 && is_overruled(*jobs, first)) break;
-    const auto answer = again();
+    const auto answer = ask_when_memory_is_reported(tool, again);
     if (answer.error() == Error::no_such_table || answer.error() == Error::no_such_group) break;  // dropped meanwhile
     if (!answer) return answer.failure();
     start = ReorgStart::of(*answer);

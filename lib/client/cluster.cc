@@ -230,6 +230,7 @@ Failure Cluster::run(const TransactionOptions& options, const std::function<Fail
   retry.all_temporary().obey_lock_wait_timeout().start_now();
   return retry.run([&] {
     Transaction t = begin(options);
+    t.is_retried_ = true;
     Failure failure = f(t);
     if (!failure && t.open()) failure = t.commit();
     if (t.failure_ && (!failure || failure.error == Error::txn_aborted)) failure = t.failure_;  // f has overlooked it

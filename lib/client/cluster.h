@@ -269,6 +269,7 @@ class Transaction {
   Intent intent_ = Intent::write;
   Isolation isolation_ = Isolation::read_uncommitted;
   Time lock_wait_ = kNodesLockWait;
+  bool is_retried_ = false;   // by Cluster::run()
   std::uint32_t ranges_ = 0;  // that it has asked for
   std::unique_ptr<detail::ReadView> view_;
   Failure failure_;  // that has ended it

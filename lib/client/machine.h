@@ -102,6 +102,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // Its requests wait so long for locks, and then get lock_wait_timeout; a deadlock ends it with `deadlock`. With
   // kNodesLockWait, and below meta::kLevelWithIsolation, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
   void set_lock_wait(Handle h, Time most) { transactions_.set_lock_wait(h, most); }
+  void set_retried(Handle h) { transactions_.set_retried(h); }
   void give_up(Handle h) { transactions_.give_up(h); }  // that time is over for the request under way
   // REQUIRES: the slot is not in flight. `hash` = key_hash of the distribution key (store/row.h makes both).
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload = {},

@@ -39,6 +39,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   intent_ = o.intent_;
   isolation_ = o.isolation_;
   lock_wait_ = o.lock_wait_;
+  is_retried_ = o.is_retried_;
   ranges_ = o.ranges_;
   view_ = std::move(o.view_);
   key_ = std::move(o.key_);
@@ -278,6 +279,7 @@ void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent
   vouched_ = 0;
   sent->written_before = written_.size();
   m.set_lock_wait(handle_, lock_wait_);
+  if (is_retried_) m.set_retried(handle_);
   if (writes_) sent->on_disk = disk_tables_in(m, handle_);
   for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
     const auto op = r.get<wire::Operation>();

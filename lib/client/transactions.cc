@@ -65,7 +65,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   NDB_CHECK(s.state == SlotState::free);
   s.state = SlotState::building;
   s.begun = s.writes = s.abandoned = s.commit_sent = s.finished = false;
-  s.needs_plan = s.inside = s.only_asks = false;
+  s.needs_plan = s.inside = s.only_asks = s.is_retried = false;
   s.stage = Stage::plain;
   s.races = 0;
   s.step = s.undo_from = 0;
@@ -120,7 +120,7 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   if ((!s.begun || s.undo_from != 0) && !s.locked_parents.empty()) s.locked_parents.clear();
   s.plan.reset();
   s.verdict = Error::ok;
-  s.races = 0;
+  s.races = s.missed_tables = 0;
   s.attempts = 0;
   s.deadline = s.unreached_since = 0;
   s.commit_sent = s.gives_up = false;
@@ -185,7 +185,7 @@ constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a la
   if (std::exchange(s.label.number, s.number) != s.number) wire::write_record(w, s.label, s.route.worker, 0);
 }
 
-inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
+[[gnu::always_inline]] inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
   if (s.label.user.connection != 0) write_label(s, w);
   const Bytes operations =
       s.portion.cut(s.request.view().substr(kHead), s.operations, *context_.routing, context_.options.portion_bytes);
@@ -193,6 +193,7 @@ inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
   const std::uint8_t flags = flags_of(s);
   wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
   if (is_patient(s)) head.reserved = s.attempts == 0 ? wire::kPatient : wire::kPatient | wire::kPrepareLate;
+  if ((~flags & (wire::kBegin | wire::kCommit)) != 0) head.reserved |= flags_of_part(s);
   const std::size_t steps = (flags & wire::kWithSteps) != 0 ? sizeof(wire::Steps) : 0;
   const auto n = static_cast<std::uint32_t>(kHead + operations.size() + steps + (s.rules_view != 0 ? sizeof(View) : 0));
   char* p = wire::add_message(w, wire::Type::execute, s.route.worker, 0, n);
@@ -309,6 +310,8 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
       misses_derived_row(*context_.catalog, s.request.view().substr(kHead), s.portion.done(), body.substr(sizeof head)))
     head.error = Error::stale_view;
   if (undone) return on_undone(s, h, head.error);
+  if (head.state == wire::TxnState::open && head.results == 0 && s.begun && wire::is_about_catalog(head.error))
+    return plan_again(s, h, now, head);
   if (head.state == wire::TxnState::open && head.results == s.portion.operations()) s.undo_from = 0;
   if (head.state == wire::TxnState::unknown) {
     s.last_error = Error::outcome_unknown;

@@ -65,6 +65,7 @@ class Transactions {
   void set_intent(Handle h, Intent intent) { slots_[h]->intent = in_effect(intent); }
   wire::SqlUser& user(Handle h) { return slots_[h]->label.user; }
   void set_lock_wait(Handle h, Time most) { slots_[h]->lock_wait = most; }
+  void set_retried(Handle h) { slots_[h]->is_retried = true; }  // wire::kRetried
   void give_up(Handle h) { slots_[h]->gives_up = true; }
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
@@ -126,6 +127,8 @@ class Transactions {
     bool reported = false;     // in done_, not taken yet
     bool needs_plan = false;
     bool gives_up = false;  // the request waits for no further lock
+    bool is_retried = false;
+    std::uint8_t missed_tables = 0;  // refusals of the request with no_such_table, in the client's own view
     Time lock_wait = kNodesLockWait;
     View judged = 0;      // the view in which that was decided; 0: nothing is written
     View rules_view = 0;  // the newest rules that the request obeys
@@ -196,6 +199,8 @@ class Transactions {
   void search(Slot& s, Handle h);
   void end_with(Slot& s, Handle h, Error verdict);
   static void name_anchor(Slot& s);
+  static std::uint8_t flags_of_part(const Slot& s);  // wire::WaitFlags of a request that is no whole transaction
+  void plan_again(Slot& s, Handle h, Time now, const wire::ExecuteReply& refusal);
   void start_over(Slot& s);
   std::uint8_t flags_of(const Slot& s) const;
   Error judge_race(Slot& s, Error e) const;

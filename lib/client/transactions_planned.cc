@@ -30,6 +30,21 @@ std::uint8_t Transactions::flags_of(const Slot& s) const {
   return static_cast<std::uint8_t>(flags);
 }
 
+// The first refusal for a table may concern a plan from before the client's view. The second one is final.
+std::uint8_t Transactions::flags_of_part(const Slot& s) {
+  if (s.begun) return s.portion.first() && s.missed_tables < 2 ? wire::kResends : 0;
+  return s.is_retried || (s.flags & wire::kCommit) != 0 ? wire::kRetried : 0;
+}
+
+// The earlier stages of the request have only taken locks.
+void Transactions::plan_again(Slot& s, Handle h, Time now, const wire::ExecuteReply& refusal) {
+  NDB_PROBE("client.request_is_planned_again");
+  if (refusal.error == Error::no_such_table && refusal.view == context_.catalog->view) s.missed_tables++;
+  s.locked_parents.clear();
+  context_.refresh();
+  request_failed(s, h, now, refusal.error);
+}
+
 // Notes what the catalog says about one operation of the request.
 bool Transactions::judge(Slot& s, wire::Op op, TableId table, Bytes payload) const {
   if (op < wire::Op::insert && s.intent < Intent::fill) return true;

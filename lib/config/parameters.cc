@@ -162,7 +162,7 @@ std::span<const Parameter> parameters() noexcept { return kTable; }
 
 bool one_for_all_nodes(std::string_view name) noexcept {
   return name == "HeartbeatIntervalDbDb" || name == "TimeBetweenEpochs" || name == "TimeBetweenGlobalCheckpoints" ||
-         name.starts_with("LogLevel");
+         name == "DrainTimeout" || name.starts_with("LogLevel");
 }
 
 bool can_be_live(std::string_view name) noexcept {

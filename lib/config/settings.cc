@@ -48,6 +48,7 @@ constexpr Field kFields[] = {
        const bool no_limit = to_number(v) == find_parameter(Kind::ndbd, "TransactionInactiveTimeout")->most;
        s.inactive = no_limit ? kNever : ms_or_never(v);
      }},
+    {"DrainTimeout", [](Settings& s, Text v) { s.drain_timeout = ms(v); }},
     {"FeedBeforeImages", [](Settings& s, Text v) { s.before_images = v == "1"; }},
     {"TimeBetweenGlobalCheckpointsTimeout", [](Settings& s, Text v) { s.disk_timeout = std::max(ms(v), kSecond); }},
     {"HeartbeatIntervalDbDb", [](Settings& s, Text v) { s.heartbeat_interval = ms(v); }},

@@ -25,7 +25,7 @@ bool needs_durable_work(const meta::Job& job) {
 }
 }  // namespace
 
-void Alterations::step(Time now, Member& member, const Leader& leader) {
+void Alterations::step(Time now, Member& member, const Leader& leader, Drains& drains) {
   durable_wanted_ = 0;
   if (!member.leading() || !leader.leading()) {
     steps_.clear();
@@ -38,11 +38,13 @@ void Alterations::step(Time now, Member& member, const Leader& leader) {
     if (std::ranges::any_of(job.retired, [&](TableId t) { return c->job_of(t) != nullptr; })) continue;
     if (awaits_columns(*c->table(job.table))) continue;
     Step& s = steps_[id];
-    // Later, the nodes abort the transactions that matter, so those on other tables need not end.
-    const bool is_early = job.phase <= meta::Phase::doubling;
     const bool is_complete =
-        needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, is_early);
-    if (is_complete && !awaits_sql_servers(*c, job)) propose(now, member, s, meta::AdvanceAlteration{id, job.view});
+        needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, false);
+    if (!is_complete || awaits_sql_servers(*c, job) || (!s.asked.none() && member.proposing(s.asked))) continue;
+    const meta::AdvanceAlteration next{id, job.view};
+    if (!drains.admit(now, {{}, 0, next})) continue;
+    // Later, the nodes abort the transactions that matter and that no drain has waited for.
+    if (job.phase > meta::Phase::doubling || leader.barrier_reached(*c, job.view)) propose(now, member, s, next);
   }
   std::set<View> views;
   for (const auto& [table, seal] : c->seals) {

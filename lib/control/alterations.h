@@ -4,6 +4,7 @@
 #pragma once
 #include <map>
 
+#include "control/drains.h"
 #include "control/leader.h"
 #include "control/member.h"
 
@@ -11,7 +12,7 @@ namespace ndb::control {
 
 class Alterations {
  public:
-  void step(Time now, Member& member, const Leader& leader);
+  void step(Time now, Member& member, const Leader& leader, Drains& drains);
   Epoch durable_wanted() const { return durable_wanted_; }
 
  private:

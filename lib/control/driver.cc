@@ -50,7 +50,7 @@ const Driver::Done& Driver::reported(const meta::Catalog& c, const meta::Job& jo
   return reported_;
 }
 
-void Driver::step(Time now, Member& member, const Leader& leader, env::Outbox& out) {
+void Driver::step(Time now, Member& member, const Leader& leader, Drains& drains, env::Outbox& out) {
   durable_wanted_ = 0;
   if (!member.leading() || !leader.leading()) return;
   auto catalog = member.catalog();
@@ -96,6 +96,7 @@ void Driver::step(Time now, Member& member, const Leader& leader, env::Outbox& o
   } else if (done.all) {
     const Phase next = phase == Phase::cleaning ? Phase::none : static_cast<Phase>(static_cast<int>(phase) + 1);
     c.body = meta::AdvanceReorg{job->id, next, next == Phase::none ? std::max(rows_copied_, done.rows) : 0};
+    if (!drains.admit(now, c)) return;
   } else {
     return;
   }

@@ -28,6 +28,7 @@
 #pragma once
 #include <map>
 
+#include "control/drains.h"
 #include "control/leader.h"
 #include "control/member.h"
 #include "env/machine.h"
@@ -40,7 +41,7 @@ class Driver {
   // body of a job_report
   void on_report(Bytes body);
   void on_report(const reorg::JobReport& r);
-  void step(Time now, Member& member, const Leader& leader, env::Outbox& out);
+  void step(Time now, Member& member, const Leader& leader, Drains& drains, env::Outbox& out);
 
   // The epoch that has to become durable before the job continues; 0 = none.
   Epoch durable_wanted() const { return durable_wanted_; }

@@ -28,6 +28,7 @@ void Leader::configure(const config::Settings& settings) {
 
 void Leader::agree_on_lease(Time now, Member& member, env::Outbox& out) {
   const auto catalog = member.catalog();
+  if (catalog->config() == nullptr) return;  // the default may be longer than the configured lease
   const Time wanted = lease_;
   if (wanted != wanted_) {
     wanted_ = wanted;

@@ -27,7 +27,7 @@ bool feeds_have_passed(Epoch epoch, const meta::Catalog& c, const Leader& leader
 }
 }  // namespace
 
-void MemberChanges::step(Time now, Member& member, const Leader& leader, env::Outbox& out) {
+void MemberChanges::step(Time now, Member& member, const Leader& leader, Drains& drains, env::Outbox& out) {
   durable_wanted_ = 0;
   if (!member.leading() || !leader.leading()) return watched_.clear();
   const auto c = member.catalog();
@@ -49,7 +49,8 @@ void MemberChanges::step(Time now, Member& member, const Leader& leader, env::Ou
                     ? fmt::format("node {} stays down: its addition to node group {} is undone", node, id)
                     : fmt::format("node group {} has no other member in sync: node {} stays in it", id, node));
         next.step = meta::ChangeMembers::Step::undo;
-      } else if (stuck || passage == meta::Passage::entering || !may_go(w, *c, g, n, leader)) {
+      } else if (stuck || passage == meta::Passage::entering || !may_go(w, *c, g, n, leader) ||
+                 !drains.admit(now, {{}, 0, next})) {
         continue;
       }
       w.asked = member.propose(now, {{}, 0, next});

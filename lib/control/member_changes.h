@@ -10,6 +10,7 @@
 #pragma once
 #include <map>
 
+#include "control/drains.h"
 #include "control/leader.h"
 #include "control/member.h"
 
@@ -19,7 +20,7 @@ class MemberChanges {
  public:
   static constexpr Time kPatience = 10 * kSecond;  // before it undoes a passage: a node may just be restarting
 
-  void step(Time now, Member& member, const Leader& leader, env::Outbox& out);
+  void step(Time now, Member& member, const Leader& leader, Drains& drains, env::Outbox& out);
   Epoch durable_wanted() const { return durable_wanted_; }  // after step(); 0 = none
 
  private:

@@ -16,6 +16,7 @@ Plane::Plane(log::Store& store, Peers::Self self, std::uint64_t seed, std::uint3
     : owner_(owner),
       member_(store, MemberOptions{self.raft_id, seed, snapshot_entries, snapshot_entries / 4 + 1, true}),
       peers_(std::move(self)),
+      drains_(member_, peers_, seed),
       catalog_(member_.catalog()) {
   configure();
 }
@@ -49,13 +50,13 @@ void Plane::run() {
     drain();
     if (!started_ || member_.failed) return;
     leader_.step(now_, member_, peers_, *out_);
-    driver_.step(now_, member_, leader_, *out_);
+    driver_.step(now_, member_, leader_, drains_, *out_);
     index_watch_.step(now_, member_, leader_);
     storage_watch_.step(now_, member_, leader_);
     backups_.step(now_, member_, leader_);
-    alterations_.step(now_, member_, leader_);
+    alterations_.step(now_, member_, leader_, drains_);
     lost_copies_.step(now_, member_, leader_, *out_);
-    member_changes_.step(now_, member_, leader_, *out_);
+    member_changes_.step(now_, member_, leader_, drains_, *out_);
     epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted(),
                            member_changes_.durable_wanted()}));
     epochs_.observe(out_->epoch);
@@ -81,6 +82,7 @@ void Plane::watch_store() {
 }
 
 void Plane::finish() {
+  if (!drains_.is_idle()) send_drain_orders();
   send_to_members();
   feed_.pump(now_, *out_);
   peers_.tick(now_, *out_);
@@ -122,6 +124,7 @@ void Plane::drain_changes() {
 // Data nodes that restart from their disks may know no addresses. When the votes of the management servers are not
 // enough, their way to a quorum is through one of these servers.
 void Plane::send_to_members() {
+  if (member_.sends.empty()) return;
   for (const Member::Send& s : std::exchange(member_.sends, {})) {
     if (const env::LinkId link = peers_.link_of_raft(s.to_raft_id)) {
       send(link, wire::Type::member, s.bytes);
@@ -148,6 +151,13 @@ void Plane::send_epoch_orders() {
       send(link, wire::Type::epoch_order, body.view());
     }
   }
+}
+
+void Plane::send_drain_orders() {
+  const std::optional<wire::DrainOrders> orders = drains_.step(now_, *out_);
+  if (!orders) return;
+  for (const env::LinkId link : peers_.links(wire::PeerKind::data)) wire::write_record(out_->link(link), *orders);
+  owner_.on_own_drains(*orders);
 }
 
 // ---- messages
@@ -185,6 +195,10 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
       if (from_node && wire::decode(r, &e)) epochs_.on_report(e);
       return true;
     }
+    case wire::Type::drain_reports:
+      if (const auto reports = wire::read_record<wire::DrainReports>(m.body); reports && from_node)
+        drains_.on_reports(now_, peers_.node_of(link), *reports);
+      return true;
     case wire::Type::job_report:
       if (from_node) driver_.on_report(m.body);
       return true;
@@ -270,6 +284,7 @@ void Plane::configure() {
   settings_ = live_.settings(*catalog_);
   leader_.configure(settings_);
   epochs_.configure(settings_);
+  drains_.set_timeout(settings_.drain_timeout);
 }
 
 }  // namespace ndb::control

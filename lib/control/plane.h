@@ -22,6 +22,7 @@
 #include "control/alterations.h"
 #include "control/backups.h"
 #include "control/catalog_feed.h"
+#include "control/drains.h"
 #include "control/driver.h"
 #include "control/epochs.h"
 #include "control/index_watch.h"
@@ -53,6 +54,7 @@ class Plane {
     // The epoch clock of this process has begun an epoch, and orders a step of closing one.
     virtual void on_epoch(Epoch present) { (void)present; }
     virtual void on_epoch_order(const wire::EpochOrder& order) { (void)order; }
+    virtual void on_own_drains(const wire::DrainOrders& orders) { (void)orders; }
 
    protected:
     ~Owner() = default;
@@ -102,6 +104,7 @@ class Plane {
   const Peers& peers() const { return peers_; }
   Leader& leader() { return leader_; }
   const Leader& leader() const { return leader_; }
+  Drains& drains() { return drains_; }
   const Driver& driver() const { return driver_; }
   // The last catalog that the owner was told.
   const std::shared_ptr<const meta::Catalog>& catalog() const { return catalog_; }
@@ -114,6 +117,7 @@ class Plane {
   void watch_store();
   void send_to_members();
   void send_epoch_orders();
+  void send_drain_orders();
   void receive(std::uint64_t from_raft_id, Bytes message);
   void relay(env::LinkId link, Bytes body);
   bool idle() const {
@@ -124,6 +128,7 @@ class Plane {
   Member member_;
   Peers peers_;
   Leader leader_;
+  Drains drains_;
   Driver driver_;
   Backups backups_;
   Alterations alterations_;

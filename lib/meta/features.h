@@ -68,6 +68,7 @@ inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;   // of fully replica
 
 inline constexpr std::uint8_t kLevelWithLockOrder = 11;   // a request waits in the order of its operations
 inline constexpr std::uint8_t kLevelWithUnlock = 11;      // wire::kUnlock
+inline constexpr std::uint8_t kLevelWithLateCopies = 11;  // when memory is short, they follow the moves
 inline constexpr std::uint8_t kLevelWithStopWords = 11;   // a full-text index has its own list
 inline constexpr std::uint8_t kLevelWithEarlyLocks = 11;  // on a table that the owner is about to create and fill
 

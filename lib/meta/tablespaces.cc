@@ -59,10 +59,9 @@ std::uint64_t Tablespace::open_bytes() const {
   return bytes;
 }
 
-const DiskObjects::Lists& DiskObjects::lists() const {
-  static const Lists none;
-  return lists_ ? *lists_ : none;
-}
+constinit const DiskObjects::Lists kNoDiskObjects{};
+
+const DiskObjects::Lists& DiskObjects::lists() const { return lists_ ? *lists_ : kNoDiskObjects; }
 
 const Tablespace* DiskObjects::space(TablespaceId id) const {
   const auto found = std::ranges::find(spaces(), id, &Tablespace::id);

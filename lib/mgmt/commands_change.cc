@@ -46,17 +46,20 @@ void set_enabled(Context& context, Session& s, const Request& r, bool enabled) {
   change(context, s, r, meta::SetNodeEnabled{as_node(r.number("node")), enabled});
 }
 
-void propose_change(Context& context, Waiting& w, meta::Command command) {
+void propose_if_drained(Context& context, Waiting& w, const meta::Command& command) {
+  if (!context.plane.drains().admit(context.now, command)) return;
   w.kind = Waiting::Kind::change;
-  w.id = context.member.propose(context.now, std::move(command));
+  w.id = context.member.propose(context.now, command);
 }
 
 // A client repeats its request after schema_busy, and tells its user why it waits.
-void propose_when_locked(Context& context, Waiting& w, meta::Command command) {
+void propose_when_ready(Context& context, Waiting& w, meta::Command command) {
   w.kind = Waiting::Kind::polled;
+  if (!w.lock) propose_if_drained(context, w, command);
+  if (w.kind != Waiting::Kind::polled) return;
   w.piece = [&context, &w, command = std::move(command), end = context.now + kMetadataLockWait](Session& asker) {
-    if (w.lock->claim.is_granted) {
-      propose_change(context, w, command);
+    if (!w.lock || w.lock->claim.is_granted) {
+      propose_if_drained(context, w, command);
       return false;
     }
     const servers::Verdict& verdict = w.lock->verdict;
@@ -200,8 +203,7 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
   w.bulk = std::move(bulk);
   w.must_publish = r.number("member") == 0 && changes_definitions(c.body, *context.seen);
   if (w.must_publish) w.lock = context.claims.lock_for(c, *context.seen);
-  if (w.lock) return propose_when_locked(context, w, std::move(c));
-  propose_change(context, w, std::move(c));
+  propose_when_ready(context, w, std::move(c));
 }
 
 bool answer_again(Context& context, Session& s, const Request& r) {

@@ -138,6 +138,7 @@ Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const met
 
 // The groups on which this table gets a copy.
 std::vector<GroupId> new_copies(const meta::Catalog& c, const meta::Table& t, const meta::StartReorg& x) {
+  if (meta::rules::postpones_copies(c, x)) return {};
   std::vector<GroupId> groups = lacking_copies(c, t, x.drain);
   for (const TableId copy : t.copies) {
     if (x.spread == meta::Spread::only_groups) std::erase(groups, c.home({copy, 0}));

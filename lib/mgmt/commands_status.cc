@@ -239,6 +239,8 @@ Seen what_is_seen(const Context& context) {
   }
   seen.sql_servers = context.load.sql_servers(*context.seen);
   seen.server_notes = context.load.server_notes(*context.seen);
+  for (std::string& note : context.drain_board.sentences(context.now))
+    seen.server_notes.push_back({false, std::move(note)});
   if (const std::string& address = context.options.page_address; !address.empty())
     seen.page = fmt::format("http{}://{}/", context.out->certificate_expires_s != 0 ? "s" : "", address);
   const work::StepTime& own = context.out->longest_step;

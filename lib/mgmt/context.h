@@ -11,6 +11,7 @@
 #include "control/plane.h"
 #include "mgmt/access.h"
 #include "mgmt/cluster_log.h"
+#include "mgmt/drain_board.h"
 #include "mgmt/guest_claims.h"
 #include "mgmt/monitor.h"
 #include "mgmt/node_ids.h"
@@ -72,12 +73,13 @@ struct Context {
   LoadMonitor& load;
   Surveys& surveys;
   GuestClaims& claims;
+  const DrainBoard& drain_board;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }
   void answer(Session& session, std::string_view bytes) const {
     session.busy = false;
-    out->link(session.link).raw(bytes);
+    drain_board.write_reply(now, session, bytes, out->link(session.link));
     access.finish(session, bytes);
   }
   void complain(Session& session, const Request& request, const Failure& failure) const {  // the usual reply

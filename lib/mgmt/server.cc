@@ -36,7 +36,7 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       context_{now_,    out_,      seen_,  options_,        files_,         plane_,          member_,
                peers_,  leader_,   file_,  stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
                *this,   sessions_, log_,   node_ids_,       orders_,        ports_,          monitor_,
-               passes_, access_,   sizes_, load_,           surveys_,       claims_} {
+               passes_, access_,   sizes_, load_,           surveys_,       claims_,         drain_board_} {
   load();
 }
 
@@ -239,6 +239,14 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
       break;
     case wire::Type::guest_verdicts:
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) claims_.on_verdicts(m.body);
+      break;
+    case wire::Type::drain_notes:
+      if (!ours || peers_.kind_of(link) != wire::PeerKind::data) break;
+      for (const wire::DrainNote& note :
+           wire::read_record<wire::DrainNotes>(m.body).value_or(wire::DrainNotes{}).items) {
+        if (drain_board_.post(now_, note) && note.is_final)
+          log_.add(env::Severity::warning, kConnection, peers_.node_of(link), note.sentence);
+      }
       break;
     case wire::Type::pass_report:
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) passes_.on_report(m.body);

@@ -141,6 +141,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   TableSizes sizes_;
   LoadMonitor load_;
   Surveys surveys_;
+  DrainBoard drain_board_;
   GuestClaims claims_{options_.seed};
   Context context_;
   Sessions sessions_{context_};

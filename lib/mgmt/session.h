@@ -30,8 +30,10 @@ struct Session {
   RequestReader reader;
   std::shared_ptr<const env::Identity> identity;  // null: there is no TLS
   std::string audited;                            // the change that has not been answered yet
-  Time since = 0;       // time of its last whole request; before the first one, of its connection
-  bool useful = false;  // it has made a request
+  Time since = 0;  // time of its last whole request; before the first one, of its connection
+  Time opened = since;
+  std::uint64_t drain_notes = 0;  // it has had those up to this number
+  bool useful = false;            // it has made a request
   std::uint32_t client_version = 0;
   std::size_t received = 0;   // bytes since its last whole request
   std::size_t arrived = 0;    // bytes of the text event that is being read; 0 = none is

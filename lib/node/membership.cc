@@ -188,6 +188,7 @@ void Node::join() {
   }
   meta::Command c;
   c.body = meta::NodeInSync{options_.node, context_.incarnation, group_view};
+  if (!plane_.drains().admit(context_.now, c)) return;
   sync_request_ = member_.draw_request_id();
   c.request = sync_request_;
   member_.propose(context_.now, std::move(c), context_.now + kSecond);
@@ -219,7 +220,7 @@ void Node::heartbeat() {
   const Version shown = context_.version();
   Epoch wanted = 0;
   for (const WorkerProxy& w : workers_) wanted = std::max(wanted, w.status.durable_wanted);
-  if (stop_ == Stop::draining) wanted = std::max(wanted, stop_epoch_);
+  if (stop_ == Stop::flushing) wanted = std::max(wanted, stop_epoch_);
   if (disk_watch_.epoch_is_late()) wanted = std::max(wanted, context_.catalog->durable_epoch + 1);
   const bool waits = wanted > told_wanted_ && wanted > context_.catalog->durable_epoch;
   std::vector<TableId> indexing = workers_.indexing();

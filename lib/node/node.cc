@@ -61,6 +61,17 @@ bool Node::begin() {
   return true;
 }
 
+void Node::on_stop_signal() {
+  stop_status_ = kExitStop;                                             // even if it was about to start again
+  if (stop_ == Stop::draining && stop_forced_) stop_is_urgent_ = true;  // the second signal
+  begin_stop(kExitStop, true);
+}
+
+void Node::die_of_full_memory() {
+  die("DataMemory is too small for the rows of this node; raise it (a stopped cluster needs its nodes for that: "
+      "start them with --nostart), or, while a peer has the rows, pack them with --initial");
+}
+
 void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   context_.now = now;
   context_.out = &out;
@@ -95,8 +106,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
       peers_.make_room(event.tag, out);
       break;
     case EventKind::stop:
-      stop_status_ = kExitStop;  // even if it was about to start again
-      begin_stop(kExitStop, true);
+      on_stop_signal();
       break;
     default:
       if (!peers_.on_event(now, event, out)) worker_links_.on_event(event);
@@ -107,9 +117,11 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   workers_.look();
   join();
   tell_state();
+  if (!drain_desk_.is_idle()) drain_desk_.tell_workers();
   workers_.run();
   if (out.epoch > epoch_) raise_epoch(out.epoch);  // by its only worker, for a snapshot
   on_workers();
+  if (!drain_desk_.is_idle()) drain_desk_.report();
   disk_progress();
   epoch_orders_.report_if_done(epoch_);
   give_up_start();
@@ -121,10 +133,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   if (context_.catalog) lock_keeper_.tick();
   server_desk_.tick(serve_until_);
   plane_.finish();
-  if (workers_.any([](const Status& s) { return s.out_of_memory; })) {
-    die("DataMemory is too small for the rows of this node; raise it (a stopped cluster needs its nodes for that: "
-        "start them with --nostart), or, while a peer has the rows, pack them with --initial");
-  }
+  if (workers_.any([](const Status& s) { return s.out_of_memory; })) die_of_full_memory();
   out.wake_at(next_heartbeat_);
   out.wake_at(workers_.wake());
   if (stop_ != Stop::no && stop_ != Stop::gone) out.wake_at(now + kMillisecond);
@@ -194,6 +203,11 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     case wire::Type::kill:
       server_desk_.on_activity(m, link);
       return activity_.on_message(m, link);
+    case wire::Type::drain_orders:
+      if (const auto orders = wire::read_record<wire::DrainOrders>(m.body);
+          orders && peers_.kind_of(link) != wire::PeerKind::api)
+        drain_desk_.on_orders(peers_.node_of(link), *orders);
+      return;
     case wire::Type::alive:
       return peer_watch_.heard(sender(link));
     case wire::Type::worker_link_state:
@@ -283,6 +297,11 @@ void Node::follow_servers() {
   NDB_PROBE("node.follows_servers");
   leave_now(env::Severity::warning, "its cluster was given up before its first start; joining that of the servers");
   stop_status_ = kExitRestartInitial | (start_wanted_ ? 0 : kExitThenWait);
+}
+
+void Node::on_own_drains(const wire::DrainOrders& orders) {
+  drain_desk_.on_orders(options_.node, orders);
+  context_.out->wake_at(context_.now);
 }
 
 void Node::on_epoch_order(const wire::EpochOrder& o) {

@@ -19,6 +19,7 @@
 #include "node/activity.h"
 #include "node/client_leases.h"
 #include "node/disk_watch.h"
+#include "node/drain_desk.h"
 #include "node/epoch_orders.h"
 #include "node/lock_keeper.h"
 #include "node/reports.h"
@@ -60,9 +61,11 @@ class Node : public env::Machine, private control::Plane::Owner {
   std::string standing() const { return progress_.standing(start_wanted_, damaged_); }
 
  private:
-  enum class Stop : std::uint8_t { no, draining, leaving, gone };
+  enum class Stop : std::uint8_t { no, draining, flushing, leaving, gone };  // it serves as usual while it drains
 
   NodeId sender(env::LinkId link) const;  // the data node behind it; 0 = none
+  void on_stop_signal();
+  void die_of_full_memory();
   void dispatch(Bytes payload, env::LinkId link, NodeId from);
   void on_control(const wire::Message& m, env::LinkId link);
   void on_client_heartbeat(const wire::Message& m, env::LinkId link);
@@ -76,6 +79,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   void on_catalog(std::shared_ptr<const meta::Catalog> catalog) override;
   void on_result(const control::Member::Finished& f) override;
   void on_epoch(Epoch present) override { raise_epoch(present); }
+  void on_own_drains(const wire::DrainOrders& orders) override;
   void on_epoch_order(const wire::EpochOrder& o) override;
 
   void apply_config();
@@ -97,6 +101,8 @@ class Node : public env::Machine, private control::Plane::Owner {
   void announce_drained();
   bool all_are_drained() const;
   bool vote_is_spare() const;
+  bool transactions_have_ended();
+  void begin_to_flush();
   void continue_stop();
   void leave_now(env::Severity severity, std::string why);
   void die(const std::string& why);  // with status 1; the management servers make an event of it
@@ -122,6 +128,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   ClientLeases client_leases_;
   LockKeeper lock_keeper_{context_};
   Activity activity_{context_, progress_};
+  DrainDesk drain_desk_{context_};
   ServerDesk server_desk_{context_, activity_, lock_keeper_};
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
@@ -149,6 +156,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   Stop stop_ = Stop::no;
   int stop_status_ = kExitStop;
   bool stop_forced_ = false;
+  bool stop_is_urgent_ = false;            // it needs no drain
   bool stop_whole_ = false;                // all data nodes have the order
   std::map<NodeId, env::LinkId> leaving_;  // have said on this link that they are drained; this node has link 0
   Epoch stop_epoch_ = 0;                   // to be durable before the node leaves

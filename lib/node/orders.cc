@@ -14,6 +14,7 @@ void Node::on_order(const wire::Message& m, env::LinkId link) {
   const int waits = o.text.find("nostart") != std::string::npos ? kExitThenWait : 0;
   const bool ends = o.kind == wire::OrderKind::stop || o.kind == wire::OrderKind::restart;
   stop_whole_ = stop_whole_ || (ends && o.text.find("whole") != std::string::npos);
+  if (stop_whole_ || (forced && (ends || o.kind == wire::OrderKind::restart_initial))) stop_is_urgent_ = true;
   switch (o.kind) {
     case wire::OrderKind::stop:
       begin_stop(kExitStop, forced);
@@ -59,9 +60,20 @@ void Node::begin_stop(int status, bool forced) {
   if (stop_ != Stop::no) return;
   stop_status_ = status;
   stop_ = Stop::draining;
-  stop_epochs_left_ = !in_sync() || options_.disks.empty() ? 0 : forced ? 2 : 1;
-  stop_deadline_ = context_.now + 4 * kSecond;
   log(env::Severity::info, "stopping");
+  if (!in_sync()) begin_to_flush();
+}
+
+// Each call also keeps the gate of the drain sealed.
+bool Node::transactions_have_ended() {
+  if (stop_is_urgent_ || !in_sync()) return true;
+  return plane_.drains().admit(context_.now, {{}, 0, meta::NodeDown{options_.node, context_.incarnation, "", false}});
+}
+
+void Node::begin_to_flush() {
+  stop_ = Stop::flushing;
+  stop_epochs_left_ = !in_sync() || options_.disks.empty() ? 0 : stop_forced_ ? 2 : 1;
+  stop_deadline_ = context_.now + 4 * kSecond;
   stop_mark_ = workers_.tell_all({.kind = Directive::Kind::no_new, .a = 1});
 }
 
@@ -117,7 +129,10 @@ bool Node::vote_is_spare() const {
 // New transactions go to other nodes; those under way get a moment to finish; then the node announces its stop in the
 // log, so that its fragments have new primaries before its ports close.
 void Node::continue_stop() {
-  if (stop_ == Stop::draining) {
+  if (stop_ == Stop::no) return;
+  const bool is_drained = stop_ != Stop::gone && transactions_have_ended();
+  if (stop_ == Stop::draining && is_drained) begin_to_flush();
+  if (stop_ == Stop::flushing) {
     const bool hopeful = stop_forced_ && in_sync() && !lease_returned_ && member_.leader_raft_id() != 0;
     if (stop_whole_ && in_sync() && !leaving_.contains(options_.node) && drained()) announce_drained();
     const bool ready = lease_returned_ || (stop_whole_ && in_sync() ? all_are_drained() : drained() && vote_is_spare());
@@ -131,7 +146,7 @@ void Node::continue_stop() {
       serve_until_ = 0;
       lease_mark_ = workers_.tell_all({.kind = Directive::Kind::lease, .a = 0});
     }
-    if (stop_ == Stop::draining && workers_.heard(lease_mark_)) {
+    if (stop_ == Stop::flushing && workers_.heard(lease_mark_)) {
       meta::Command c;
       c.body = meta::NodeDown{options_.node, context_.incarnation, "stopped", stop_forced_};
       stop_request_ = member_.draw_request_id();

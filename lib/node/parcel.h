@@ -57,6 +57,7 @@ struct Directive {
     report,       // report your counters, and those fragments; the reports before number a are answered
     survey,       // wire::Survey with the request `number` from `link`, for a items
     kill,         // wire::Kill likewise, of the id a; b: it is a dry run
+    drains,       // all their orders
   } kind = Kind::messages;
   NodeId node = 0;
   env::LinkId link = 0;
@@ -67,6 +68,7 @@ struct Directive {
   std::uint64_t backlog = 0;
   std::uint64_t time_ms = 0;  // epoch_step: as in wire::EpochOrder
   std::shared_ptr<const meta::Catalog> catalog = nullptr;
+  std::shared_ptr<const wire::DrainOrders> drains = nullptr;
 };
 
 enum State : std::uint64_t {
@@ -92,6 +94,8 @@ struct Status {
   std::uint32_t peer_links = 0;                           // in use, to workers of other nodes
   std::vector<std::pair<NodeId, std::uint32_t>> awaited;  // joining nodes, as of txn::Worker
   std::vector<TableId> indexing;                          // tables with unfinished ordered indexes
+  std::vector<wire::DrainReport> drains;
+  std::vector<wire::DrainNote> drain_notes;
   bool filled = false;
   bool quiet = false;  // it takes nothing new, and nothing is open
   bool recovered = false;

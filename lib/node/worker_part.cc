@@ -78,6 +78,8 @@ void WorkerPart::obey(const Directive& w) {
       return answer_survey(w);
     case Kind::kill:
       return kill(w);
+    case Kind::drains:
+      return worker_.drains().obey(w.drains->items);
     case Kind::node_up:
       links_[w.node] = w.link;
       worker_.node_up(w.node, w.link);
@@ -88,11 +90,9 @@ void WorkerPart::obey(const Directive& w) {
       mover_.node_down(w.node);
       break;
     case Kind::catalog:
-      set_catalog(w.catalog);
-      break;
+      return set_catalog(w.catalog);
     case Kind::state:
-      set_state(w.a);
-      break;
+      return set_state(w.a);
     case Kind::lease:
       worker_.serve_until(static_cast<Time>(w.a));
       break;
@@ -246,7 +246,7 @@ Time WorkerPart::wake() const {
 
 // ---- out
 
-void WorkerPart::tell_status(Status* s) const {
+[[gnu::flatten]] void WorkerPart::tell_status(Status* s) const {
   s->heard = heard_;
   s->version = version();
   s->oldest_open = worker_.oldest_open();
@@ -271,6 +271,10 @@ void WorkerPart::tell_status(Status* s) const {
   s->disk_full = worker_.persistence().disk_full();
   s->owes_checkpoint = worker_.persistence().owes_checkpoint();
   s->out_of_memory = worker_.out_of_memory();
+  if (!worker_.drains().is_idle() || !s->drains.empty()) {
+    s->drains = worker_.drains().reports();
+    s->drain_notes = worker_.drains().notes();
+  }
   s->own_links = own_links_;
   s->peer_links = routes_.direct();
   s->awaited = worker_.awaited();

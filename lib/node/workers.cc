@@ -241,7 +241,7 @@ void Workers::send_pieces(const FromWorker& r) {
   }
 }
 
-void Workers::accept(WorkerProxy& w, FromWorker& r) {
+[[gnu::flatten]] void Workers::accept(WorkerProxy& w, FromWorker& r) {
   news_.fills |= w.status.filled_epoch == 0 && r.status.filled_epoch != 0;
   news_.recovered |= !w.status.recovered && r.status.recovered;
   w.status = r.status;

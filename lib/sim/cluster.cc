@@ -45,6 +45,8 @@ std::string Cluster::config_text() const {
   if (settings_.disk_timeout_ms != 0)
     s += fmt::format("TimeBetweenGlobalCheckpointsTimeout={}\n", settings_.disk_timeout_ms);
   if (settings_.client_interval_ms != 0) s += fmt::format("HeartbeatIntervalDbApi={}\n", settings_.client_interval_ms);
+  if (std::string_view(settings_.parameters).find("HeartbeatIntervalDbDb") == std::string_view::npos)
+    s += fmt::format("HeartbeatIntervalDbDb={}\n", limits::kLease / 4 / kMillisecond);  // faults soon have effects
   s += settings_.parameters;
   for (std::uint32_t i = 0; i < settings_.management; i++) {
     s += fmt::format("[ndb_mgmd]\nNodeId={}\nHostName={}\n", kFirstManagement + i, host("m", i + 1));

@@ -13,7 +13,8 @@ class ComputedRows {
 
   const RowShape& shape() const { return shape_; }
   const Aggregation& aggregation() const { return aggregation_; }  // the same one, in terms of these rows
-  bool reads(std::uint16_t column) const;                          // of the source
+  std::size_t share_search() { return Expression::share_search(expressions_); }
+  bool reads(std::uint16_t column) const;  // of the source
   // The result lasts until the next call. Nothing: an expression is undecided for one of the rows.
   std::optional<std::span<const Bytes>> compute(std::span<const Bytes> images);
 

@@ -116,6 +116,20 @@ Result<Expression> Expression::parse(Bytes encoded, const RowShape& shape) {
   return parsed;
 }
 
+std::size_t Expression::share_search(std::span<Expression> all) {
+  std::size_t likes = 0, bytes = 0;
+  for (const Expression& e : all) {
+    for (const Item& item : e.items_) {
+      if (item.op != Operator::like) continue;
+      likes++;
+      bytes += e.shape_->column(item.column).bytes;
+    }
+  }
+  if (bytes <= kSearchedBytesMax) return bytes;
+  for (Expression& e : all) e.like_bytes_max_ = kSearchedBytesMax / likes;
+  return kSearchedBytesMax;
+}
+
 bool Expression::reads(std::uint16_t column) const {
   return std::ranges::any_of(items_, [&](const Item& item) { return takes_column(item.op) && item.column == column; });
 }
@@ -136,6 +150,7 @@ inline Expression::Outcome Expression::read(const Item& item, Bytes image) const
   }
   if (v.reference) return kUndecided;
   if (item.op == Operator::like) {
+    if (v.bytes.size() > like_bytes_max_) return kUndecided;
     const std::optional<bool> matches = is_like(v.bytes, item.text, c.collator);
     return matches ? outcome_of(*matches) : kUndecided;
   }

@@ -57,6 +57,7 @@ std::string apply(Operator op, std::initializer_list<Bytes> operands = {});
 class Expression {
  public:
   static constexpr std::size_t kBytesMax = 2048, kDepthMax = 32;
+  static constexpr std::size_t kSearchedBytesMax = 128 << 10;  // by all LIKEs of a filter or an aggregation, in one row
 
   struct Outcome {
     enum State : std::uint8_t { known, null, undecided };
@@ -70,6 +71,8 @@ class Expression {
   Outcome evaluate(Bytes image) const;
   bool reads(std::uint16_t column) const;
   std::size_t size() const { return items_.size(); }
+  // Divides kSearchedBytesMax among the LIKEs, so a longer text is undecided. Returns the most that they then search.
+  static std::size_t share_search(std::span<Expression> all);
 
  private:
   struct Item {
@@ -82,6 +85,7 @@ class Expression {
 
   const RowShape* shape_ = nullptr;
   std::vector<Item> items_;
+  std::size_t like_bytes_max_ = kSearchedBytesMax;
 };
 
 }  // namespace ndb::store

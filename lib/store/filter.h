@@ -78,8 +78,9 @@ class Filter {
   bool has_expressions() const noexcept { return !expressions_.empty(); }
   std::uint64_t units() const noexcept {
     return (test_count_ + expression_items_) / 4;
-  }                                                               // of work (base/work.h) for one row, at most
-  bool tests(const RowShape& shape, std::uint16_t column) const;  // whether the outcome may depend on it
+  }                                                                        // of work (base/work.h) for one row, at most
+  bool tests(const RowShape& shape, std::uint16_t column) const;           // whether the outcome may depend on it
+  std::size_t searched_bytes() const noexcept { return searched_bytes_; }  // by LIKE in one row, at most
   bool matches_all() const noexcept { return test_count_ == 0; }
 
  private:
@@ -144,7 +145,7 @@ class Filter {
   std::uint16_t fixed_end_ = 0;
   std::string texts_;
   std::vector<Expression> expressions_;
-  std::size_t expression_items_ = 0;
+  std::size_t expression_items_ = 0, searched_bytes_ = 0;
 };
 
 }  // namespace ndb::store

@@ -205,6 +205,7 @@ class FilterParser {
     t->text = static_cast<std::uint32_t>(f_.expressions_.size());
     f_.expression_items_ += parsed->size();
     f_.expressions_.push_back(std::move(*parsed));
+    f_.searched_bytes_ = Expression::share_search(f_.expressions_);
     return f_.expression_items_ > limits::kFilterItemsMax ? Error::bad_message : Error::ok;
   }
 

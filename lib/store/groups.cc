@@ -22,6 +22,7 @@ Groups::Groups(const RowShape& shape, Aggregation aggregation, std::size_t bytes
   for (const Aggregate& a : grouping().aggregates) accumulators_.emplace_back(grouped_shape(), a);
 }
 
+std::size_t Groups::share_search() { return computed_ ? computed_->share_search() : 0; }
 const RowShape& Groups::grouped_shape() const { return computed_ ? computed_->shape() : *shape_; }
 const Aggregation& Groups::grouping() const { return computed_ ? computed_->aggregation() : aggregation_; }
 

@@ -27,6 +27,7 @@ class Groups {
   bool too_large() const { return bytes() > bytes_max_ || size() > INT32_MAX; }
   std::size_t copies() const;  // a row adds at most so many times its size to bytes(), beside a constant
 
+  std::size_t share_search();  // Expression::share_search()
   bool reads(std::uint16_t column) const;
   const meta::Column& argument(std::size_t n) const;   // of the n-th aggregate. REQUIRES: it has one
   bool is_undecided() const { return is_undecided_; }  // an expression was for some row, so the groups are useless

@@ -20,7 +20,9 @@ inline Bytes take_like_character(Bytes& text, const Collator* collator) {
 inline bool are_alike(Bytes a, Bytes b, const Collator* collator) {
   if (collator == nullptr) return a.front() == b.front();
   if (collator->surely_differ(a.front(), b.front())) return false;
-  return (a.size() == 1 && b.size() == 1 && a.front() == b.front()) || collator->begins_with(a, b);
+  if (a == b) return true;
+  work::add(1);
+  return collator->begins_with(a, b);
 }
 
 // Passes over the characters at which the pattern cannot begin.
@@ -34,10 +36,11 @@ inline void skip_unlike(Bytes& text, char first, const Collator* collator) {
 
 // After a mismatch, only the last % has to take a further character.
 std::optional<bool> is_like(Bytes text, Bytes pattern, const Collator* collator) {
-  constexpr std::size_t kStepsPerByte = 3, kStepsOfAny = 64;
+  constexpr std::size_t kStepsPerByte = 3, kStepsOfAny = 64, kStepsOfUnit = 16;
   work::add(text.size() / 32);
   Bytes behind_wildcard, text_there;
   for (std::size_t steps = kStepsPerByte * text.size() + kStepsOfAny; steps > 0; steps--) {
+    if (steps % kStepsOfUnit == 0) work::add(1);
     if (text.empty()) return pattern.find_first_not_of('%') == Bytes::npos;
     if (pattern.starts_with('%')) {
       behind_wildcard = pattern.substr(1);

@@ -51,11 +51,16 @@ struct WorkerCounters {
   }
 };
 
-// The views in which the open transactions began. The barriers of a reorganisation wait for the oldest one.
+// The views that the open transactions follow. The barriers of jobs wait for the oldest one.
 class OpenViews {
  public:
   void begin(View v);
   void end(View v);
+  void advance(View* v, View newest) {
+    end(*v);
+    *v = newest;
+    begin(newest);
+  }
   View oldest(View current) const { return open_.empty() ? current : open_.front().view; }
 
  private:
@@ -96,6 +101,9 @@ struct Context {
   Time serve_until = 0;   // the lease
   bool stopping = false;  // new transactions go elsewhere, and commits are answered when they are durable
   bool serving() const { return now < serve_until; }
+  // A node that is late by more than this will be declared dead, or is in a cluster without a leader.
+  Time longest_delay() const { return catalog->longest_silence() + 2 * kSecond; }
+  bool awaits_lease() const { return !serving() && serve_until != 0 && now < serve_until + longest_delay(); }
   // Since when the requests of this step may have waited.
   Time arrival() const { return out->input_since != 0 ? std::min(out->input_since, now) : now; }
   Time next_round = 0;                                // of periodic work
@@ -180,6 +188,7 @@ struct Context {
   std::uint64_t step_began = 0;
   std::size_t step_results = 0;  // bytes that branches have read in this step
   class TableGate* gate = nullptr;
+  class HeldMessages* held = nullptr;
   class Fences* fences = nullptr;
   DeferredReads* deferred = nullptr;  // for requests that wait for a data file, or for a commit
   WorkerCounters counters;

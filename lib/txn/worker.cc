@@ -43,6 +43,7 @@ Worker::Worker(const WorkerOptions& options)
                  [this](const wire::Message& m, env::LinkId link, NodeId from) { on_message(m, link, from); }) {
   replication_.set_listener(&effects_);
   context_.gate = &gate_;
+  context_.held = &held_;
   context_.fences = &fences_;
 }
 
@@ -105,7 +106,7 @@ const Replica* first_replica(const Replicas& replicas, const wire::Message& m, s
 }  // namespace
 
 // Each pass is a short loop, so that its cache misses overlap.
-void Worker::prefetch(std::span<const wire::Message> messages) const {
+[[gnu::flatten]] void Worker::prefetch(std::span<const wire::Message> messages) const {
   struct Wanted {
     const Replica* replica;
     std::uint64_t hash;
@@ -120,10 +121,9 @@ void Worker::prefetch(std::span<const wire::Message> messages) const {
   for (const Wanted& w : std::span(all).first(n)) w.replica->rows.prefetch_row(w.hash);
 }
 
-void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
+void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId from) {
   using wire::Type;
   const auto type = static_cast<Type>(m.type);
-  if (type == Type::execute) return requests_.on_execute(m, link);
   if (type == Type::scan) return scans_.on_request(m, link);
   if (type == Type::range) return scans_.on_range(m, link);
   if (type == Type::outcome) return requests_.on_outcome(m, link);
@@ -151,11 +151,13 @@ void Worker::on_message(const wire::Message& m, env::LinkId link, NodeId from) {
     case Type::branch_abort:
     case Type::branch_answer:
     case Type::branch_give_up:
+      if (held_.keep(m, link, from)) return;
       return participant_.on_message(m, from);
     case Type::branch_reply:
     case Type::branch_prepared:
     case Type::branch_done:
     case Type::branch_ask:
+      if (held_.keep(m, link, from)) return;
       return coordinator_.on_message(m, from);
     case Type::fill_request:
     case Type::fill_ack:
@@ -192,6 +194,8 @@ void Worker::on_disk(std::uint64_t tag, int status) {
 
 void Worker::on_time() {
   work::Doing doing("chores");
+  if (context_.now >= held_.wake()) held_.resume();
+  if (context_.now >= drains_.wake()) drains_.look();
   participant_.expire_waits();
   deadlocks_.on_time();
   replication_.on_time();
@@ -232,9 +236,11 @@ void Worker::on_time() {
 }
 
 Time Worker::wake() const {
-  return std::min({context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
-                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(), snapshots_.wake(),
-                   deadlocks_.wake(), context_.deferred->wake(), disk_data_.in_use() ? disk_data_.wake() : kNever});
+  const auto earliest = [](Time first, auto... others) { return ((first = std::min<Time>(first, others)), ...); };
+  return earliest(context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
+                  persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(), snapshots_.wake(),
+                  deadlocks_.wake(), held_.wake(), drains_.wake(), context_.deferred->wake(),
+                  disk_data_.in_use() ? disk_data_.wake() : kNever);
 }
 
 // ---- changes around it
@@ -252,6 +258,8 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
   dropped_.view_changed(*before);
+  coordinator_.advance_views(*before);
+  participant_.advance_views(*before);
   follow_view();
 }
 
@@ -264,6 +272,7 @@ void Worker::follow_view() {
 
 void Worker::client_down(env::LinkId link) {
   if (!clients_.down(link)) return;
+  held_.client_down(link);
   participant_.client_down(link);
   coordinator_.client_down(link);
   files_.client_down(link);
@@ -282,6 +291,7 @@ void Worker::node_up(NodeId node, env::LinkId link) {
 void Worker::node_down(NodeId node) {
   context_.links[node] = 0;
   context_.links_lost[node]++;
+  held_.node_down(node);
   space_.node_down(node);
   coordinator_.node_down(node);
   participant_.node_down(node);

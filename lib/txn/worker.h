@@ -48,6 +48,7 @@
 #include "txn/replication/fill_sender.h"
 #include "txn/maintenance/index_builder.h"
 #include "txn/monitoring/inspector.h"
+#include "txn/commit/held_messages.h"
 #include "txn/commit/participant.h"
 #include "txn/redo/persistence.h"
 #include "txn/commit/record_effects.h"
@@ -78,7 +79,10 @@ class Worker {
   static constexpr std::size_t kFetchedTogether = 32;
   void prefetch(std::span<const wire::Message> messages) const;
   // `from`: the data node that sent it; 0 = a client (its link tells which).
-  void on_message(const wire::Message& m, env::LinkId link, NodeId from);
+  void on_message(const wire::Message& m, env::LinkId link, NodeId from) {
+    if (static_cast<wire::Type>(m.type) == wire::Type::execute) return requests_.on_execute(m, link);
+    on_other_message(m, link, from);
+  }
   void on_time();  // call when wake() is reached
   void on_disk(std::uint64_t tag, int status);
   Time wake() const;
@@ -130,6 +134,8 @@ class Worker {
   const DiskData& disk_data() const { return disk_data_; }
   Replication& replication() { return replication_; }
   Coordinator& coordinator() { return coordinator_; }
+  DrainGate& drains() { return drains_; }
+  const DrainGate& drains() const { return drains_; }
   Surveyor& surveyor() { return surveyor_; }
   BackupWriter& backup() { return backup_; }
   const BackupWriter& backup() const { return backup_; }
@@ -139,6 +145,7 @@ class Worker {
   const RowMoves& moves() const { return moves_; }
 
  private:
+  void on_other_message(const wire::Message& m, env::LinkId link, NodeId from);
   bool has_all_rows() const { return roles_settled() && !out_of_memory() && fill_receiver_.filled(); }
   void follow_view();
   void collect_reads();
@@ -166,6 +173,8 @@ class Worker {
   Fences fences_{context_, clients_, participant_, coordinator_};
   ClientRequests requests_;
   Snapshots snapshots_;
+  DrainGate drains_{context_, clients_, coordinator_, snapshots_};
+  HeldMessages held_{context_, replicas_, clients_, drains_, std::bind_front(&Worker::on_message, this)};
   Deadlocks deadlocks_{context_, participant_};
   Scans scans_;
   BackupWriter backup_;

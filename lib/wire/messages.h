@@ -128,6 +128,10 @@ enum class Type : std::uint16_t {
   // --- management server <-> registrar
   guest_claims,
   guest_verdicts,
+  // --- the proposer of planned work <-> data nodes -> management servers: wire/drain.h
+  drain_orders = 170,
+  drain_reports,
+  drain_notes,
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -326,7 +330,12 @@ enum WaitFlags : std::uint8_t {
   kPatient = 1,      // until it is a deadlock's victim, or its client gives up
   kGiveUp = 2,       // no request, and no answer: the waits of the one under way end with lock_wait_timeout
   kPrepareLate = 4,  // no branch is prepared while another one may wait
+  kResends = 8,      // if it follows outdated rules, it is refused without effect, and its transaction stays open
+  kRetried = 16,     // the library runs the whole transaction, perhaps for another one that waits (wire/drain.h)
 };
+inline bool is_about_catalog(Error e) {  // the refusals for kResends
+  return e == Error::stale_view || e == Error::not_ready || e == Error::no_such_table;
+}
 
 struct Execute {
   std::uint32_t request;  // echoed in the reply; chosen by the client

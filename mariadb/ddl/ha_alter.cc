@@ -26,11 +26,6 @@ struct PlannedAlteration final : inplace_alter_handler_ctx {
   LocalAlteration running;
 };
 
-// FORCE by itself is the plain spelling of REORGANIZE PARTITION.
-bool reorganises(const Alter_inplace_info& info) {
-  return info.alter_info->flags == ALTER_RECREATE && info.alter_info->partition_flags == 0;
-}
-
 // MariaDB asks for a copy at every change of partitions or of the order, although most of them concern no row here.
 bool changes_only_partitions_or_order(const TABLE& altered, THD* thd) {
   constexpr alter_table_operations kBeside = ALTER_ORDER | ALTER_ADD_INDEX | ALTER_DROP_INDEX;
@@ -39,6 +34,13 @@ bool changes_only_partitions_or_order(const TABLE& altered, THD* thd) {
   return (statement.partition_flags != 0 || orders) && (statement.flags & ~kBeside) == 0 && !thd->lex->ignore &&
          statement.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY &&
          (!orders || altered.s->primary_key != MAX_KEY);
+}
+
+bool adds_only_ordered_indexes(const Alter_inplace_info& info) {
+  constexpr alter_table_operations kAdds = ALTER_ADD_INDEX | ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX | ALTER_INDEX_ORDER;
+  if ((info.handler_flags & ~kAdds) != 0) return false;
+  return std::ranges::none_of(std::span(info.index_add_buffer, info.index_add_count),
+                              [&](uint key) { return is_fulltext(info.key_info_buffer[key]); });
 }
 
 }  // namespace
@@ -63,6 +65,7 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
     planned->online.replace_copy();
     return HA_ALTER_INPLACE_COPY_NO_LOCK;
   }
+  if (adds_only_ordered_indexes(*info)) planned->running.keep_old_definition(*altered->s);
   if (alteration.cost() == schema::Cost::instant) return HA_ALTER_INPLACE_INSTANT;
   return alteration.cost() == schema::Cost::rebuilds ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
 }

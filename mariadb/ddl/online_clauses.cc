@@ -24,6 +24,10 @@ void override_clauses(THD* thd, Alter_info& statement, const std::string& reason
 
 }  // namespace
 
+bool reorganises(const Alter_inplace_info& info) {
+  return info.alter_info->flags == ALTER_RECREATE && info.alter_info->partition_flags == 0;
+}
+
 bool insists_on_online(const THD* thd, const Alter_info& statement) {
   return statement.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE ||
          statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_INPLACE;

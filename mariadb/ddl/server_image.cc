@@ -50,6 +50,11 @@ Result<std::string> frm_of(TABLE_SHARE* share) {
 
 }  // namespace
 
+std::string version_during_build(std::string version) {
+  version.at(0) ^= 1;
+  return version;
+}
+
 ServerImage current_image(const meta::Table& t) {
   const std::optional<schema::ImageEntry> e = schema::current_image_entry(t);
   std::string frm(e && e->size <= FRM_MAX_SIZE ? e->size : 0, '\0');
@@ -60,7 +65,7 @@ ServerImage current_image(const meta::Table& t) {
       size != frm.size())
     return {{}, schema::signature_of(t, false)};
   std::string version(e->version);
-  if (e->signature != schema::signature_of(t, false)) version.front() ^= 1;
+  if (e->signature != schema::signature_of(t, false)) version = version_during_build(version);
   return {std::move(frm), std::move(version), e->short_name};
 }
 

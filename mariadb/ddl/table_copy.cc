@@ -5,6 +5,7 @@
 #include "row_conversion.h"
 #include "schema_client.h"
 #include "session.h"
+#include "settings.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -49,6 +50,11 @@ Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const
   auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
   if (!is_possible()) return copy_needs_upgrade();
+  if (!settings::allows_copying_alter(thd) &&
+      thd->lex->alter_info.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY) {
+    return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "An implicit copy",
+                        "ndb_allow_copying_alter_table is OFF", "ALGORITHM=COPY");
+  }
   std::vector<meta::LockedTable> tables{{old.name, meta::TableLockMode::alter}};
   if (companion) tables.push_back(*companion);
   for (const std::string& parent : parents) {

@@ -2,12 +2,10 @@
 # A sandbox with MariaDB servers, for the tests of the storage engine. Load `cluster` first.
 
 # start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'; without any, it has two SQL servers.
-# Its leases are long, so that a busy machine expels no data node. The cluster still notices a killed one at once.
 start_sql() {
   DIR=$(mktemp -d)
   export DIR
-  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M --set=HeartbeatIntervalDbDb=1500 \
-    "${@:---sql-servers=2}" >&2
+  ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M "${@:---sql-servers=2}" >&2
   eval "$(ndb-sandbox env --dir="$DIR/box")"
 }
 stop_sql() {
@@ -76,6 +74,4 @@ say() {
   while IFS= read -r -t 120 -u "$FROM_SESSION" line && [ "$line" != "end of answer" ]; do answer+=("${line//$'\t'/ }"); done
   (IFS=';' && echo "${answer[*]}")
 }
-# hold_up_jobs: until the session commits, the job of an ALTER TABLE stays in its first steps.
-hold_up_jobs() { [ "$(say "CREATE OR REPLACE TABLE brake (n INT); BEGIN; INSERT INTO brake VALUES (1)")" = "" ]; }
 close_session() { end_ours KILL "$DIR/session.started"; }

@@ -17,7 +17,19 @@ until_waiting() {
   until_true gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = 'Waiting for table metadata lock'" 1 >/dev/null
 }
 
-# The job of an alteration waits for the transactions that have begun before it.
+# Until `release_jobs`, the job of an ALTER TABLE t waits for a transaction that has no metadata lock.
+hold_up_jobs() {
+  ndb-config set --live DrainTimeout=600000 >/dev/null
+  rm -f "$DIR/brake"
+  exec {BRAKE}> >(exec ndb-sql >"$DIR/brake" 2>&1 3>&-)
+  echo "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; BEGIN; SELECT id FROM $DB.t WHERE id < 0; SELECT 'holding';" >&"$BRAKE"
+  until_true grep -qs holding "$DIR/brake"
+}
+release_jobs() {
+  echo "ROLLBACK; SELECT 'released';" >&"$BRAKE"
+  exec {BRAKE}>&-
+  until_true grep -q released "$DIR/brake"
+}
 job_waits() { ndb-reorg status --format=json | grep -q '"state":"running"'; }
 
 # like ENGINE: the script on standard input has the same rows, warnings and errors with this engine as with NDB. MyISAM

@@ -137,19 +137,18 @@ END
 
 @test "the cluster completes an online change whose server has died" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT CHECK (b > 0), gone INT); INSERT INTO t VALUES (1, 10, 20, 30)"
-  open_session 2
   hold_up_jobs
   begin 1 "ALTER TABLE t CHANGE a b BIGINT, CHANGE b a INT CHECK (a > 0), DROP gone, ADD gone INT NOT NULL, ADD KEY (b), RENAME TO u"
   until_true job_waits
-  on 2 "UPDATE t SET a = 11"
+  on 2 "UPDATE t SET a = 11 WHERE id = 1"
   kill_server sql/1
-  say COMMIT
+  release_jobs
   ndb-reorg wait
   until_true gives 2 "SELECT id, b, a, gone FROM u" "1 11 20 0"
   fails 2 "INSERT INTO u VALUES (2, 1, 0, 0)" 4025
   fails 2 "INSERT INTO u (id, a) VALUES (2, 1)" 1364
   start_again
-  gives 1 "SHOW TABLES" 'brake;u'
+  gives 1 "SHOW TABLES" u
 }
 
 @test "RENAME TABLE makes all of its pairs or none, beside local tables" {

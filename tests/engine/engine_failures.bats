@@ -2,6 +2,7 @@
 # ENGINE=NDB when servers end, statements are killed, and the cluster changes under traffic.
 load ../cli/cluster
 load engine
+load engine_beside
 load engine_traffic
 
 setup_file() { start_sql; }
@@ -76,14 +77,13 @@ kill_query() {
 @test "KILL QUERY cancels the job of an ALTER TABLE" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_2000"
   before=$(on 2 "SHOW CREATE TABLE t")
-  open_session 2
   hold_up_jobs
   fails 1 "ALTER TABLE t MODIFY n BIGINT" 1317 3>&- &
   has_job() { ndb-reorg status --format=json | grep -qF "$DB.t"; }
   until_true has_job
   kill_query "ALTER%"
   wait $!
-  say "ROLLBACK"
+  release_jobs
   [ "$(on 1 "SHOW CREATE TABLE t")" = "$before" ]
   gives 1 "ALTER TABLE t MODIFY n SMALLINT; SELECT count(n) FROM t" 2000
 }

@@ -110,13 +110,12 @@ END
 
 @test "PARTITION BY KEY changes beside the writers of the same server" {
   on 1 "CREATE TABLE t (id INT, v INT, PRIMARY KEY (id, v), KEY (v)); $FILL"
-  open_session 2
   hold_up_jobs
   begin 1 "ALTER TABLE t LOCK = NONE PARTITION BY KEY (v)"
   until_true job_waits
   on 1 "SET lock_wait_timeout = 0; INSERT INTO t VALUES (1001, 1)"
   on 2 "INSERT INTO t VALUES (1000, 1)"
-  say COMMIT
+  release_jobs
   outcome
   [ "$OUTCOME" = '' ]
   asks 1 "SELECT * FROM t WHERE v = %g" on 2

@@ -78,7 +78,8 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
     begin 2 "SET lock_wait_timeout = $timeout; ALTER TABLE t MODIFY n BIGINT"
     until_true job_waits
     ndb-reorg pause
-    [ "$(say "COMMIT; BEGIN; SELECT count(*) FROM t")" = 2 ]
+    release_jobs
+    [ "$(say "BEGIN; SELECT count(*) FROM t")" = 2 ]
     ndb-reorg resume
     if [ $timeout -ne 0 ]; then
       until_true why_says "job [0-9]+ wants .* waits for connection $connection"

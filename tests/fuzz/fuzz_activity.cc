@@ -1,7 +1,8 @@
-// Any bytes as each record of wire/activity.h, and as the JSON of `ndb activity`.
+// Any bytes as each record of wire/activity.h and wire/drain.h, and as the JSON of `ndb activity`.
 #include "base/check.h"
 #include "mgmt/activity.h"
 #include "view/activity_tables.h"
+#include "wire/drain.h"
 
 using namespace ndb;
 
@@ -33,6 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   record.bytes32(input);
   read_and_write<wire::ClientName, wire::TransactionUser, wire::SnapshotUsers, wire::LoadReport, wire::SqlServers,
                  wire::Survey, wire::WorkerSurvey, wire::NodeSurvey, wire::Kill, wire::Killed>(record.view());
+  read_and_write<wire::DrainOrders, wire::DrainReports, wire::DrainNotes>(record.view());
   show(input);
   if (const auto survey = wire::read_record<wire::WorkerSurvey>(record.view())) {
     mgmt::Answers answers;

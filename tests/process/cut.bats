@@ -36,7 +36,7 @@ start_apart() {
     ip -n "$HUB-$i" link set lo up
   done
   {
-    printf '[ndbd default]\nNoOfReplicas=2\nDataMemory=32M\nDataDir=%s\n' "$DIR"
+    printf '[ndbd default]\nNoOfReplicas=2\nDataMemory=32M\nHeartbeatIntervalDbDb=50\nDataDir=%s\n' "$DIR"
     printf '[ndb_mgmd]\nNodeId=10\nHostName=10.77.0.10\nPortNumber=1186\nDataDir=%s\n' "$DIR"
     for i in 1 2; do printf '[ndbd]\nNodeId=%s\nHostName=10.77.0.%s\n' "$i" "$i"; done
     printf '[mysqld]\nNodeId=50\n[mysqld]\nNodeId=51\n'

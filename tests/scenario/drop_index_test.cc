@@ -44,9 +44,10 @@ class RowWriter : public sim::Actor {
 };
 
 // Table `seats` (id, number UNIQUE) on two data nodes without backups, and two applications that have opened it.
+// A drain would wait for the late workers, but the rows must be right without one.
 struct Seats {
   explicit Seats(std::uint32_t seed)
-      : run(seed, {.replicas = 1, .groups = 2, .workers = 2, .worker_links = true}),
+      : run(seed, {.replicas = 1, .groups = 2, .workers = 2, .worker_links = true, .parameters = "DrainTimeout=0\n"}),
         first(TwoApplications::started(run), false),
         second(run, false) {
     REQUIRE(first("CREATE TABLE seats (id INT PRIMARY KEY, number INT, CONSTRAINT u UNIQUE (number))").empty());

@@ -55,6 +55,7 @@ class Holder final : public sim::Actor {
 TEST_CASE("moved rows are compared while transactions hold locks on many of them") {
   sim::ClusterSettings settings;
   settings.spares = 2;
+  settings.parameters = "DrainTimeout=0\n";  // so that the phase ends with the comparison
   ClusterRun run(static_cast<std::uint64_t>(GENERATE(range(1, 5))), settings);
   REQUIRE(run.begin());
   std::vector<std::unique_ptr<Holder>> holders;

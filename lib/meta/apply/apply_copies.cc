@@ -10,6 +10,10 @@ bool is_requested(const Table& t, const StartReorg& x) {
   return x.tables.empty() || std::ranges::any_of(x.tables, [&](const std::string& name) { return is_called(t, name); });
 }
 
+bool postpones_copies(const Catalog& c, const StartReorg& x) {
+  return x.spread == Spread::only_groups && x.drain.empty() && c.feature_level >= kLevelWithLateCopies;
+}
+
 bool has_copies_as_asked(const Catalog& c, const Table& t, const StartReorg& x) {
   const Table& target = t.alteration.target ? *t.alteration.target : t;
   std::vector<GroupId> homes;

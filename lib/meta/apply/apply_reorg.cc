@@ -248,7 +248,7 @@ void copy_again(Change& change, std::uint64_t job) {
 
 CommandResult run(Change& change, const StartReorg& x) {
   const CommandResult moves = start_moves(change, x);
-  if (moves.error != Error::ok) return moves;
+  if (moves.error != Error::ok || postpones_copies(change.c, x)) return moves;
   const CommandResult copies = follow_groups(change, x);
   if (moves.changed) return moves;
   if (copies.changed) return copies;

@@ -176,6 +176,7 @@ CommandResult renew_copies(Change& change, const Table& t, const StartReorg& x);
 
 // ---- copies of fully replicated tables (apply_copies.cc)
 bool is_requested(const Table& t, const StartReorg& x);
+bool postpones_copies(const Catalog& c, const StartReorg& x);  // the old groups have room for theirs only afterwards
 bool has_copies_as_asked(const Catalog& c, const Table& t, const StartReorg& x);  // or an alteration is seeing to it
 // renew_copies() for all tables of a reorganisation. Its id is that of the first job to wait for.
 CommandResult follow_groups(Change& change, const StartReorg& x);

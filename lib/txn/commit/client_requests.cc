@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "txn/reads/deferred_reads.h"
+#include "txn/commit/held_messages.h"
 #include "txn/commit/operation_input.h"
 #include "txn/locks/fences.h"
 #include "txn/locks/table_gate.h"
@@ -58,6 +59,8 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
     if (!coordinator_.give_up(txn, link)) participant_.give_up(txn, link);
     return;
   }
+  const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
+  if (!whole && context_.held->keep(m, link, 0)) return;
   auto refuse = [&](Error e) { clients_.refuse(link, m.from, head.request, e); };
   if (const Error e = client->restricted ? authorise(*client, head, operations) : Error::ok; e != Error::ok) {
     const bool alone = (head.flags & (wire::kWithSteps | wire::kBegin | wire::kCommit)) == wire::kWithSteps;
@@ -83,13 +86,14 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   }
   if (const View view = view_of(head.flags, operations); view > dropped_.settled_view()) [[unlikely]] {
     if (dropped_.holds_back(head, operations, view)) {
+      if ((head.reserved & wire::kResends) != 0)
+        return clients_.refuse(link, m.from, head.request, Error::stale_view, TxnState::open);
       coordinator_.abandon({client->session, head.number}, link);
       return refuse(Error::stale_view);
     }
     const bool writer = !client->restricted || client->restricted->has(env::Right::write);
     if (writer && view > context_.catalog->view) context_.writer_is_ahead(view);
   }
-  const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
   if (!whole) {
     if ((head.flags & wire::kBegin) != 0) counters_.watch(operations);
     return coordinator_.on_request(head, operations, link, client->session);

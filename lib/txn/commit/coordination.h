@@ -62,6 +62,12 @@ struct LockOrder {
 };
 
 struct Coordination {
+  enum class Kind : std::uint8_t {
+    whole,    // one request, or a part of a job: its client repeats it after any abort
+    retried,  // wire::kRetried
+    interactive,
+  };
+  Kind kind = Kind::whole;
   CoordinationState state = CoordinationState::open;
   TxnId txn;
   env::LinkId link = 0;

@@ -43,11 +43,21 @@ void Coordinator::abandon(const TxnId& t, env::LinkId link) {
   if (n != 0 && coordinations_[n].link == link && !coordinations_[n].decided()) abort(n, Error::txn_aborted, false);
 }
 
-void Coordinator::kill(std::uint32_t n) {
+void Coordinator::kill(std::uint32_t n, Error why) {
   const bool is_idle = coordinations_[n].state == CoordinationState::open;
-  if (is_idle) killed_.push_back(coordinations_[n].txn);
+  if (is_idle) killed_.emplace_back(coordinations_[n].txn, why);
   if (killed_.size() > limits::kClientWritesMax) killed_.pop_front();
-  abort(n, Error::killed, !is_idle);
+  abort(n, why, !is_idle);
+}
+
+Error Coordinator::why_it_is_gone(const TxnId& t) const {
+  const auto killed = std::ranges::find(killed_, t, &std::pair<TxnId, Error>::first);
+  return killed != killed_.end() ? killed->second : Error::no_such_txn;
+}
+
+const Coordination* Coordinator::coordination_of(const TxnId& t) const {
+  const std::uint32_t n = find(t);
+  return n != 0 ? &coordinations_[n] : nullptr;
 }
 
 std::uint32_t Coordinator::find_or_adopted(const TxnId& t) const {
@@ -56,6 +66,13 @@ std::uint32_t Coordinator::find_or_adopted(const TxnId& t) const {
 }
 
 // ---- requests of clients
+
+namespace {
+Coordination::Kind kind_of(const wire::Execute& first) {
+  if ((first.flags & (wire::kCommit | wire::kBrief)) != 0) return Coordination::Kind::whole;
+  return (first.reserved & wire::kRetried) != 0 ? Coordination::Kind::retried : Coordination::Kind::interactive;
+}
+}  // namespace
 
 void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session) {
   const TxnId txn{session, head.number};
@@ -66,8 +83,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     abort(n, coordinations_[n].error, true);
     n = 0;
   }
-  if (n == 0 && !begins)
-    return refuse(std::erase(killed_, txn) != 0 ? Error::killed : Error::no_such_txn, TxnState::aborted);
+  if (n == 0 && !begins) return refuse(why_it_is_gone(txn), TxnState::aborted);
   if (n != 0 && begins) return refuse(Error::not_ready, TxnState::open);  // the first request is being worked on
   if (n == 0) {
     const env::Identity* who = link == kOwnLink ? nullptr : clients_.find(link)->restricted.get();
@@ -76,6 +92,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     if (n == 0) return refuse(Error::too_many_open, TxnState::aborted);
     if (reader) open_by_reader_[coordinations_[n].reader = who->name]++;
     requested_.make(txn).coordination = n;
+    coordinations_[n].kind = link == kOwnLink ? Coordination::Kind::whole : kind_of(head);
   }
   Coordination& c = coordinations_[n];
   // A client that has given up waiting for a lock may not speak again for a long time.
@@ -94,6 +111,10 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   c.body.raw(operations);
   if ((head.flags & wire::kAbort) != 0) return abort(n, Error::ok, true);
   Error e = read_operations(c, head.operations);
+  if (e != Error::ok && (head.reserved & wire::kResends) != 0 && wire::is_about_catalog(e)) {
+    c.operations.clear();
+    return refuse(e, TxnState::open);
+  }
   if (e == Error::ok && ((head.flags & wire::kWithSteps) != 0 || c.last_step != 0)) e = read_steps(c);
   if (e == Error::ok) e = plan_first_round(c);
   c.order.stage = LockOrder::Stage::none;

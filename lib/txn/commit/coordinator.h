@@ -43,9 +43,9 @@ class Coordinator {
   void on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session);
   // From participants: branch_reply, branch_prepared, branch_done, branch_ask.
   void on_message(const wire::Message& m, NodeId from);
-  void on_time();                                  // periodic
-  bool give_up(const TxnId& t, env::LinkId link);  // wire::kGiveUp. False: it is not coordinated here
-  void kill(std::uint32_t n);                      // for an operator. REQUIRES: it is not decided
+  void on_time();                                         // periodic
+  bool give_up(const TxnId& t, env::LinkId link);         // wire::kGiveUp. False: it is not coordinated here
+  void kill(std::uint32_t n, Error why = Error::killed);  // REQUIRES: it is not decided
 
   // ---- the decide record (RecordEffects)
   void decided(std::uint32_t n);             // committed, and its changes are visible at the anchor
@@ -56,7 +56,9 @@ class Coordinator {
   void node_down(NodeId node);
   // Participants may have other primaries: aborts undecided transactions and sends decisions to the new ones.
   void view_changed();
-  void abort_lost();  // those that these two have had no time for
+  // A transaction keeps its view only if a table that it has used has changed, so barriers wait for no other.
+  void advance_views(const meta::Catalog& before);
+  void abort_lost();  // those that node_down() and view_changed() have had no time for
   // Completes the decisions that an earlier primary of this anchor left unfinished.
   void adopt(const Replica& r);
 
@@ -70,11 +72,13 @@ class Coordinator {
   void watch_decisions(Replica& r) { deciders_.add(r); }  // a primary that has decisions, or is in takeover
   void forget(Replica& r) { deciders_.remove(r); }        // it is removed
   const Pool<Coordination>& coordinations() const { return coordinations_; }
+  const Coordination* coordination_of(const TxnId& t) const;   // null: no client has it open here
   std::size_t requested() const { return requested_.size(); }  // open transactions, without adopted ones
 
  private:
   std::uint32_t find(const TxnId& t) const;
   std::uint32_t find_or_adopted(const TxnId& t) const;
+  Error why_it_is_gone(const TxnId& t) const;
   std::uint32_t open(const TxnId& t, env::LinkId link);
   Error read_operations(Coordination& c, std::uint16_t count) const;
   Error read_steps(Coordination& c) const;
@@ -125,7 +129,7 @@ class Coordinator {
   TxnMap<Requested> requested_;
   std::map<TxnId, std::uint32_t> adopted_;
   std::vector<std::uint32_t> lost_;
-  std::deque<TxnId> killed_;  // the last ones whose clients do not know it yet
+  std::deque<std::pair<TxnId, Error>> killed_;  // the last ones whose clients do not know it yet
   static constexpr std::uint32_t kOpenOfReaderMax = 1024;
   std::unordered_map<std::string, std::uint32_t> open_by_reader_;  // by Coordination::reader
   ReplicaList deciders_{&Replica::decides};  // primaries with decisions that are not confirmed, or in takeover
@@ -140,6 +144,17 @@ inline wire::Operation operation_at(const Coordination& c, const RequestedOperat
   *key = c.body.view().substr(o.at + sizeof op, op.key_bytes);
   *payload = c.body.view().substr(o.at + sizeof op + op.key_bytes, op.payload_bytes);
   return op;
+}
+
+// With a branch, or in the request under way.
+template <class Predicate>
+bool uses_any_table(const Coordination& c, const Predicate& is_wanted) {
+  const auto has_branch = [&](const RemoteBranch& b) { return is_wanted(b.ref.table); };
+  const auto will_follow = [&](const RequestedOperation& o) {
+    return o.follows && is_wanted(TableId{load<wire::Operation>(c.body.data() + o.at).table});
+  };
+  return std::ranges::any_of(std::span(c.branches).first(c.branches_used), has_branch) ||
+         std::ranges::any_of(c.operations, will_follow);
 }
 
 }  // namespace ndb::txn

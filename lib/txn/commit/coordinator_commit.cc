@@ -1,5 +1,6 @@
 // The end of a transaction at its coordinator: commit, abort, and what failures require.
 #include "base/probe.h"
+#include "meta/disruption.h"
 #include "txn/commit/coordinator.h"
 #include "txn/commit/lost_branch.h"
 
@@ -398,6 +399,15 @@ void Coordinator::view_changed() {
     if (e != Error::ok) lose(n, e, slice);
   }
   resend_commits();
+}
+
+void Coordinator::advance_views(const meta::Catalog& before) {
+  const auto has_changed = [&](TableId table) { return !is_used_alike(table, before, *context_.catalog); };
+  for (const std::uint32_t n : coordinations_) {
+    Coordination& c = coordinations_[n];
+    if (c.view != before.view || c.decided() || uses_any_table(c, has_changed)) continue;
+    context_.views.advance(&c.view, context_.catalog->view);
+  }
 }
 
 // The participants are told again, and then a "forget" record follows.

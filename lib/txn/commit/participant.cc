@@ -1,6 +1,7 @@
 #include "txn/commit/participant.h"
 
 #include "base/probe.h"
+#include "meta/disruption.h"
 #include "txn/commit/lost_branch.h"
 
 namespace ndb::txn {
@@ -210,6 +211,10 @@ void prefetch(const Branch& branch) {
 void Participant::run(std::uint32_t id) {
   Branch& branch = branches_[id];
   branch.since = context_.now;
+  if (context_.awaits_lease() && !branch.direct && !branch.moves_rows()) [[unlikely]] {
+    context_.continue_at = std::min(context_.continue_at, context_.now + kMillisecond);
+    return sliced_.push_back(id);
+  }
   Slice slice(context_);
   if (branch.steps.undo_from != 0 && !operations_.roll_back(id, slice)) return sliced_.push_back(id);
   if ((branch.flags & kBranchRetract) != 0 && !operations_.retract(id, slice)) return sliced_.push_back(id);
@@ -480,6 +485,15 @@ bool Participant::resolve(Replica& r, const TxnId& t, bool commit, Epoch epoch) 
 }
 
 // ---- changes around it
+
+void Participant::advance_views(const meta::Catalog& before) {
+  for (const std::uint32_t id : branches_) {
+    Branch& branch = branches_[id];
+    if (!branch.direct || branch.state != BranchState::waiting || branch.view != before.view) continue;
+    if (is_used_alike(branch.replica->ref.table, before, *context_.catalog))
+      context_.views.advance(&branch.view, context_.catalog->view);
+  }
+}
 
 void Participant::client_down(env::LinkId link) {
   for (const std::uint32_t id : branches_) {

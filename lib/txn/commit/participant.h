@@ -83,6 +83,7 @@ class Participant {
   }
 
   // ---- changes around it
+  void advance_views(const meta::Catalog& before);  // as the coordinator does, for the branches without one
   void client_down(env::LinkId link);
   void node_down(NodeId node);
   // This node is not the fragment's primary any more. Records in the stream stay: the new primary decides about them.

@@ -100,7 +100,7 @@ void RecordEffects::commit(Replica& r, const Run& run) {
   own ? participant_.commit_straight(r, run) : apply_writes(r, run);
 }
 
-void RecordEffects::apply_writes(Replica& r, const Run& run) {
+[[gnu::flatten]] void RecordEffects::apply_writes(Replica& r, const Run& run) {
   for (const store::SingleWrite& w : run.writes) r.rows.prefetch_row(w.hash);
   store::KeyBuffer buffer;
   Sequence sequence = run.first;

@@ -10,6 +10,18 @@
 #include "wire/lookup.h"
 
 namespace ndb::txn {
+namespace {
+
+// The client then scans the key's rows, in steps.
+bool is_long_search(const store::Filter& filter, std::span<const store::Cursor::Found> rows) {
+  if (filter.searched_bytes() == 0) return false;
+  std::size_t bytes = 0;
+  for (const store::Cursor::Found& row : rows)  // a unit stands for four of the filter's items
+    bytes += std::min<std::size_t>(filter.searched_bytes(), 4 * (filter.units() + 1) * row.image.size());
+  return bytes > 2 * store::Expression::kSearchedBytesMax;
+}
+
+}  // namespace
 
 void Scans::on_lookup(const wire::Message& m, env::LinkId link) {
   if (m.body.size() < sizeof(std::uint32_t) || clients_.find(link) == nullptr) return;
@@ -78,7 +90,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
     context_.counters.scanned_rows += part_.found.size();
     const std::size_t length_at = w.size();
     w.u32(wire::kTooManyRows);
-    if (!cursor.at_end()) continue;
+    if (!cursor.at_end() || is_long_search(*filter, part_.found)) continue;
     for (const store::Cursor::Found& row : part_.found) {
       work::add_bytes(row.image.size());
       if (!reads_here(source, row) || !filter->matches(row.image)) continue;

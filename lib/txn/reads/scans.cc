@@ -38,6 +38,7 @@ struct Scans::Selection {
   bool counts_only = false;
   mutable bool is_undecided = false;  // its groups or its count may be wrong (store/expression.h)
   mutable std::vector<Bytes> passed;  // scratch
+  std::size_t searched_bytes = 0;     // by LIKE in one row, at most
   Bytes column_bits;                  // of the projection
 
   // `rest`: the request behind its head, without the number of a snapshot. Leaves the `places` bytes of a range in it.
@@ -60,6 +61,7 @@ struct Scans::Selection {
     work::add(q.filter_bytes / 16);
     if (!parsed) return parsed.error();
     filter = std::move(*parsed);
+    searched_bytes = filter.searched_bytes() + (groups ? groups->share_search() : 0);
     rest->remove_prefix(q.filter_bytes);
     return Error::ok;
   }
@@ -78,8 +80,12 @@ struct Scans::Selection {
   std::uint32_t rows_max(std::uint16_t asked) const {
     return asked != 0 ? asked : groups ? UINT32_MAX : limits::kScanBatchRows;
   }
-  // Of the rows that a cursor reads at once.
-  std::size_t part_bytes() const { return limits::kScanBatchBytes / (1 + (groups ? groups->copies() : 0)); }
+  // That a cursor reads at once. The cost of a search follows the longest rows, and not the average.
+  std::size_t part_rows(const store::Fragment& rows, std::size_t most) const {
+    if (searched_bytes != 0)
+      most = std::clamp<std::size_t>(store::Expression::kSearchedBytesMax / searched_bytes, 1, most);
+    return rows.rows_in(limits::kScanBatchBytes / (1 + (groups ? groups->copies() : 0)), most);
+  }
   bool is_full(std::size_t written) const { return (groups ? groups->bytes() : written) >= limits::kScanBatchBytes; }
 
   // Writes or aggregates the rows that pass, and returns their number.
@@ -262,7 +268,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, const Source& source, 
   begin_reading(r, selection);
   while (h->cursor != store::kScanEnd && h->rows < rows_max && !selection.is_full(w.size() - from_bytes) &&
          (h->cursor == q.cursor || !context_.step_full())) {
-    if (!cursor->next(r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, 512u)), part_)) {
+    if (!cursor->next(selection.part_rows(r.rows, std::min(rows_max - h->rows, 512u)), part_)) {
       stalled_ = h->cursor == q.cursor;
       break;
     }
@@ -380,7 +386,7 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
   begin_reading(r, selection);
   stalled_ = true;
   do {
-    const std::size_t rows = r.rows.rows_in(selection.part_bytes(), std::min(rows_max - h->rows, kRowsTogether));
+    const std::size_t rows = selection.part_rows(r.rows, std::min(rows_max - h->rows, kRowsTogether));
     if (!cursor->next(*range.tree, rows, part_)) break;
     stalled_ = false;
     h->scanned += static_cast<std::uint32_t>(part_.found.size());

@@ -65,6 +65,7 @@ class Snapshots {
     holds_.end_step();
     keeper_.end_step();
   }
+  View oldest_view() const { return holds_.oldest_view(); }  // of a kept snapshot, or at least the present one
   Time wake() const { return keeper_.wake(); }
   void link_changed() { keeper_.disturb(); }  // between nodes
   void catalog_changed() { complete_.catalog_changed(); }

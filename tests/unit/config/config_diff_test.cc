@@ -188,12 +188,12 @@ TEST_CASE("heartbeats change in steps of at most two") {
 // NDB's defaults of these are others than what is obeyed here when nobody has written a value.
 TEST_CASE("what is obeyed without being written is what is shown and compared") {
   const Config base = parse(kBase);
-  CHECK(effective(base, base.nodes[0], "HeartbeatIntervalDbDb") == "50");
+  CHECK(effective(base, base.nodes[0], "HeartbeatIntervalDbDb") == "1500");
   CHECK(effective_values(base, base.nodes[0]).at("LogLevelStartup") == "7");
   CHECK(judged(base, with_default("HeartbeatIntervalDbDb=100\n")).empty());
-  CHECK(judged(base, with_default("HeartbeatIntervalDbDb=5000\n")).find("from '50' to '5000', more than") !=
+  CHECK(judged(base, with_default("HeartbeatIntervalDbDb=5000\n")).find("from '1500' to '5000', more than") !=
         std::string::npos);
-  CHECK(diff(base, with_default("HeartbeatIntervalDbDb=50\nLogLevelStartup=7\n")).empty());
+  CHECK(diff(base, with_default("HeartbeatIntervalDbDb=1500\nLogLevelStartup=7\n")).empty());
 }
 
 TEST_CASE("nodes in reserve may move and be enabled") {

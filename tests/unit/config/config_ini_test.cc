@@ -36,7 +36,7 @@ bool says(const std::string& text, const std::string& part) { return problems(te
 }  // namespace
 
 TEST_CASE("the table of parameters is consistent") {
-  CHECK(parameters().size() == 281);
+  CHECK(parameters().size() == 282);
   for (const Parameter& p : parameters()) {
     INFO(p.name);
     CHECK(find_parameter(p.kind, p.name) == &p);
@@ -53,7 +53,7 @@ TEST_CASE("the table of parameters is consistent") {
   }
   // What the programs do when nobody writes anything is what the table says.
   CHECK(to_number(find_parameter(Kind::ndbd, "HeartbeatIntervalDbDb")->default_value) * 4 * kMillisecond ==
-        static_cast<std::uint64_t>(limits::kLease));
+        static_cast<std::uint64_t>(6 * kSecond));
   const Parameter* memory = find_parameter(Kind::ndbd, "datamemory");
   REQUIRE(memory);
   CHECK(memory->name == "DataMemory");

@@ -36,6 +36,7 @@ struct LoneWorld {
     image->name = "c";
     image->replicas = replicas;
     image->nodes = std::move(nodes);
+    for (meta::ConfigNode& n : image->nodes) n.values.emplace("HeartbeatIntervalDbDb", "50");  // limits::kLease
     image->nodes.push_back({10, meta::NodeType::mgm, {}, false, kNoGroup, false, {}});
     meta::ChangeConfig change;
     change.cluster_id = 9;

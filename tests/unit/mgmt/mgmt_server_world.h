@@ -10,7 +10,7 @@
 namespace ndb::test {
 
 inline const std::string kConfig =
-    "[ndbd default]\nNoOfReplicas=2\nDataMemory=64M\n"
+    "[ndbd default]\nNoOfReplicas=2\nDataMemory=64M\nHeartbeatIntervalDbDb=50\n"
     "[ndb_mgmd]\nNodeId=10\nHostName=127.0.0.1\n"
     "[ndbd]\nNodeId=1\nHostName=127.0.0.1\n[ndbd]\nNodeId=2\nHostName=127.0.0.1\n"
     "[ndbd]\nNodeId=3\nHostName=127.0.0.1\nNodeGroup=65536\n[ndbd]\nNodeId=4\nHostName=127.0.0.1\nNodeGroup=65536\n"

@@ -71,7 +71,8 @@ const std::map<std::string, std::string> kDifferent = {
 TEST_CASE("recorded dialogues with stock clients get replies of the recorded shape") {
   const fs::path folder = NDB_PROJECT_DIR "/tests/fixtures/dialogues";
   std::size_t compared = 0;
-  const std::string config = read(folder / "config-after.ini");
+  std::string config = read(folder / "config-after.ini");
+  config.insert(config.find('\n'), "\nDrainTimeout=0");  // these data nodes answer no drain
   std::vector<fs::path> files;
   for (const auto& entry : fs::directory_iterator(folder)) {
     if (entry.path().extension() == ".txt") files.push_back(entry.path());

@@ -25,7 +25,10 @@ TEST_CASE("a new fragment takes no remove while it would still take copies from 
   REQUIRE(w.run(meta::NodeDown{1, w.catalog().node(1)->incarnation, "lost"}).changed);
   w.tell(2);
   w.pass_time(50 * kMillisecond);
-  CHECK(w.exec({{wire::Op::remove, key}}).head.error == Error::not_ready);
+  const std::uint32_t request = w.send({{wire::Op::remove, key}}, wire::kBegin | wire::kCommit);
+  w.pass_time(50 * kMillisecond);
+  CHECK_FALSE(w.replies.contains(request));
   w.spread();
-  CHECK(w.exec({{wire::Op::remove, key}}).head.state == wire::TxnState::committed);
+  w.pass_time(50 * kMillisecond);
+  CHECK(w.replies.at(request).head.state == wire::TxnState::committed);
 }

@@ -115,6 +115,7 @@ TEST_CASE("a reader's open transactions are limited, and hold up no job") {
     x.client_up(kClientLink, kSession, 0,
                 std::make_shared<env::Identity>(env::Identity{"r", "", env::Role::reader, 0, {}}));
   });
+  const std::uint64_t first = w.new_number() + 1;
   int open = 0;
   while (open < 2000 && w.exec({}, wire::kBegin, 0, 1).head.state == TxnState::open) open++;
   CHECK(open == 1024);
@@ -122,6 +123,7 @@ TEST_CASE("a reader's open transactions are limited, and hold up no job") {
   CHECK_FALSE(w.worker(1).quiet());
   start_growing(w);
   w.pass_time(kSecond);
-  CHECK(w.worker(1).quiet());
+  CHECK(w.worker(1).oldest_open() >= w.catalog().view);
+  w.exec({}, wire::kAbort, first, 1);
   CHECK(w.exec({}, wire::kBegin, 0, 1).head.state == TxnState::open);
 }

@@ -1,0 +1,96 @@
+#include "control/drains.h"
+
+namespace ndb::control {
+namespace {
+
+constexpr Time kWishLasts = kSecond;
+constexpr Time kDrainLook = 10 * kMillisecond;
+
+std::string key_of_drain(const meta::Command& command) {
+  Writer key;
+  encode(key, meta::Command{{}, 0, command.body});
+  return std::string(key.view());
+}
+
+}  // namespace
+
+bool Drains::admit(Time now, const meta::Command& command) {
+  const auto catalog = member_.catalog();
+  if (timeout_ == 0 || catalog->feature_level < wire::kLevelWithDrains) return true;
+  follow_catalog(now);
+  auto found = wanted_.empty() ? wanted_.end() : wanted_.find(key_of_drain(command));
+  if (found == wanted_.end()) {
+    std::optional<meta::Disruption> disruption = disruption_by(command, *catalog);
+    if (!disruption) return true;
+    found = wanted_.emplace(key_of_drain(command),
+                            Wanted{command, Drain(++last_id_, std::move(*disruption), now), catalog->view});
+  }
+  found->second.asked = now;
+  return found->second.drain.is_granted();
+}
+
+// If the scope has changed, the next call of admit() begins another drain.
+void Drains::follow_catalog(Time now) {
+  const auto catalog = member_.catalog();
+  for (auto next = wanted_.upper_bound(""); next != wanted_.end();) {
+    const auto entry = next++;
+    Wanted& wanted = entry->second;
+    if (std::exchange(wanted.view, catalog->view) == catalog->view) continue;
+    const std::optional<meta::Disruption> left = disruption_by(wanted.command, *catalog);
+    if (left && left->scope.tables == wanted.drain.order().scope.tables) continue;
+    wanted.drain.finish(catalog->view);
+    wanted.asked = now;
+    auto finished = wanted_.extract(entry);
+    finished.key().clear();
+    wanted_.insert(std::move(finished));
+  }
+}
+
+void Drains::on_reports(Time now, NodeId from, const wire::DrainReports& reports) {
+  heard_[from] = now;
+  for (auto& [key, wanted] : wanted_) {
+    const auto report = std::ranges::find(reports.items, wanted.drain.order().id, &wire::DrainReport::id);
+    if (report != reports.items.end()) wanted.reports[from] = *report;
+  }
+}
+
+// A node that is cut off or silent will lose its transactions anyway.
+std::optional<wire::DrainReport> Drains::sum_of_reports(Time now, const Wanted& wanted) const {
+  const auto catalog = member_.catalog();
+  wire::DrainReport sum;
+  for (const auto& [id, node] : catalog->nodes) {
+    if (node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
+    if (id != peers_.self().node && peers_.link_of(id) == 0) continue;
+    const Time heard = std::max(heard_.contains(id) ? heard_.at(id) : 0, wanted.drain.began());
+    if (now - heard > catalog->longest_silence() + kSecond) continue;
+    const auto report = wanted.reports.find(id);
+    if (report == wanted.reports.end() || report->second.round != wanted.drain.order().round) return std::nullopt;
+    sum.add(report->second);
+  }
+  return sum;
+}
+
+std::optional<wire::DrainOrders> Drains::step(Time now, env::Outbox& out) {
+  follow_catalog(now);
+  std::erase_if(wanted_, [&](const auto& entry) {
+    const Wanted& wanted = entry.second;
+    return now - wanted.asked > (wanted.drain.is_granted() ? wire::kDrainOrderLasts : kWishLasts);
+  });
+  std::vector<wire::DrainOrder> orders;
+  for (auto& [key, wanted] : wanted_) {
+    if (!key.empty()) {
+      const bool was_granted = wanted.drain.is_granted();
+      wanted.drain.step(now, timeout_, sum_of_reports(now, wanted));
+      out.wake_at(wanted.drain.is_granted() != was_granted ? now : now + kDrainLook);
+    }
+    orders.push_back(wanted.drain.order());
+  }
+  std::erase_if(wanted_, [](const auto& entry) { return entry.first.empty(); });
+  if (orders == sent_ && now < sent_at_ + wire::kDrainBeat) return std::nullopt;
+  sent_ = orders;
+  std::erase_if(sent_, [](const wire::DrainOrder& order) { return order.done_in != 0; });
+  sent_at_ = now;
+  return wire::DrainOrders{std::move(orders)};
+}
+
+}  // namespace ndb::control

@@ -1,0 +1,109 @@
+#!/usr/bin/env bats
+# Planned work beside transactions that never retry.
+load ../cli/cluster
+load engine
+load engine_beside
+
+setup_file() { start_sql; }
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  ndb-config set DrainTimeout=600000 >/dev/null
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_100"
+}
+teardown() { close_session; }
+
+why_says() { ndb-mgm why | grep -E "$1"; }
+
+# waits_for_session COMMAND..: it names the session's transaction and waits for it, while other sessions go on.
+waits_for_session() {
+  local connection
+  connection=$(say "BEGIN; UPDATE t SET n = n + 1 WHERE id < 20; SELECT connection_id()")
+  "$@" >"$DIR/said" 2>&1 3>&- &
+  until_true why_says "waits for transaction [0-9]+ of SQL connection $connection"
+  until_true grep -q "of SQL connection $connection" "$DIR/said"
+  on 2 "BEGIN; UPDATE t SET n = n + 1 WHERE id = 90; UPDATE t SET n = n - 1 WHERE id = 91; COMMIT"
+  [ "$(say "UPDATE t SET n = n - 1 WHERE id BETWEEN 21 AND 39; COMMIT")" = "" ]
+  wait $!
+  gives 2 'SELECT count(*), sum(n) FROM t' '100 0'
+}
+
+@test "a restart waits for an open transaction" {
+  open_session 1
+  waits_for_session ndb-mgm restart 1 --wait
+}
+
+@test "a transaction that outlasts DrainTimeout is ended and named" {
+  ndb-config set DrainTimeout=1000
+  open_session 1
+  connection=$(say "BEGIN; UPDATE t SET n = 1; SELECT connection_id()")
+  run ndb-mgm restart 2 --wait
+  [[ $status -eq 0 && $output == *"the stop of node 2 has ended transaction "*" of SQL connection $connection,"* ]]
+  [[ $(say "INSERT INTO t VALUES (0, 1)") == "ERROR 1213 "* ]]
+  gives 2 'SELECT sum(n) FROM t' 0
+}
+
+@test "the last node that can serve a snapshot waits for it" {
+  open_session 1
+  [ "$(say "BEGIN; SELECT sum(n) FROM t")" = 0 ]
+  on 2 'UPDATE t SET n = 1'
+  ndb-mgm restart 1 --wait
+  ndb-mgm restart 2 --wait 3>&- &
+  until_true why_says 'the stop of node 2 waits for a snapshot'
+  [ "$(say "SELECT sum(n) FROM t; COMMIT")" = 0 ]
+  wait $!
+}
+
+@test "ALTER TABLE does not wait for a transaction on another table, which then obeys the new rules" {
+  open_session 2
+  [ "$(say "CREATE TABLE other (n INT); UPDATE t SET n = id; BEGIN; INSERT INTO other VALUES (1)")" = "" ]
+  on 1 'ALTER TABLE t ADD UNIQUE (n); ALTER TABLE t MODIFY n BIGINT'
+  [[ $(say "INSERT INTO t VALUES (0, 1)") == "ERROR 1062 "* ]]
+  [ "$(say "INSERT INTO t VALUES (0, 0); COMMIT; SELECT count(*) FROM t, other")" = 101 ]
+}
+
+@test "ADD INDEX fails no transaction of its own server" {
+  on 1 "INSERT INTO t SELECT seq, 0 FROM seq_101_to_5000"
+  writers=()
+  for k in 1 2 3 4; do
+    on 1 "$(yes "BEGIN; UPDATE t SET n = n + 1 WHERE id = $k; DO SLEEP(0.0$k); UPDATE t SET n = n + 1 WHERE id = $k; COMMIT;" |
+      head -n 60)" 3>&- &
+    writers+=($!)
+  done
+  for i in 1 2 3; do on 1 "DO SLEEP(0.1); ALTER TABLE t ADD INDEX i$i (n), LOCK=NONE"; done
+  for writer in "${writers[@]}"; do wait "$writer"; done
+  gives 2 'SELECT count(*) FROM t FORCE INDEX (i3) WHERE n = 120' 4
+}
+
+@test "ndb_allow_copying_alter_table = OFF refuses only a copy that was not asked for" {
+  local off='SET ndb_allow_copying_alter_table = OFF'
+  for change in 'ADD c INT AS (n) STORED' 'ADD CHECK (n < 9), LOCK=NONE' 'ENGINE=InnoDB'; do
+    fails 1 "$off; ALTER TABLE t $change" 1846 ALGORITHM=COPY
+  done
+  on 1 "$off; ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD c INT AS (id) STORED, ALGORITHM=COPY"
+  gives 2 'SELECT sum(c) FROM t' 5050
+}
+
+@test "many LIKEs on long texts give InnoDB's rows" {
+  local terms
+  terms=$(printf "body LIKE '%%ü%s.%%' OR " {1..20})0
+  like innodb <<SQL
+CREATE TABLE a (id INT PRIMARY KEY, k INT, body TEXT, KEY (k)) COLLATE utf8mb4_unicode_ci;
+INSERT INTO a SELECT seq, seq % 3, concat(repeat('ü', seq % 7 * 900), seq, '.') FROM seq_1_to_90;
+SELECT id FROM a WHERE $terms ORDER BY id;
+SELECT count(*), sum($terms) FROM a;
+SELECT count(*) FROM a FORCE INDEX (k) WHERE k IN (1, 2) AND ($terms);
+SQL
+}
+
+@test "growing and shrinking wait for an open transaction, and a sequence spreads like a table" {
+  gives 1 'CREATE SEQUENCE s; SELECT nextval(s)' 1
+  ndb-sandbox add --nodes=2 --dir="$DIR/box" 3>&-
+  ndb-nodegroup create --nodes=3,4
+  gives 1 'ALTER TABLE s ALGORITHM=INPLACE, REORGANIZE PARTITION; SELECT nextval(s)' 2
+  gives 2 'SELECT nextval(s); DROP SEQUENCE s' 3
+  gives 1 'SHOW TABLES' t
+  open_session 1
+  waits_for_session ndb-reorg start --all --wait
+  waits_for_session ndb-reorg start --all --drain=1 --wait
+}
