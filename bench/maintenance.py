@@ -33,7 +33,7 @@ STEPS = {
     "MODIFY": ALTER.format("DROP INDEX i, MODIFY w BIGINT"),
     "new nodes": "ndb-sandbox add --nodes=2 --dir=$BOX",
     "pause and cancellation": "ndb-nodegroup create --nodes=3,4; ndb-reorg start --all --rate=100; sleep 1; ndb-reorg pause; "
-                              "ndb-reorg cancel --wait",
+                              "ndb-reorg cancel; ndb-reorg wait || [ $? -eq 1 ]",
     "grow": "ndb-reorg start --all --wait",
     "shrink": SHRINK,
     "one more replica": "ndb-nodegroup add 0 --node=3 --wait",
@@ -55,7 +55,8 @@ class Tally:
 class Traffic:
     def __init__(self, databases: list[harness.Database]) -> None:
         self.tally, self.over, self.lock = Tally(), threading.Event(), threading.Lock()
-        self.threads = [threading.Thread(target=self.work, args=(harness.Session(databases[n % 2]), n)) for n in range(SESSIONS)]
+        self.threads = [threading.Thread(target=self.work, args=(harness.Session(databases[n % 2]), n))
+                        for n in range(SESSIONS)]
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:

@@ -39,7 +39,7 @@ function(ndb_tests_together result target)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
-# A test that only computes. It gives way to clusters of processes, whose leases last 200 ms, and takes one of ctest's slots.
+# A test that only computes. It gives way to clusters of processes, whose leases may last 200 ms, and takes one of ctest's slots.
 # Other tests take three: scripts/test has room for three of those and two of these on two processors.
 function(ndb_background_test name)
   add_test(NAME ${name} COMMAND nice -n 5 ${ARGN})

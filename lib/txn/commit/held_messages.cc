@@ -7,16 +7,27 @@ namespace {
 
 constexpr std::size_t kHeldBytesMax = std::size_t{128} << 20;  // further messages take their chance
 constexpr Time kHeldRetry = kMillisecond;
+constexpr Time kDataFilesAwaited = 2 * kSecond;
+
+// As when a node that fetches rows has fallen behind with its data files.
+bool meets_congested_files(const Replicas& replicas, Bytes branch_execute) {
+  const auto head = load<BranchExecute>(branch_execute.data());
+  const Replica* r = replicas.find({head.table, head.fragment});
+  const store::ColdRows* cold = r != nullptr ? r->rows.cold() : nullptr;
+  if (cold == nullptr || head.operations == 0) return false;
+  return cold->log().admit(cold->placement().space, 0) == Error::disk_overloaded;
+}
 
 }  // namespace
 
-// The coordinator knows a later view, or the fragment's new primary is not ready yet.
+// The coordinator knows a later view, or the fragment's primary is not ready yet.
 bool HeldMessages::is_early(Bytes branch_execute) const {
   if (branch_execute.size() < sizeof(BranchExecute)) return false;
   const auto head = load<BranchExecute>(branch_execute.data());
   if (head.view > context_.catalog->view) return true;
   const bool needs_view = (head.flags & kBranchNeedsView) != 0;
   if (needs_view && load<View>(branch_execute.end() - sizeof(View)) > context_.catalog->view) return true;
+  if (meets_congested_files(replicas_, branch_execute)) return true;
   if (head.branch != 0) return false;
   const Replica* r = replicas_.find({head.table, head.fragment});
   return !context_.roles_settled || (r != nullptr && r->role == Role::takeover);
@@ -31,7 +42,10 @@ bool HeldMessages::must_wait(const wire::Message& m, env::LinkId link, Time sinc
       return gate_.stops({clients_.find(link)->session, head.number}, head, m.body.substr(sizeof head));
     }
     case wire::Type::branch_execute:
-      return context_.awaits_lease() || (is_early(m.body) && context_.now - since < context_.longest_delay());
+      if (context_.awaits_lease()) return true;
+      if (!is_early(m.body)) return false;
+      return context_.now - since <
+             (meets_congested_files(replicas_, m.body) ? kDataFilesAwaited : context_.longest_delay());
     case wire::Type::branch_prepare:
     case wire::Type::branch_reply:
     case wire::Type::branch_prepared:
