@@ -15,7 +15,7 @@ class HeldMessages {
   HeldMessages(Context& context, const Replicas& replicas, const Clients& clients, DrainGate& gate, Deliver deliver)
       : context_(context), replicas_(replicas), clients_(clients), gate_(gate), deliver_(std::move(deliver)) {}
 
-  // True: the message is delivered again later. `from` is 0 for a client, whose request must not be a whole transaction.
+  // True: it is delivered again later. `from` is 0 for a client, whose request must not be a whole transaction.
   bool keep(const wire::Message& m, env::LinkId link, NodeId from) {
     const bool is_calm = held_.empty() && gate_.is_idle() && context_.serving();
     if (is_calm && (static_cast<wire::Type>(m.type) != wire::Type::branch_execute || !is_early(m.body))) return false;
