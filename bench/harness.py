@@ -15,7 +15,7 @@ import pymysql  # type: ignore
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../scripts"))
 import cluster  # noqa: E402
 
-# Like the cluster, InnoDB has all rows in memory, and does not wait for its disk at a commit.
+# Like the cluster, InnoDB has all rows in memory. Neither engine waits for its disk at a commit.
 INNODB = ["innodb_flush_log_at_trx_commit=0", "innodb_buffer_pool_size=1G", "innodb_log_file_size=512M"]
 
 Figures = dict[str, float]

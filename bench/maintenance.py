@@ -26,6 +26,8 @@ SESSIONS, PAUSE_SECONDS, SHORTEST_STEP_SECONDS = 32, 0.024, 1.0
 ALTER = "mariadb --no-defaults ndbcluster -e 'ALTER TABLE t {}, LOCK=NONE'"
 GROW = "ndb-nodegroup create --nodes=3,4; ndb-reorg start --all --wait"
 SHRINK = "ndb-reorg start --all --drain=1 --wait; ndb-nodegroup drop 1"
+WORKERS = ("ndb-config set MaxNoOfExecutionThreads={} --accept-warnings; ndb-mgm rolling-restart --pending; "
+           "ndb-reorg start --all --wait")
 STEPS = {
     "rolling restart": "ndb-mgm rolling-restart",
     "backup": "ndb-mgm backup start --wait",
@@ -38,6 +40,10 @@ STEPS = {
     "shrink": SHRINK,
     "one more replica": "ndb-nodegroup add 0 --node=3 --wait",
     "one less": "ndb-nodegroup remove 0 --node=3 --wait",
+    "a replaced host, and back": "for n in '3 2' '2 3'; do ndb-nodegroup add 0 --node=${n% *} --wait; "
+                                 "ndb-nodegroup remove 0 --node=${n#* } --wait; done",
+    "more workers": WORKERS.format(4),
+    "fewer workers": WORKERS.format(2),
     "SIGTERM": 'pid=$(head -n 1 $BOX/ndb_1.pid); kill $pid; timeout 300 tail -s 0.1 --pid=$pid -f /dev/null; '
                "ndb-sandbox start --dir=$BOX",
 }

@@ -5,6 +5,7 @@
 #include "ha_ndb.h"
 #include "local_tables.h"
 #include "partitions.h"
+#include "server_image.h"
 #include "shortcuts.h"
 #include "statement_hooks.h"
 #include "table_copy.h"
@@ -51,14 +52,20 @@ const char* ha_ndb::index_type(uint key) {
 
 // ---- opening
 
+// No metadata lock announces that an index is complete, so an open transaction may go on without that index.
+static bool may_stand_for(THD* thd, std::string_view version, const KnownTable& known) {
+  if (version == known.version) return true;
+  if (!thd->in_active_multi_stmt_transaction() || version != version_during_build(known.version)) return false;
+  return std::ranges::all_of(known.table.definition().ordered, &meta::OrderedIndex::ready);
+}
+
 Failure ha_ndb::bind() {
   const std::uint64_t generation = dictionary().generation();
   const char* path = table_share->normalized_path.str;
   const auto known = dictionary().find(is_copy_ ? TableCopy::of(ha_thd())->name_at(path) : TableName::of_path(path));
   if (!known) return known.failure();
   const LEX_CUSTRING& version = table_share->tabledef_version;
-  if (!LocalAlteration::fits(view_of(version.str, version.length), (*known)->version))
-    return {Error::version_moved, {}};
+  if (!may_stand_for(ha_thd(), view_of(version.str, version.length), **known)) return {Error::version_moved, {}};
   if (binding_ == nullptr || &binding_->known() != known->get()) {
     auto binding = Binding::make(*table, *known);
     if (!binding) return {Error::bad_definition, "MariaDB's definition of the table does not fit the cluster's"};

@@ -4,6 +4,7 @@
 #include "database_statements.h"
 #include "ddl_recovery.h"
 #include "discovery.h"
+#include "durability.h"
 #include "disk_data.h"
 #include "duty_thread.h"
 #include "errors.h"
@@ -90,6 +91,7 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton->close_connection = transaction_call([](THD* thd) { return Session::close(thd), 0; });
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
     hear_of_logins();
+    contain(durability::start);
     contain(end_recovery);
     contain(join_cluster);
     return 0;

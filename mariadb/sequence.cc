@@ -11,6 +11,7 @@
 #include "schema_client.h"
 #include "sequence_lock.h"
 #include "sequence_state.h"
+#include "settings.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -31,8 +32,8 @@ class SequenceRow {
   }
 
   // In a transaction of its own, which no rollback undoes. `change` may be called again.
-  Failure update(const std::function<void(SequenceState&)>& change) const {
-    return in_transaction([&](client::Transaction& x) -> Failure {
+  Failure update(bool is_durable, const std::function<void(SequenceState&)>& change) const {
+    return in_transaction(is_durable, [&](client::Transaction& x) -> Failure {
       std::string image;
       const Result<bool> found = x.read_key(table_, key_, &image, client::Lock::exclusive);
       auto state = found ? decoded(image) : found.failure();
@@ -43,13 +44,17 @@ class SequenceRow {
   }
 
   Failure write(const SequenceState& state) const {
-    return in_transaction([&](client::Transaction& x) { return put(x, state); });
+    return in_transaction(true, [&](client::Transaction& x) { return put(x, state); });
   }
 
  private:
-  static Failure in_transaction(const std::function<Failure(client::Transaction&)>& work) {
+  static Failure in_transaction(bool is_durable, const std::function<Failure(client::Transaction&)>& work) {
     const auto cluster = connections().get();
-    return cluster ? (*cluster)->run(work) : cluster.failure();
+    if (!cluster) return cluster.failure();
+    return (*cluster)->run([&](client::Transaction& x) {
+      const Failure failure = work(x);
+      return failure ? failure : x.commit(is_durable);
+    });
   }
 
   Result<SequenceState> decoded(Bytes image) const {
@@ -87,7 +92,9 @@ class Reserve final : public Handler_share {
   Failure renew(const SequenceRow& row, std::size_t wanted, const std::function<void(SequenceState&)>& change = {}) {
     const std::optional<SequenceState> unused = values_.empty() ? std::nullopt : std::optional(values_.front().before);
     const std::optional<SequenceState> left = left_;
-    Failure failure = row.update([&](SequenceState& state) {
+    const bool only_gives_back = wanted == 0 && !change;
+    is_durable_ = !only_gives_back && (settings::durable(current_thd) || (is_durable_ && statements != 0));
+    Failure failure = row.update(is_durable_, [&](SequenceState& state) {
       if (unused && state == left) state = *unused;
       if (change) change(state);
       for (values_.clear(); values_.size() < wanted;) {
@@ -128,6 +135,7 @@ class Reserve final : public Handler_share {
   std::deque<Unused> values_;
   std::optional<SequenceState> left_;  // in the cluster
   std::size_t drawn_together_ = 1;
+  bool is_durable_ = false;  // one of the statements that share the values may need that
 };
 
 // MariaDB puts its own ha_sequence in front of it, which passes on only some calls.

@@ -2,6 +2,7 @@
 
 #include <set_var.h>
 
+#include "durability.h"
 #include "ignored_settings.h"
 #include "object_statements.h"
 #include "table_copy.h"
@@ -37,8 +38,6 @@ MYSQL_SYSVAR_UINT(
     "Milliseconds for which the server trusts its definitions of tables, and for which a change of one "
     "waits for the other servers, while one of them is of release 1.2 or earlier; the same on all servers",
     nullptr, nullptr, 60, 0, 10000, 0);
-MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it is on the disks of the data nodes",
-                  nullptr, nullptr, FALSE);
 MYSQL_THDVAR_UINT(autoincrement_prefetch_sz, PLUGIN_VAR_RQCMDARG,
                   "AUTO_INCREMENT numbers that the server takes in advance; with 1, numbers ascend across servers",
                   nullptr, nullptr, 1, 1, 65536, 0);
@@ -102,29 +101,17 @@ ulonglong value_in_innodb(THD* thd, std::string_view name, ulonglong otherwise) 
 
 st_mysql_sys_var** variables() {
   static std::vector<st_mysql_sys_var*> all = ignored_variables();
+  if (all.back() != nullptr) std::ranges::copy(durability::variables(), std::back_inserter(all));
   if (all.back() != nullptr)
-    all.insert(all.end(), {MYSQL_SYSVAR(connectstring),
-                           MYSQL_SYSVAR(tls_search_path),
-                           MYSQL_SYSVAR(connections),
-                           MYSQL_SYSVAR(wait_connected),
-                           MYSQL_SYSVAR(definition_lease),
-                           MYSQL_SYSVAR(durable),
-                           MYSQL_SYSVAR(autoincrement_prefetch_sz),
-                           MYSQL_SYSVAR(lock_wait_timeout),
-                           MYSQL_SYSVAR(isolation_levels),
-                           MYSQL_SYSVAR(condition_pushdown),
-                           MYSQL_SYSVAR(shortcuts),
-                           MYSQL_SYSVAR(disk_data),
-                           MYSQL_SYSVAR(aggregate_pushdown),
-                           MYSQL_SYSVAR(local_tables),
-                           MYSQL_SYSVAR(share_objects),
-                           MYSQL_SYSVAR(share_accounts),
-                           MYSQL_SYSVAR(share_locks),
-                           MYSQL_SYSVAR(share_read_lock),
-                           MYSQL_SYSVAR(allow_copying_alter_table),
-                           MYSQL_SYSVAR(share_existing),
-                           MYSQL_SYSVAR(nodeid),
-                           nullptr});
+    all.insert(
+        all.end(),
+        {MYSQL_SYSVAR(connectstring),     MYSQL_SYSVAR(tls_search_path),  MYSQL_SYSVAR(connections),
+         MYSQL_SYSVAR(wait_connected),    MYSQL_SYSVAR(definition_lease), MYSQL_SYSVAR(autoincrement_prefetch_sz),
+         MYSQL_SYSVAR(lock_wait_timeout), MYSQL_SYSVAR(isolation_levels), MYSQL_SYSVAR(condition_pushdown),
+         MYSQL_SYSVAR(shortcuts),         MYSQL_SYSVAR(disk_data),        MYSQL_SYSVAR(aggregate_pushdown),
+         MYSQL_SYSVAR(local_tables),      MYSQL_SYSVAR(share_objects),    MYSQL_SYSVAR(share_accounts),
+         MYSQL_SYSVAR(share_locks),       MYSQL_SYSVAR(share_read_lock),  MYSQL_SYSVAR(allow_copying_alter_table),
+         MYSQL_SYSVAR(share_existing),    MYSQL_SYSVAR(nodeid),           nullptr});
   return all.data();
 }
 
@@ -147,7 +134,7 @@ bool durable(THD* thd) {
   constexpr enum_sql_command kCopying[] = {SQLCOM_ALTER_TABLE, SQLCOM_CREATE_TABLE, SQLCOM_CREATE_INDEX,
                                            SQLCOM_DROP_INDEX,  SQLCOM_OPTIMIZE,     SQLCOM_REPAIR};
   if (TableCopy::of(thd) != nullptr) return false;  // the exchange waits for the disks
-  return THDVAR(thd, durable) != 0 || std::ranges::count(kCopying, thd->lex->sql_command) != 0;
+  return durability::is_wanted(thd) || std::ranges::count(kCopying, thd->lex->sql_command) != 0;
 }
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
 // FOR UPDATE WAIT n sets InnoDB's variable and the server's own for the statement.

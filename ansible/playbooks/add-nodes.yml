@@ -1,5 +1,5 @@
 # Grows a running cluster by the data nodes that the inventory has and the cluster does not: configures and starts them, adds
-# them to the node groups that have fewer than ndb_replicas members, makes node groups of the others across their hosts, and
+# them to the node groups that have fewer than ndb_replicas members, makes node groups of the others across zones and hosts, and
 # spreads all tables. It also replaces a lost host: give the ids of its nodes to another host in the inventory.
 - name: Grow the cluster
   hosts: ndb
@@ -33,21 +33,13 @@
             leaving: "{{ ndb_remove_ids }}"
           register: ndb_members
 
-        - name: Read the node groups
-          ndb.cluster.cluster_info:
-            connectstring: "{{ ndb_connectstring }}"
-          register: ndb_now
-
         - name: Create node groups
-          ndb.cluster.nodegroup:
+          ndb.cluster.new_groups:
             connectstring: "{{ ndb_connectstring }}"
-            nodes: "{{ free | slice(ndb_members.replicas) | map(attribute=item) | list }}"
+            data_nodes: "{{ ndb_data_nodes }}"
+            replicas: "{{ ndb_members.replicas }}"
+            reserved: "{{ ndb_members.added + ndb_remove_ids }}"
           register: ndb_created
-          loop: "{{ range(count | int) | list }}"
-          vars:
-            members: "{{ ndb_now.groups | map(attribute='members') | flatten + ndb_members.added + ndb_remove_ids }}"
-            free: "{{ ndb_data_nodes | rejectattr('NodeId', 'in', members) | map(attribute='NodeId') | list }}"  # host by host
-            count: "{{ (free | length) // ndb_members.replicas }}"
 
         - name: Spread all tables over the node groups
           ndb.cluster.reorg:

@@ -7,21 +7,24 @@
 #include "text/json.h"
 #include "admin/status.h"
 #include "cli/tool.h"
-#include "config/config.h"
+#include "layout_warning.h"
 
 namespace ndb::cli {
 namespace {
 
-void warn_of_shared_hosts(Tool& tool, const std::vector<std::vector<NodeId>>& groups) {
+// `wanted` may include groups that exist already.
+void warn_of_new_groups(Tool& tool, const std::vector<std::vector<NodeId>>& wanted, const GroupChange& done) {
   const auto status = read_status(tool);
   if (!status) return;
-  for (const auto& members : groups) {
-    std::set<std::string> hosts;
-    for (const NodeId id : members) hosts.insert(status->node(id) == nullptr ? "" : status->node(id)->host);
-    if (members.size() > 1 && hosts.size() == 1 && !hosts.begin()->empty() && !config::loopback_host(*hosts.begin()))
-      tool.note(fmt::format("warning: nodes {} share host {}: its loss would stop the cluster", join_ids(members, ", "),
-                            *hosts.begin()));
+  std::map<NodeId, GroupId> moved;
+  auto group = done.groups.begin();
+  for (const auto& members : wanted) {
+    const NodeStatus* first = status->node(members.front());
+    if (group == done.groups.end() || first == nullptr || first->group) continue;
+    for (const NodeId id : members) moved[id] = *group;
+    ++group;
   }
+  warn_of_layout(tool, done.groups, moved);
 }
 
 struct Create final : Command {
@@ -43,7 +46,7 @@ struct Create final : Command {
     }
     auto done = create_groups(tool, wanted, change);
     if (!done) return tool.fail(done.failure());
-    if (done->changed) warn_of_shared_hosts(tool, wanted);
+    if (done->changed) warn_of_new_groups(tool, wanted, *done);
     if (tool.json()) {
       print_line(json_of(*done));
       return kExitDone;

@@ -4,7 +4,7 @@
 #include "cli/progress.h"
 #include "cli/tool.h"
 #include "commands.h"
-#include "config/config.h"
+#include "layout_warning.h"
 #include "os/files.h"
 #include "text/json.h"
 #include "view/replicas.h"
@@ -39,6 +39,7 @@ class ChangeMember final : public Command {
     const Time until = deadline(os::monotonic_now());
     const auto changed = change_member(tool, member_, change_);
     if (!changed) return tool.fail(changed.failure());
+    if (*changed) warn_of_layout(tool, {member_.group}, {{member_.node, member_.adds ? member_.group : kNoGroup}});
     if (change_.dry_run) return report_trial(tool, *changed);
     Progress progress("", "", tool.json());
     const auto status =
@@ -102,7 +103,6 @@ class ChangeMember final : public Command {
     const NodeStatus* n = s.node(member_.node);
     const ClusterStatus::Group* g = s.group(member_.group);
     if (n == nullptr || g == nullptr) return;
-    if (member_.adds && changed) warn_of_shared_host(tool, s, *g, *n);
     if (!complete) {
       tool.note(member_.adds ? "it fetches the rows now; repeat the command with --wait to follow it"
                              : "keep it running; repeat the command with --wait to learn when it can be switched off");
@@ -110,16 +110,6 @@ class ChangeMember final : public Command {
     }
     if (!member_.adds && !n->group) print_line(view::departure_sentence(*n));
     if (const std::string differs = view::replica_difference(s, *g); !differs.empty()) tool.note(differs);
-  }
-
-  static void warn_of_shared_host(const Tool& tool, const ClusterStatus& s, const ClusterStatus::Group& g,
-                                  const NodeStatus& n) {
-    if (n.host.empty() || config::loopback_host(n.host)) return;
-    for (const NodeId id : g.members) {
-      if (id != n.id && s.node(id)->host == n.host)
-        tool.note(
-            fmt::format("warning: nodes {} and {} share host {}: its loss takes both replicas", id, n.id, n.host));
-    }
   }
 
   std::uint64_t group_ = 0, node_ = 0, timeout_s_ = 0;

@@ -24,7 +24,7 @@ struct Start final : Command {
     stock.declare(o);
     o.text("--drain", &drain, "node groups that will hold no rows of the table afterwards", "GROUP[,GROUP...]");
     o.flag("--resume-on-failure", &resume,
-           "if the leader fails, keep the copied rows and continue instead of rolling back");
+           "if the cluster fails, keep the copied rows and continue instead of rolling back");
     pace.declare(o);
     o.flag("--wait", &wait, "wait until the job has ended");
     o.number("--timeout", &timeout_s, "with --wait: give up waiting (exit 7) after this time; 0 = never", "SECONDS");

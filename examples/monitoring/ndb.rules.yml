@@ -32,6 +32,20 @@ groups:
           summary: Some rows cannot be read
           description: A node group has no member that serves. Start one of its nodes.
 
+      - alert: NdbSinglePointOfFailure
+        expr: max by (place) (ndb_single_point_of_failure) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The loss of {{ $labels.place }} would stop the cluster'
+
+      - alert: NdbDiskNearlyFull
+        expr: min by (node) (ndb_node_disk_free_bytes - 2 * ndb_node_memory_bytes) < 32 * 2^20
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The next checkpoints of node {{ $labels.node }} may not fit its disk'
+
       - alert: NdbNoLeader
         expr: max(ndb_has_leader) == 0
         for: 30s

@@ -24,6 +24,7 @@ Result<std::shared_ptr<Cluster>> Cluster::connect(ClientOptions options, const M
   if (!ok && trouble.empty() && timeout > limits::kConnectTimeout)
     ok = core->wait(deadline + kSecondNameServer, connected);
   if (!ok) return Failure{Error::unreachable, trouble.empty() ? "nobody answers" : trouble};
+  core->with([](ClientMachine& m) { m.follow_rebuilds(!m.options().replays); });
   return std::shared_ptr<Cluster>(new Cluster(std::move(core)));
 }
 
@@ -65,6 +66,11 @@ Result<std::vector<std::string>> Cluster::read_keys(const Table& t, std::span<co
 
 void Cluster::act_for_sql_server() {
   core_->with([](ClientMachine& m) { m.act_for_sql_server(); });
+  follow_rebuilds(false);
+}
+
+void Cluster::follow_rebuilds(bool on) {
+  core_->with([&](ClientMachine& m) { m.follow_rebuilds(on); });
 }
 
 void Cluster::name_users(void (*name)(wire::SqlUser&)) {

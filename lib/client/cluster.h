@@ -72,9 +72,9 @@ struct Mark {
   std::uint64_t number = 0;
 };
 
-// A table as it was defined when it was looked up. Cheap to copy. After TRUNCATE or a rebuild
-// (docs/internals/TABLES.md) its operations fail with no_such_table: look it up again. It stays the same table when
-// that is renamed. Rows that it writes have the defaults in columns that were added since.
+// A table as it was defined when it was looked up. Cheap to copy. It stays the same table when that is renamed. Rows
+// that it writes have the defaults in columns that were added since. After a rebuild that keeps its columns and its
+// key, operations by key go on (rebuilt_table.h). Others fail with no_such_table, as after TRUNCATE: look it up again.
 class Table {
  public:
   Table() = default;
@@ -422,6 +422,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // For the engine of an SQL server. The client may then write to tables with a meta::Table::server_rule, and leaves it
   // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
   void act_for_sql_server();
+  void follow_rebuilds(bool on);  // off: all operations on a Table from before a rebuild fail with no_such_table
   // A thread that has waited a quarter of a second for rows or locks calls this now and then. If it returns true, the
   // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited. A request
   // with TransactionOptions::lock_wait ends as if that time were over.

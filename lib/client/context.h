@@ -86,6 +86,8 @@ struct Context {
     refresh();
   }
 
+  bool follows_rebuilds = false;  // rebuilt_table.h
+
   // ---- retries
   Time next_tick = 0;
   bool for_sql_server = false;  // Cluster::act_for_sql_server()

@@ -144,6 +144,8 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   std::shared_ptr<const env::Identity> rights() const { return context_.rights; }  // wire/client_rights.h; may be null
   Time draw_pause(int attempts) { return context_.draw_pause(attempts); }          // before a retry by the owner
   void act_for_sql_server() { context_.for_sql_server = true; }
+  void follow_rebuilds(bool on) { context_.follows_rebuilds = on; }  // rebuilt_table.h
+  bool follows_rebuilds() const { return context_.follows_rebuilds; }
   bool acts_for_sql_server() const { return context_.for_sql_server; }
   std::uint64_t unix_ms(Time now) const { return static_cast<std::uint64_t>((now + unix_offset_) / kMillisecond); }
 

@@ -249,6 +249,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     request_lost(s, h, now);
     return true;
   }
+  if ((s.attempts != 0 || !rebuilt_.empty()) && !follow_rebuilds(s, h)) return true;
   const bool unplanned = s.needs_plan || (s.judged != 0 && s.judged != context_.catalog->view);
   if (unplanned && s.stage == Stage::plain && s.portion.first() && (s.flags & wire::kAbort) == 0 && !make_plan(s, h)) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
@@ -318,6 +319,7 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
     pause(s, now, SlotState::must_ask);
     return;
   }
+  if (head.error == Error::no_such_table && may_be_rebuilt(s, head)) head.error = Error::stale_view;
   // The node may not know a new table or column yet.
   const bool behind = head.state == wire::TxnState::aborted && context_.catalog && head.view < context_.catalog->view &&
                       (head.error == Error::no_such_table || head.error == Error::bad_row_image);
@@ -409,6 +411,7 @@ void Transactions::expire(Slot& s, Handle h) {
 }
 
 void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered) {
+  if (!s.converted_reads.empty()) return finish_converted(s, h, e, state, answered);
   s.result.undone = state == wire::TxnState::undone;
   if (s.result.undone) state = wire::TxnState::open;
   s.result.error = state == wire::TxnState::aborted && s.verdict != Error::ok ? s.verdict : e;

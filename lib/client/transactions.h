@@ -15,6 +15,8 @@
 
 namespace ndb::client {
 
+class RebuiltTable;
+
 using Handle = std::uint32_t;  // a slot
 inline constexpr Handle kNoHandle = UINT32_MAX;
 
@@ -88,7 +90,10 @@ class Transactions {
   void on_execute_reply(Time now, Bytes body);
   void on_outcome_reply(Time now, Bytes body);
   void link_lost(Time now, env::LinkId link, NodeId node, bool lease_expired = false);
-  void catalog_changed() { rules_.reset(); }
+  void catalog_changed() {
+    rules_.reset();
+    rebuilt_.clear();
+  }
   bool continue_searches();  // true: there is more to flush
 
  private:
@@ -161,6 +166,7 @@ class Transactions {
     Writer reply;
     RequestResult result;
     std::uint64_t expired = 0;  // the last `number` whose link has lost its lease
+    std::multimap<std::uint32_t, std::shared_ptr<const RebuiltTable>> converted_reads;  // by their places
 
     Error why_lost() const { return number != 0 && number == expired ? Error::lease_expired : Error::node_failure; }
     bool undoable() const { return (flags & (wire::kWithSteps | wire::kCommit | wire::kAbort)) == wire::kWithSteps; }
@@ -204,6 +210,12 @@ class Transactions {
   void start_over(Slot& s);
   std::uint8_t flags_of(const Slot& s) const;
   Error judge_race(Slot& s, Error e) const;
+  // --- transactions_rebuilt.cc
+  bool names_rebuilt_table(const Slot& s);
+  bool may_be_rebuilt(const Slot& s, const wire::ExecuteReply& refusal);
+  bool follow_rebuilds(Slot& s, Handle h);  // false: it was finished
+  static Error convert_results(Slot& s);
+  void finish_converted(Slot& s, Handle h, Error e, wire::TxnState state, bool answered);
   // --- transactions_steps.cc
   bool fail_alone(Slot& s, Handle h, Error e);
   void on_undone(Slot& s, Handle h, Error e);
@@ -212,9 +224,10 @@ class Transactions {
   Links& links_;
   Scans& scans_;
   Calls& calls_;
-  std::shared_ptr<Rules> rules_;        // of the catalog, once they are needed
-  std::vector<Gatherer> gatherers_;     // by link
-  std::vector<env::LinkId> gathering_;  // those that may hold requests
+  std::shared_ptr<Rules> rules_;                                    // of the catalog, once they are needed
+  std::vector<Gatherer> gatherers_;                                 // by link
+  std::vector<env::LinkId> gathering_;                              // those that may hold requests
+  std::map<TableId, std::shared_ptr<const RebuiltTable>> rebuilt_;  // by the former ids that requests have named
   std::vector<Handle> searching_;
   std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<Handle> free_;

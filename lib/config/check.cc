@@ -7,6 +7,7 @@
 #include "config/raw.h"
 #include "config/reserve.h"
 #include "env/limits.h"
+#include "meta/layout.h"
 #include "meta/tablespaces.h"
 
 namespace ndb::config {
@@ -272,34 +273,40 @@ class Checker {
     }
   }
 
-  // On one computer the loss of the host is accepted, so loopback hosts are skipped.
   void redundancy() {
-    std::map<std::pair<GroupId, std::string>, NodeId> seen;
+    std::vector<meta::Layout::Server> servers;
     for (const Node& n : c_.nodes) {
-      if (n.kind != Kind::ndbd || n.group == kNoGroup || loopback_host(host(n))) continue;
-      const auto [it, fresh] = seen.emplace(std::pair(n.group, host(n)), n.id);
-      if (!fresh) {
-        warning(origin_.node(n.id),
-                fmt::format("node {} and {} are replicas of each other on one host {}: its loss stops the cluster",
-                            it->second, named(n), quoted(host(n))));
-      }
+      if (n.kind == Kind::api || in_reserve(c_, n) || is_inactive(c_, n)) continue;
+      const auto domain = static_cast<std::uint32_t>(effective_number(c_, n, "LocationDomainId"));
+      servers.push_back({n.id, host(n), domain, n.kind == Kind::ndbd ? n.group : kNoGroup});
+    }
+    const meta::Layout layout(std::move(servers));
+    for (const meta::SinglePoint& point : layout.single_points()) {
+      if (!point.groups.empty() && replicas(c_) == 1) continue;  // that says it already
+      const std::string lines = point.is_avoidable ? safe_groups(layout) : "";
+      warning(origin_.node(point.nodes.back()), point.sentence() + "; " + (lines.empty() ? point.advice() : lines));
     }
   }
 
+  // Empty: there are none.
+  static std::string safe_groups(const meta::Layout& layout) {
+    const meta::Layout better = layout.regrouped();
+    if (std::ranges::any_of(better.single_points(), &meta::SinglePoint::is_avoidable)) return {};
+    std::map<GroupId, std::vector<NodeId>> groups;
+    for (const meta::Layout::Server& server : better.servers()) groups[server.group].push_back(server.id);
+    groups.erase(kNoGroup);
+    std::string lines;
+    for (const auto& [id, members] : groups)
+      lines += fmt::format("{}NodeGroup={} for {}", lines.empty() ? "" : " and ", id, node_list(members));
+    return "before the first start, write " + lines;
+  }
+
   void arbitrators() {
-    bool any = false;
-    for (const Node& n : c_.nodes) {
-      if (n.kind == Kind::ndbd || effective(c_, n, "ArbitrationRank") == "0") continue;
-      any = true;
-      if (host(n).empty() || loopback_host(host(n))) continue;
-      for (const Node& d : c_.nodes) {
-        if (d.kind != Kind::ndbd || host(d) != host(n)) continue;
-        warning(origin_.node(n.id), "the arbitrator " + named(n) + " shares the host of data " + named(d) +
-                                        ": the loss of that host may stop the cluster");
-        break;
-      }
-    }
-    if (!any && !c_.nodes.empty()) warning(0, "there is no arbitrator: every ArbitrationRank is 0");
+    const auto arbitrates = [&](const Node& n) {
+      return n.kind != Kind::ndbd && effective(c_, n, "ArbitrationRank") != "0";
+    };
+    if (std::ranges::none_of(c_.nodes, arbitrates) && !c_.nodes.empty())
+      warning(0, "there is no arbitrator: every ArbitrationRank is 0");
   }
 
   std::size_t possible_links() const {

@@ -7,6 +7,7 @@
 #include "config/memory.h"
 #include "config/raw.h"
 #include "env/limits.h"
+#include "meta/layout.h"
 
 namespace ndb::config {
 namespace {
@@ -232,9 +233,7 @@ std::vector<std::string> hosts(const Config& c) {
   return {out.begin(), out.end()};
 }
 
-bool loopback_host(std::string_view host) noexcept {
-  return same_name(host, "localhost") || host == "::1" || host.substr(0, 4) == "127.";
-}
+bool loopback_host(std::string_view host) noexcept { return meta::is_loopback_host(host); }
 
 namespace {
 // Why a parameter cannot be set, and what to do instead; "" when it can.

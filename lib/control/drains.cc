@@ -1,9 +1,12 @@
 #include "control/drains.h"
 
+#include "base/text.h"
+
 namespace ndb::control {
 namespace {
 
 constexpr Time kWishLasts = kSecond;
+constexpr Time kJobIsStalled = kSecond;
 constexpr Time kDrainLook = 10 * kMillisecond;
 
 std::string key_of_drain(const meta::Command& command) {
@@ -27,6 +30,31 @@ bool Drains::admit(Time now, const meta::Command& command) {
   }
   found->second.asked = now;
   return found->second.drain.is_granted();
+}
+
+void Drains::watch_job(Time now, const meta::Job& job, std::uint64_t rows) {
+  if (timeout_ == 0 || job.pace.paused || member_.catalog()->feature_level < wire::kLevelWithDrains) return;
+  WatchedJob& watched = jobs_[job.id];
+  if (watched.order == 0 || watched.rows != rows) watched = {++last_id_, rows, now};
+  watched.asked = now;
+}
+
+std::vector<wire::DrainOrder> Drains::orders_of_stalled_jobs(Time now) {
+  const auto catalog = member_.catalog();
+  std::erase_if(jobs_,
+                [&](const auto& j) { return now - j.second.asked > kWishLasts || !catalog->jobs.contains(j.first); });
+  std::vector<wire::DrainOrder> orders;
+  for (const auto& [id, watched] : jobs_) {
+    const Time stalled_for = watched.asked - watched.progressed;
+    if (stalled_for < kJobIsStalled) continue;
+    const meta::Job& job = catalog->jobs.at(id);
+    wire::DrainOrder order{.id = watched.order, .work = fmt::format("job {}", id)};
+    order.scope.tables = job.alters() ? std::vector{job.table} : std::vector(job.tables.begin(), job.tables.end());
+    std::ranges::sort(order.scope.tables);
+    if (stalled_for >= timeout_) order.age_limit = timeout_;
+    orders.push_back(std::move(order));
+  }
+  return orders;
 }
 
 // If the scope has changed, the next call of admit() begins another drain.
@@ -76,7 +104,7 @@ std::optional<wire::DrainOrders> Drains::step(Time now, env::Outbox& out) {
     const Wanted& wanted = entry.second;
     return now - wanted.asked > (wanted.drain.is_granted() ? wire::kDrainOrderLasts : kWishLasts);
   });
-  std::vector<wire::DrainOrder> orders;
+  std::vector<wire::DrainOrder> orders = orders_of_stalled_jobs(now);
   for (auto& [key, wanted] : wanted_) {
     if (!key.empty()) {
       const bool was_granted = wanted.drain.is_granted();
@@ -86,7 +114,7 @@ std::optional<wire::DrainOrders> Drains::step(Time now, env::Outbox& out) {
     orders.push_back(wanted.drain.order());
   }
   std::erase_if(wanted_, [](const auto& entry) { return entry.first.empty(); });
-  if (orders == sent_ && now < sent_at_ + wire::kDrainBeat) return std::nullopt;
+  if (orders == sent_ && (orders.empty() || now < sent_at_ + wire::kDrainBeat)) return std::nullopt;
   sent_ = orders;
   std::erase_if(sent_, [](const wire::DrainOrder& order) { return order.done_in != 0; });
   sent_at_ = now;

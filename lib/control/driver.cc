@@ -79,6 +79,7 @@ void Driver::step(Time now, Member& member, const Leader& leader, Drains& drains
       break;
     case Phase::copying:
       rows_copied_ = (done = reported(*catalog, *job)).rows;
+      if (!done.all) drains.watch_job(now, *job, done.rows);
       break;
     case Phase::deciding:
     case Phase::cleaning:

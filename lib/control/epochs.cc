@@ -8,6 +8,7 @@ namespace ndb::control {
 
 namespace {
 constexpr Time kRepeat = 200 * kMillisecond;  // after an order without an answer
+constexpr Time kApplicationLasts = 500 * kMillisecond;
 
 // A lost group can come back from its disks only at the durable epoch. Copies hold it until they are dropped.
 bool must_wait(const meta::Catalog& c) {
@@ -15,13 +16,22 @@ bool must_wait(const meta::Catalog& c) {
 }
 }  // namespace
 
-std::map<NodeId, EpochClock::Taker> EpochClock::takers_of(const meta::Catalog& c) {
+std::map<NodeId, EpochClock::Taker> EpochClock::takers_of(const meta::Catalog& c) const {
   std::map<NodeId, Taker> t;
   for (const auto& [id, n] : c.nodes) {
     if (n.type == meta::NodeType::data && n.state == meta::NodeState::in_sync && n.group != kNoGroup)
       t[id] = {n.incarnation, false};
   }
+  for (const auto& [id, applicant] : applicants_) {
+    const meta::Node* n = c.node(id);
+    if (n != nullptr && n->state == meta::NodeState::joining && n->incarnation == applicant.incarnation)
+      t[id] = {n->incarnation, false};
+  }
   return t;
+}
+
+void EpochClock::on_application(Time now, const wire::EpochReport& r) {
+  applicants_[r.node] = {r.incarnation, now + kApplicationLasts};
 }
 
 void EpochClock::on_report(const wire::EpochReport& r) {
@@ -32,6 +42,7 @@ void EpochClock::on_report(const wire::EpochReport& r) {
     again_ = std::max(again_, r.filled);
     return;
   }
+  all_visible_ = all_visible_ && r.is_visible;
   auto i = takers_.find(r.node);
   if (i != takers_.end() && i->second.incarnation == r.incarnation) i->second.answered = true;
 }
@@ -52,6 +63,7 @@ void EpochClock::begin(Time now, const meta::Catalog& c, Epoch epoch) {
   takers_ = takers_of(c);
   running_ = !takers_.empty();
   again_ = 0;
+  all_visible_ = true;
   round_++;
   view_ = c.view;
   epoch_ = epoch;
@@ -99,6 +111,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
     running_ = false;
     return;
   }
+  std::erase_if(applicants_, [&](const auto& a) { return now >= a.second.until; });
   if (running_) {
     if (must_begin_again(*c)) begin(now, *c, std::max(epoch_, again_));
     if (running_ && now >= repeat_) {
@@ -122,28 +135,24 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
     next_ = now + between_durable_;
     begin(now, *c, std::max({c->durable_epoch + 1, highest_, observed_, present_, wanted}));
   }
-  if (running_ && all_answered()) {
-    switch (step_) {
-      case wire::EpochStep::enter:
-        order(wire::EpochStep::make_visible);
-        break;
-      case wire::EpochStep::make_visible:
-        time_ms_ = out.unix_ms(now);
-        order(wire::EpochStep::flush);
-        break;
-      case wire::EpochStep::flush: {
-        running_ = false;
-        // A leader's first round tells it how far its predecessor had moved the nodes.
-        if (std::exchange(first_round_, false) && highest_ > epoch_ + 1) next_ = now;
-        meta::Command command;
-        command.body = meta::EpochDurable{epoch_, c->view};
-        request_ = member.propose(now, std::move(command));
-        break;
-      }
-    }
-    repeat_ = now + kRepeat;
-  }
+  if (running_ && all_answered()) advance(now, member, out);
   out.wake_at(running_ ? repeat_ : next_);
+}
+
+void EpochClock::advance(Time now, Member& member, env::Outbox& out) {
+  repeat_ = now + kRepeat;
+  if (step_ == wire::EpochStep::enter && !all_visible_) {
+    NDB_PROBE("meta.epoch_with_late_decision");
+    return order(wire::EpochStep::make_visible);
+  }
+  if (step_ != wire::EpochStep::flush) {
+    time_ms_ = out.unix_ms(now);
+    return order(wire::EpochStep::flush);
+  }
+  running_ = false;
+  // A leader's first round tells it how far its predecessor had moved the nodes.
+  if (std::exchange(first_round_, false) && highest_ > epoch_ + 1) next_ = now;
+  request_ = member.propose(now, {{}, 0, meta::EpochDurable{epoch_, member.catalog()->view}});
 }
 
 }  // namespace ndb::control

@@ -17,6 +17,11 @@
 // After the loss of the whole cluster, it is restored at exactly the last durable epoch (I7). A change among the nodes
 // in sync restarts the round, and so does a change of a node group's members before the flush. A round costs three
 // round trips and two fsyncs, one on every node at once and one of the log.
+//
+// A node shows its streams as soon as it has entered. The second trip is needed only if a participant may have heard
+// of a decision of e later than that. Its coordinator knows, because the participant's answer has moved it beyond e.
+//
+// A joining node takes part once it is filled, so that its files hold the durable epoch before it is in sync.
 #pragma once
 #include <algorithm>
 #include <map>
@@ -36,6 +41,7 @@ class EpochClock {
     wire::EpochOrder order;
   };
   void on_report(const wire::EpochReport& r);
+  void on_application(Time now, const wire::EpochReport& r);  // of a joining node; it has to be repeated
   // Until the next step: a client or checkpoint waits for this epoch, so it is closed at once.
   void want(Epoch e) { wanted_ = std::max(wanted_, e); }
   // A data node is in this epoch. Snapshots end epochs, so the nodes may be far ahead of the clock.
@@ -56,15 +62,22 @@ class EpochClock {
     std::uint32_t incarnation = 0;
     bool answered = false;
   };
+  struct Applicant {
+    std::uint32_t incarnation = 0;
+    Time until = 0;
+  };
+  void advance(Time now, Member& member, env::Outbox& out);
   void begin(Time now, const meta::Catalog& c, Epoch epoch);
   bool must_begin_again(const meta::Catalog& c) const;
   void tick(Time now, const meta::Catalog& c, env::Outbox& out);
   void order(wire::EpochStep step);
   bool all_answered() const;
-  static std::map<NodeId, Taker> takers_of(const meta::Catalog& c);
+  std::map<NodeId, Taker> takers_of(const meta::Catalog& c) const;
 
   Time between_epochs_ = 0, between_durable_ = 0;
   std::map<NodeId, Taker> takers_;
+  std::map<NodeId, Applicant> applicants_;
+  bool all_visible_ = false;  // by the reports of the step `enter` so far
   bool running_ = false;
   bool was_leading_ = false;
   bool first_round_ = false;

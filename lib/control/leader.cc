@@ -5,6 +5,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "meta/layout.h"
 #include "wire/trouble.h"
 
 namespace ndb::control {
@@ -14,6 +15,10 @@ namespace {
 bool returned_empty(const meta::Node& node, const Peers& peers) {
   const env::LinkId link = peers.link_of(node.id);
   return link != 0 && peers.raft_of(link) != node.raft_id;
+}
+
+const char* disk_fault_in(const wire::Heartbeat& h) {
+  return h.doing == wire::kRedoRunsOut ? "its disk is full" : "its disk does not answer";
 }
 
 }  // namespace
@@ -39,7 +44,8 @@ std::uint64_t Leader::heard(Time now, wire::Heartbeat h, const Member& member) {
       w.incarnation = h.incarnation;
     }
     if (wire::tells_of_hung_disk(h.doing)) w.disk_late_at = now;
-    w.disk_lost = h.doing == wire::kDiskTimedOut && can_do_without(now, *catalog, *node);
+    const bool is_relieved = h.doing != wire::kRedoRunsOut || has_peer_with_room(*catalog, *node);
+    w.disk_lost = wire::asks_to_leave(h.doing) && is_relieved && can_do_without(now, *catalog, *node);
     // No lease after a verdict: other members may have applied it already.
     if (w.verdict.none() && !w.disk_lost && !cut_off_.contains(h.node)) {
       w.heard = true;
@@ -202,7 +208,18 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
   }
   std::vector<WantedMember> list;
   for (const auto& [raft, w] : wanted) list.push_back(w);
+  holders_[member.raft_id()] = peers.self().node;
+  add_zones(*catalog, &list);
   if (list != member.wanted_members()) member.want_members(std::move(list));
+}
+
+void Leader::add_zones(const meta::Catalog& catalog, std::vector<WantedMember>* wanted) {
+  if (std::exchange(zones_generation_, catalog.generation) != catalog.generation)
+    zones_ = meta::Layout::of(catalog).zones_of_votes();
+  for (WantedMember& w : *wanted) {
+    const auto holder = holders_.find(w.raft_id);
+    if (holder != holders_.end() && zones_.contains(holder->second)) w.zone = zones_.at(holder->second);
+  }
 }
 
 void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outbox& out) {
@@ -241,7 +258,7 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
       out.wake_at(until);
     } else if (!last_in_sync(*catalog, node)) {
       if (w.disk_lost) NDB_PROBE("control.disk_lost");
-      const char* reason = w.disk_lost             ? "its disk does not answer"
+      const char* reason = w.disk_lost             ? disk_fault_in(report(id)->last)
                            : cut_off_.contains(id) ? "it is cut off from other data nodes"
                                                    : "no heartbeat within its lease";
       declare(now, member, node, reason, false, out);
@@ -382,6 +399,15 @@ bool Leader::can_do_without(Time now, const meta::Catalog& catalog, const meta::
            if (id == node.id || peer.state != meta::NodeState::in_sync || !heard_lately(now, peer)) return false;
            const Watch& w = watched_.at(id);
            return now < w.lease_end && w.verdict.none() && !cut_off_.contains(id) && now - w.disk_late_at > kRecovered;
+         });
+}
+
+// Without one, the loss of a node with a full disk would help no writer.
+bool Leader::has_peer_with_room(const meta::Catalog& catalog, const meta::Node& node) const {
+  const meta::Group* group = catalog.group(node.group);
+  return group != nullptr && std::ranges::any_of(group->members, [&](NodeId id) {
+           if (id == node.id || catalog.node(id)->state != meta::NodeState::in_sync) return false;
+           return report(id) != nullptr && !report(id)->last.doing.starts_with(wire::kDiskIsFull);
          });
 }
 

@@ -19,7 +19,7 @@
 // A node whose port refuses connections is declared dead at once: its process is gone. A group's last member in sync
 // that is merely silent is awaited, until a peer has restored its rows from disk and StartPartialTimeout has passed.
 // Of two nodes that reach the leader but not each other, one gets no more leases, and so is declared dead. So is a node
-// whose disk has timed out (node/disk_watch.h), unless its group needs it and has no member with a better disk.
+// whose disk is full or has timed out (node/disk_watch.h), unless its group has no member with a better disk.
 //
 // Commands that place rows wait (Member::let_place) until this leader has heard every node in sync. Nodes may have died
 // while there was no leader, and rows placed on a group without live members would take the cluster down. They also
@@ -143,6 +143,7 @@ class Leader {
   bool all_heard(Time now, const meta::Catalog& catalog) const;
   bool last_in_sync(const meta::Catalog& catalog, const meta::Node& node) const;
   bool can_do_without(Time now, const meta::Catalog& catalog, const meta::Node& node) const;
+  bool has_peer_with_room(const meta::Catalog& catalog, const meta::Node& node) const;
   void declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced, env::Outbox& out);
   std::vector<Hearing> hearings(Time now, const meta::Catalog& catalog) const;
   void watch_cuts(Time now, const meta::Catalog& catalog);
@@ -154,6 +155,7 @@ class Leader {
       const meta::Node& node) const;  // nullptr: it is not joining, or has sent no heartbeat
   std::set<NodeId> not_waited_for(const meta::Catalog& catalog) const;
   void want_members(Time now, Member& member, const Peers& peers);
+  void add_zones(const meta::Catalog& catalog, std::vector<WantedMember>* wanted);
 
   Time stepped_ = 0;             // the last step
   Time woke_ = 0;                // the last step after a pause that was long enough for an election
@@ -183,6 +185,8 @@ class Leader {
   Time start_retry_ = 0;
   Time restart_since_ = kNever;  // since when a node is there that could be restored from its disk
   meta::RequestId restart_request_;
+  std::map<NodeId, NodeId> zones_;  // meta::Layout::zones_of_votes()
+  std::uint64_t zones_generation_ = 0;
   Waiting waiting_;
   bool keep_votes_ = false;
   bool diskless_ = false;

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "env/limits.h"
 #include "base/work.h"
+#include "meta/apply/apply_rules.h"
 #include "meta/entry.h"
 
 namespace ndb::control {
@@ -327,8 +328,8 @@ void Member::follow_membership(Time now) {
 void Member::hand_on(Time now) {
   if (now < next_transfer_ || log_.change_pending()) return;
   const meta::Job* job = catalog_->running_job();
-  const bool would_end = job != nullptr && !job->tables.empty() && !past_commit_point(job->phase);
-  if ((would_end && !job->resume_on_failure) || !pending_.empty() || !forwarded_.empty()) return;
+  const bool would_end = job != nullptr && meta::rules::ends_with_its_leader(*catalog_, *job);
+  if (would_end || !pending_.empty() || !forwarded_.empty()) return;
   auto rank = [](const WantedMember& w) { return w.management ? 0 : w.joining ? 2 : 1; };
   const auto self = std::find_if(wanted_.begin(), wanted_.end(),
                                  [&](const WantedMember& w) { return w.raft_id == options_.raft_id; });
@@ -359,6 +360,10 @@ log::Blob Member::encode_snapshot(void* self) {
   if (m->loaded_) return {};  // a lone voter is still within start()
   m->apply_entries();
   if (m->late() || m->failed) return {};
+  // The larger the catalog, the more entries share the cost of its snapshot.
+  const Version entries = m->catalog_->version - m->snapshot_version_;
+  if (m->options_.snapshot_threshold == 0 && entries < m->catalog_->tables.size() / 2) return {};
+  m->snapshot_version_ = m->catalog_->version;
   return log::Blob::deferred([catalog = m->catalog_] {
     Writer w;
     encode(w, *catalog);

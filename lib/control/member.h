@@ -165,6 +165,7 @@ class Member {
   Failure disagreement_;                         // of load()
   Version stored_committed_ = 0;                 // of load(), until a leader has told more
   std::uint64_t applied_units_ = 0;              // of work, since the last tick
+  Version snapshot_version_ = 0;                 // of the last one that this process has made
   Time next_mirror_ = 0;
   Version mirrored_ = 0;  // version of the store's readable copy of the catalog
 };

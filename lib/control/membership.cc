@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <tuple>
 
 #include "env/limits.h"
@@ -12,10 +13,25 @@ namespace {
 
 using Kind = MembershipStep::Kind;
 
+bool can_vote(const WantedMember& w) { return w.alive && w.wants_vote; }
+
+// The votes of one zone in the largest set of voters of which each zone has less than half. Without such a set, all.
+std::size_t share_of_a_zone(const std::vector<WantedMember>& wanted) {
+  std::map<NodeId, std::size_t> candidates;
+  for (const WantedMember& w : wanted) candidates[w.zone] += can_vote(w) ? 1 : 0;
+  for (std::size_t share = (limits::kVotersMax - 1) / 2; share > 0; share--) {
+    std::size_t votes = 0;
+    for (const auto& [zone, count] : candidates) votes += zone == 0 ? count : std::min(count, share);
+    if (votes > 2 * share) return share;
+  }
+  return SIZE_MAX;
+}
+
 struct Situation {
   const std::vector<log::MemberInfo>& members;
   const std::vector<WantedMember>& wanted;
   std::uint64_t leader;
+  std::size_t zone_share = share_of_a_zone(wanted);
 
   const WantedMember* wish(std::uint64_t id) const {
     for (const WantedMember& w : wanted) {
@@ -48,6 +64,16 @@ struct Situation {
       return m.role == log::Role::voter && wish(m.raft_id) != nullptr && wish(m.raft_id)->place == w.place;
     }));
   }
+  // Without this member, its zone has its share. Only other management servers keep a management server out.
+  bool is_surplus(const WantedMember& w) const {
+    if (w.zone == 0) return false;
+    const auto rivals = std::ranges::count_if(members, [&](const log::MemberInfo& m) {
+      const WantedMember* other = m.role == log::Role::voter && m.raft_id != w.raft_id ? wish(m.raft_id) : nullptr;
+      return other != nullptr && other->zone == w.zone && can_vote(*other) && (other->management || !w.management);
+    });
+    return static_cast<std::size_t>(rivals) >= zone_share;
+  }
+  auto rank(const WantedMember& w) const { return std::tuple(!w.management, votes_beside(w), w.raft_id); }
   bool all_voters_answer() const {
     return std::ranges::all_of(members, [&](const log::MemberInfo& m) {
       const WantedMember* w = wish(m.raft_id);
@@ -73,7 +99,8 @@ struct Situation {
     return std::any_of(wanted.begin(), wanted.end(), [&](const WantedMember& w) {
       const log::MemberInfo* m = member(w.raft_id);
       if (!w.alive || m == nullptr) return false;
-      return w.wants_vote ? m->role == log::Role::standby : m->role == log::Role::voter && w.management;
+      return w.wants_vote ? m->role == log::Role::standby && !is_surplus(w)
+                          : m->role == log::Role::voter && w.management;
     });
   }
   // Two voters need each other, so a data node gets the second vote only when another process is ready for the third.
@@ -135,11 +162,11 @@ MembershipStep newcomer(const Situation& v) {
 
 MembershipStep voter_joins(const Situation& v) {
   const WantedMember* best = nullptr;
-  const auto rank = [&](const WantedMember& w) { return std::tuple(!w.management, v.votes_beside(w), w.raft_id); };
   for (const WantedMember& w : v.wanted) {
     const log::MemberInfo* m = v.member(w.raft_id);
     if (!w.alive || w.missed || !w.wants_vote || m == nullptr || m->role != log::Role::standby) continue;
-    if (best == nullptr || rank(w) < rank(*best)) best = &w;
+    if (v.is_surplus(w)) continue;
+    if (best == nullptr || v.rank(w) < v.rank(*best)) best = &w;
   }
   if (best == nullptr || v.waits_for_a_third(*best)) return {};
   if (v.voters() < limits::kVotersMax) return {Kind::assign, best->raft_id, log::Role::voter};
@@ -147,11 +174,21 @@ MembershipStep voter_joins(const Situation& v) {
   for (const log::MemberInfo& m : v.members) {
     if (m.role != log::Role::voter || m.raft_id == v.leader || v.management(m.raft_id)) continue;
     const WantedMember* w = v.wish(m.raft_id);  // voter_leaves() has demoted those without one
-    if (v.can_spare(m.raft_id) && (last == nullptr || rank(*w) > rank(*last))) last = w;
+    if (v.can_spare(m.raft_id) && (last == nullptr || v.rank(*w) > v.rank(*last))) last = w;
   }
   if (last == nullptr) return {};
   const bool evens_out = v.votes_beside(*last) > v.votes_beside(*best) + 1 && v.all_voters_answer();
   if (!best->management && !evens_out) return {};
+  return {Kind::assign, last->raft_id, log::Role::standby};
+}
+
+MembershipStep surplus_leaves(const Situation& v) {
+  const WantedMember* last = nullptr;
+  for (const log::MemberInfo& m : v.members) {
+    const WantedMember* w = m.role == log::Role::voter && m.raft_id != v.leader ? v.wish(m.raft_id) : nullptr;
+    if (w != nullptr && v.is_surplus(*w) && (last == nullptr || v.rank(*w) > v.rank(*last))) last = w;
+  }
+  if (last == nullptr || !v.all_voters_answer()) return {};
   return {Kind::assign, last->raft_id, log::Role::standby};
 }
 
@@ -164,6 +201,7 @@ MembershipStep next_membership_step(const std::vector<log::MemberInfo>& members,
   if (MembershipStep s = voter_leaves(v); s.kind != Kind::none) return s;
   if (MembershipStep s = newcomer(v); s.kind != Kind::none) return s;
   if (MembershipStep s = voter_joins(v); s.kind != Kind::none) return s;
+  if (MembershipStep s = surplus_leaves(v); s.kind != Kind::none) return s;
   for (const log::MemberInfo& m : members) {
     if (m.role != log::Role::voter && m.raft_id != leader && v.wish(m.raft_id) == nullptr) {
       return {Kind::remove, m.raft_id, m.role};

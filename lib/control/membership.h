@@ -8,6 +8,9 @@
 // second voter only when a third is available: with two voters neither may be lost, and a first start that lost its
 // first data node with its files could not be repeated.
 //
+// While three or more zones have members that can vote, every zone gets fewer than half of the votes, even if that
+// leaves members without one. A zone gives up its surplus only while all voters answer.
+//
 // A node that was removed from its group always gives up its vote. If that leaves a management server and one data
 // node, the server votes alone, as it does in a cluster that began with one data node.
 //
@@ -35,6 +38,7 @@ struct WantedMember {
   bool missed = false;                 // its link has just broken: it keeps its role, but no step may count on its vote
   std::optional<std::size_t> place{};  // of a data node among the members of its node group
   bool retires = false;  // a data node that was removed from its group: its machine is about to be switched off
+  NodeId zone = 0;       // meta::Layout::zones_of_votes(); 0 = a zone of its own
   friend bool operator==(const WantedMember&, const WantedMember&) = default;
 };
 

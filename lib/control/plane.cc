@@ -10,7 +10,11 @@ namespace ndb::control {
 
 namespace {
 constexpr int kRoundsMax = 16;  // of draining and acting in one step
+
+void take_report(EpochClock& clock, Time now, const wire::EpochReport& report) {
+  report.round == 0 ? clock.on_application(now, report) : clock.on_report(report);
 }
+}  // namespace
 
 Plane::Plane(log::Store& store, Peers::Self self, std::uint64_t seed, std::uint32_t snapshot_entries, Owner& owner)
     : owner_(owner),
@@ -192,7 +196,7 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
     case wire::Type::epoch_report: {
       Reader r(m.body);
       wire::EpochReport e;
-      if (from_node && wire::decode(r, &e)) epochs_.on_report(e);
+      if (from_node && wire::decode(r, &e)) take_report(epochs_, now_, e);
       return true;
     }
     case wire::Type::drain_reports:
@@ -243,7 +247,7 @@ void Plane::tell_servers(wire::Type type, Bytes body) {
 
 void Plane::report(const wire::EpochReport& report) {
   if (member_.leading()) {
-    epochs_.on_report(report);
+    take_report(epochs_, now_, report);
     out_->wake_at(now_);
   } else if (const env::LinkId link = peers_.link_of_raft(member_.leader_raft_id())) {
     Writer body;

@@ -358,6 +358,7 @@ bool RowSource::has_locked(std::span<const Bytes> keys) const {
 Failure RowSource::start_scan() {
   piece_ = locked_ = granted_ = 0;
   if (locks() && locking_.reads_all) options_.parallel = std::max(options_.parallel, kBatchesAhead);
+  options_.allows_moved_rows = true;
   const bool is_repeatable = x_.locks_ranges() && !reads_newest();
   const Result<client::ScanOptions> rest = skip_shadowed_prefix(is_repeatable);
   if (!rest) return rest.failure();

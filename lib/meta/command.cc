@@ -72,11 +72,13 @@ void put(Writer& w, const NodeInSync& x) {
   w.u16(x.node);
   w.u32(x.incarnation);
   w.u64(x.group_view);
+  if (x.flushed != 0) w.u64(x.flushed);
 }
 void take(Reader& r, NodeInSync* x) {
   x->node = r.u16();
   x->incarnation = r.u32();
   x->group_view = r.u64();
+  if (r.left() != 0 && (x->flushed = r.u64()) == 0) r.fail();
 }
 
 void put(Writer& w, const NodeDown& x) {

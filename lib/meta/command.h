@@ -55,8 +55,9 @@ struct StartCluster {
 struct NodeInSync {
   NodeId node = 0;
   std::uint32_t incarnation = 0;
-  View group_view = 0;
-};  // Group::content_view() that it was filled under
+  View group_view = 0;  // Group::content_view() that it was filled under
+  Epoch flushed = 0;    // its files restore the durable epoch, unless that is later than this one; 0 = no condition
+};
 // The failure detector's verdict, or a node's notice that it stops. Refused (would_lose_group) when the node is the
 // last in-sync member of a group that holds more than copies, unless `forced`. If a reorganisation before its commit
 // point was copying to a group that loses its last member with this entry, the entry rolls it back. `leader_number`:

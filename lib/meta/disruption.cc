@@ -96,7 +96,8 @@ std::optional<Disruption> disruption_by(const Command& command, const Catalog& c
   const CommandBody& body = command.body;
   const bool is_of_group = is_command_of<NodeDown, NodeInSync, ChangeMembers, DropGroup>(body);
   const bool is_of_tables =
-      is_command_of<AdvanceReorg, AbortReorg, AdvanceAlteration, AlterTable, RedefineTable, ChangeTable>(body);
+      is_command_of<StartReorg, AdvanceReorg, AbortReorg, AdvanceAlteration, AlterTable, RedefineTable, ChangeTable>(
+          body);
   if (!is_of_group && !is_of_tables) return std::nullopt;
   Catalog after = catalog;
   const CommandResult result = apply(&after, catalog.version + 1, command);

@@ -66,11 +66,13 @@ inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;   // below it, they o
 inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;   // a reorganisation spreads tables over workers, too
 inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;   // of fully replicated tables, behind an alteration
 
-inline constexpr std::uint8_t kLevelWithLockOrder = 11;   // a request waits in the order of its operations
-inline constexpr std::uint8_t kLevelWithUnlock = 11;      // wire::kUnlock
-inline constexpr std::uint8_t kLevelWithLateCopies = 11;  // when memory is short, they follow the moves
-inline constexpr std::uint8_t kLevelWithStopWords = 11;   // a full-text index has its own list
-inline constexpr std::uint8_t kLevelWithEarlyLocks = 11;  // on a table that the owner is about to create and fill
+inline constexpr std::uint8_t kLevelWithLockOrder = 11;    // a request waits in the order of its operations
+inline constexpr std::uint8_t kLevelWithQuickEpochs = 11;  // the ids of their entries are not remembered
+inline constexpr std::uint8_t kLevelWithFlushedJoin = 11;  // NodeInSync::flushed
+inline constexpr std::uint8_t kLevelWithUnlock = 11;       // wire::kUnlock
+inline constexpr std::uint8_t kLevelWithLateCopies = 11;   // when memory is short, they follow the moves
+inline constexpr std::uint8_t kLevelWithStopWords = 11;    // a full-text index has its own list
+inline constexpr std::uint8_t kLevelWithEarlyLocks = 11;   // on a table that the owner is about to create and fill
 
 inline constexpr std::uint8_t kNewestLevel = 11;
 

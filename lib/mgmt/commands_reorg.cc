@@ -140,6 +140,7 @@ Plan count(const meta::Catalog& c, const std::vector<TableId>& moving, const met
 std::vector<GroupId> new_copies(const meta::Catalog& c, const meta::Table& t, const meta::StartReorg& x) {
   if (meta::rules::postpones_copies(c, x)) return {};
   std::vector<GroupId> groups = lacking_copies(c, t, x.drain);
+  if (meta::rules::saves_memory(c, x)) std::erase(groups, meta::rules::uncopied_home(c, t));
   for (const TableId copy : t.copies) {
     if (x.spread == meta::Spread::only_groups) std::erase(groups, c.home({copy, 0}));
   }
@@ -203,6 +204,18 @@ bool groups_can_come_first(const meta::Catalog& c, meta::StartReorg x) {
   if (c.feature_level < meta::kLevelWithWorkerSpread || !x.drain.empty()) return false;
   x.spread = meta::Spread::only_groups;
   return !tables_to_plan(c, x)->empty();
+}
+
+// Small copies will fit once the nodes have compacted what the moves have freed.
+bool has_large_copies_at_home(const Context& context, const meta::StartReorg& x, Gather& g) {
+  constexpr std::uint64_t kLargeShare = 8;
+  std::uint64_t bytes = 0;
+  for (const TableId id : tables_to_copy(*context.seen, x)) {
+    if (!x.drain.empty() || meta::rules::uncopied_home(*context.seen, *context.seen->table(id)) == kNoGroup) continue;
+    for (const auto& [place, replica] : g.tables[id]) bytes += replica.role == "primary" ? replica.bytes : 0;
+  }
+  return std::ranges::any_of(last_reports(context),
+                             [&](const auto& r) { return bytes > r.second->memory_total / kLargeShare; });
 }
 
 // An older log cannot queue the copies of a table behind an alteration, and would take them for done.
@@ -269,7 +282,8 @@ void finish_start_reorg(Context& context, Session& s, Waiting& w) {
   const bool dry_run = r.number("dry_run") != 0;
   std::string bulk;
   Failure f = check_plan(context, *w.gather, dry_run, &x, &bulk);
-  if (f.error == Error::not_enough_memory && groups_can_come_first(*context.seen, x)) {
+  if (f.error == Error::not_enough_memory &&
+      (groups_can_come_first(*context.seen, x) || has_large_copies_at_home(context, x, *w.gather))) {
     x.spread = meta::Spread::only_groups;
     f = check_plan(context, *w.gather, dry_run, &x, &bulk);
   }

@@ -233,6 +233,7 @@ Seen what_is_seen(const Context& context) {
       seen.silence[id] = context.now - report->received;
       const Monitor::Node* told = context.monitor.node(id);
       const bool present = told != nullptr && told->total.incarnation == report->last.incarnation;
+      if (present && told->total.has_disk != 0) seen.disk_free[id] = told->total.disk_free;
       if (present && told->lately.seconds != 0) seen.loads[id] = told->load(context.now);
       seen.longest_steps[id] = {report->last.longest_step_us, report->last.longest_step};
     }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "meta/backup_order.h"
+#include "meta/layout.h"
 
 namespace ndb::mgmt {
 
@@ -150,6 +151,9 @@ void cluster_metrics(MetricsPage& page, const MetricsInput& in) {
   for (const auto& [id, group] : c.groups) page.add({{"group", std::to_string(id)}}, group.members.size());
   page.begin(Metric::group_members_serving);
   for (const auto& [id, n] : serving) page.add({{"group", std::to_string(id)}}, n);
+  page.begin(Metric::single_point);
+  for (const meta::SinglePoint& point : meta::Layout::of(c).single_points(in.seen.voters))
+    page.add({{"place", point.place}, {"avoidable", point.is_avoidable ? "true" : "false"}}, 1);
 }
 
 // The reports of the data nodes, by id.
@@ -202,6 +206,10 @@ void state_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<
   gauge(Metric::node_rows, [](const auto& h) { return h.rows; });
   gauge(Metric::node_memory, [](const auto& h) { return h.memory_used; });
   gauge(Metric::node_memory_limit, [](const auto& h) { return h.memory_total; });
+  page.begin(Metric::node_disk_free);
+  for (const DataNode& n : nodes) {
+    if (n.statistics != nullptr && n.statistics->has_disk != 0) page.add({{"node", n.id}}, n.statistics->disk_free);
+  }
 }
 
 void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<DataNode>& nodes) {

@@ -5,6 +5,8 @@
 #include <set>
 
 #include "base/text.h"
+#include "meta/apply/apply_rules.h"
+#include "meta/layout.h"
 #include "meta/members.h"
 #include "mgmt/disk_plans.h"
 #include "text/json.h"
@@ -133,6 +135,7 @@ void write_link(Json& j, NodeId id, const Seen& seen) {
   if (const auto silent = seen.silent.find(id); silent != seen.silent.end())
     j.member("silent_s", static_cast<std::uint64_t>(silent->second / kSecond));
   if (const auto raft = seen.raft_ids.find(id); raft != seen.raft_ids.end()) j.member("member_id", hex(raft->second));
+  if (const auto free = seen.disk_free.find(id); free != seen.disk_free.end()) j.member("disk_free", free->second);
   if (seen.too_old.contains(id)) j.member("too_old", true);
 }
 
@@ -150,6 +153,7 @@ void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen
   auto address = seen.addresses.find(n.id);
   auto report = seen.reports.find(n.id);
   j.object().member("id", n.id).member("type", type_word(n.type)).member("host", n.host);
+  if (const std::uint32_t zone = location_domain(c, n.id)) j.member("zone", zone);
   j.member("state", data ? state_word(n.state) : "");
   j.member("connected", connected != seen.connected.end() && connected->second);
   j.member("stopping", seen.stopping.count(n.id) != 0).member("restarting", seen.restarting.count(n.id) != 0);
@@ -246,6 +250,7 @@ std::map<GroupId, std::string> first_missing_copies(const meta::Catalog& c) {
     if (!outline.fully_replicated || c.table(id)->copies.size() == c.groups.size()) continue;
     std::vector<GroupId> groups = groups_for_copies(c, *c.table(id), {});
     for (const TableId copy : c.table(id)->copies) std::erase(groups, c.home({copy, 0}));
+    if (!c.table(id)->copies.empty()) std::erase(groups, meta::rules::uncopied_home(c, *c.table(id)));
     for (const GroupId group : groups) names.try_emplace(group, c.table(id)->name);
   }
   return names;

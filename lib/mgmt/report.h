@@ -61,7 +61,8 @@ struct Seen {
   struct Load {
     std::uint64_t reads_per_s = 0, writes_per_s = 0, read_p99_us = 0, transaction_p99_us = 0;
   };
-  std::map<NodeId, Load> loads;  // of the last second
+  std::map<NodeId, std::uint64_t> disk_free;  // bytes
+  std::map<NodeId, Load> loads;               // of the last second
   std::vector<wire::ClientInfo> sql_servers;
   std::vector<wire::ServerNote> server_notes;
   std::string page;  // the URL of the answering server's status page

@@ -19,6 +19,13 @@ std::optional<std::uint64_t> RowPasses::rows(const meta::Job& job) const {
   return {};
 }
 
+void RowPasses::watch_jobs(Time now, const meta::Catalog& c, control::Drains& drains) const {
+  if (passes_.empty() && tallies_.empty()) return;
+  for (const auto& [id, job] : c.jobs) {
+    if (const auto passed = rows(job)) drains.watch_job(now, job, *passed);
+  }
+}
+
 bool RowPasses::on_event(Time now, const env::Event& event, env::Outbox& out) {
   env::Event e = event;
   bool current = false;

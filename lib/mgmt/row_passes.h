@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "control/drains.h"
 #include "control/member.h"
 #include "mgmt/pass_tally.h"
 #include "mgmt/server_pass.h"
@@ -16,6 +17,7 @@ class RowPasses {
   explicit RowPasses(std::uint64_t seed) : prng_(seed) {}
   bool on_event(Time now, const env::Event& event, env::Outbox& out);  // false: it is not for the client
   void step(Time now, control::Member& member, bool in_charge, std::uint64_t p99_us, env::Outbox& out);
+  void watch_jobs(Time now, const meta::Catalog& c, control::Drains& drains) const;
   void on_report(Bytes body);
   std::optional<std::uint64_t> rows(const meta::Job& job) const;  // of its present pass, if it has one
 

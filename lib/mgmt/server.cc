@@ -123,6 +123,7 @@ void Server::act() {
   monitor_.step(now_, context_.now_s(), *seen_, plane_.driver(), *out_);
   const std::uint64_t p99_us = monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us;
   if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
+  if (plane_.started() && runs_passes()) passes_.watch_jobs(now_, *member_.catalog(), plane_.drains());
   surveys_.step(context_);
   sessions_.check_waiting();
   claims_.step(now_, plane_, *out_);

@@ -74,11 +74,17 @@ void Node::give_up_files() {
   }
 }
 
-// A node that was given up restarts when its disk answers again. Its process could not close the files before, and as
+// The leader gives the node up if its group can do without it. Null: the disk gives no reason.
+const char* Node::reason_to_leave() const {
+  if (disk_watch_.disk_timed_out()) return wire::kDiskTimedOut;
+  return workers_.any([](const Status& s) { return s.redo_runs_out; }) ? wire::kRedoRunsOut : nullptr;
+}
+
+// A node that was given up restarts when its disk works again. Its process could not close the files before, and as
 // long as it runs, operators see why it is down.
 bool Node::awaits_disk() const {
   const meta::Node* self = context_.self();
-  return stop_status_ == kExitRestart && disk_watch_.disk_timed_out() && self != nullptr &&
+  return stop_status_ == kExitRestart && reason_to_leave() != nullptr && self != nullptr &&
          self->state == meta::NodeState::down;
 }
 

@@ -29,16 +29,29 @@ void EpochOrders::pass_on() {
 void EpochOrders::report_if_done(Epoch present) {
   if (!open_ || held_) return;
   const bool ready = context_.workers.every([&](const Status& s) { return s.epoch_done == number_; });
-  if (!ready && context_.workers.filled_epoch() <= order_.epoch) return;
+  if (!ready && (!context_.in_sync() || context_.workers.filled_epoch() <= order_.epoch)) return;
   open_ = false;
   wire::EpochReport r;
   r.node = context_.options.node;
   r.incarnation = context_.incarnation;
   r.round = order_.round;
   r.now = present;
-  r.filled = context_.workers.filled_epoch();
+  r.filled = context_.in_sync() ? context_.workers.filled_epoch() : 0;  // a joining node sits out instead
   r.step = order_.step;
+  r.is_visible = ready && context_.workers.every([](const Status& s) { return s.epoch_is_visible; });
   context_.plane.report(r);
+}
+
+void EpochOrders::apply() {
+  if (context_.now < next_application_) return;
+  next_application_ = limits::next_beat(context_.now);
+  context_.plane.report(wire::EpochReport{context_.options.node, context_.incarnation});
+}
+
+Epoch EpochOrders::flushed() const {
+  Epoch lowest = UINT64_MAX;
+  for (const WorkerProxy& w : context_.workers) lowest = std::min(lowest, w.status.flushed);
+  return lowest;
 }
 
 }  // namespace ndb::node

@@ -171,27 +171,36 @@ void Node::join() {
     return;
   }
   if (start_ != StartStage::joined || self == nullptr || self->incarnation != context_.incarnation) return;
-  if (self->state != NodeState::joining || !sync_request_.none()) return;
+  if (self->state == NodeState::joining) ask_for_sync(*self);
+}
+
+void Node::ask_for_sync(const meta::Node& self) {
+  const meta::Catalog& catalog = *context_.catalog;
   // Beside a disk that does not answer, it would hold up the epochs at once.
-  if (disk_watch_.disk_is_late() || workers_.any([](const Status& s) { return s.flush_awaited != 0; })) return;
-  View group_view = 0;
-  if (self->group != kNoGroup) {
-    const meta::Group* g = context_.catalog->group(self->group);
+  if (disk_watch_.disk_is_late() || reason_to_leave() != nullptr) return;
+  if (!epoch_orders_.is_applicant() && workers_.any([](const Status& s) { return s.flush_awaited != 0; })) return;
+  meta::NodeInSync wish{options_.node, context_.incarnation};
+  if (self.group != kNoGroup) {
+    const meta::Group* g = catalog.group(self.group);
     if (g == nullptr || context_.out_of_reach() != 0) return;
-    group_view = g->content_view();
-    // By this same catalog: another group view would require other replicas to be filled.
-    for (const WorkerProxy& w : workers_) {
-      if (!w.status.filled || w.status.version != context_.catalog->version) return;
+    wish.group_view = g->content_view();
+    // By this same view: another one may require other replicas to be filled.
+    const Version needed = std::max(last_change_, catalog.view);
+    if (!workers_.every([&](const Status& s) { return s.filled && s.version >= needed; })) return;
+    const bool stores_rows = !options_.disks.empty() && holds_fragments(catalog, self.group);
+    if (stores_rows && catalog.feature_level >= meta::kLevelWithFlushedJoin) {
+      epoch_orders_.apply();
+      wish.flushed = epoch_orders_.flushed();
+      if (wish.flushed == 0) return;
     }
-  } else if (!context_.catalog->started || !workers_.recovered()) {
+  } else if (!catalog.started || !workers_.recovered()) {
     return;  // the first start of the cluster will admit it; a group must not take it while it reads old files
   }
-  meta::Command c;
-  c.body = meta::NodeInSync{options_.node, context_.incarnation, group_view};
-  if (!plane_.drains().admit(context_.now, c)) return;
+  if (!sync_request_.none()) return;
+  const meta::NodeInSync drained{wish.node, wish.incarnation, wish.group_view};  // one drain for all epochs
+  if (!plane_.drains().admit(context_.now, {{}, 0, drained})) return;
   sync_request_ = member_.draw_request_id();
-  c.request = sync_request_;
-  member_.propose(context_.now, std::move(c), context_.now + kSecond);
+  member_.propose(context_.now, {sync_request_, 0, wish}, context_.now + kSecond);
 }
 
 // StartFailureTimeout, from the moment the node may start.
@@ -215,17 +224,23 @@ void Node::extend_lease(Time until) {
   workers_.tell_all({.kind = Directive::Kind::lease, .a = static_cast<std::uint64_t>(serve_until_)});
 }
 
-void Node::heartbeat() {
-  const View open = context_.oldest_open();
-  const Version shown = context_.version();
+Epoch Node::durable_wanted() const {
   Epoch wanted = 0;
   for (const WorkerProxy& w : workers_) wanted = std::max(wanted, w.status.durable_wanted);
   if (stop_ == Stop::flushing) wanted = std::max(wanted, stop_epoch_);
-  if (disk_watch_.epoch_is_late()) wanted = std::max(wanted, context_.catalog->durable_epoch + 1);
+  const bool joins_with_next = epoch_orders_.is_applicant() && !in_sync() && epoch_orders_.flushed() == 0;
+  if (disk_watch_.epoch_is_late() || joins_with_next) wanted = std::max(wanted, context_.catalog->durable_epoch + 1);
+  return wanted;
+}
+
+void Node::heartbeat() {
+  const View open = context_.oldest_open();
+  const Version shown = context_.version();
+  const Epoch wanted = durable_wanted();
   const bool waits = wanted > told_wanted_ && wanted > context_.catalog->durable_epoch;
   std::vector<TableId> indexing = workers_.indexing();
-  const bool news = start_ == StartStage::joined &&
-                    (told_version_ != shown || told_open_ != open || waits || told_indexing_ != indexing);
+  const bool news = start_ == StartStage::joined && (told_version_ < std::min(shown, last_change_) ||
+                                                     told_open_ != open || waits || told_indexing_ != indexing);
   told_wanted_ = wanted;
   if (context_.now < next_heartbeat_ && !news) return;
   next_heartbeat_ = limits::next_beat(context_.now);
@@ -273,7 +288,7 @@ void Node::heartbeat() {
   if (in_sync()) h.doing = trouble();
   if (in_sync() && h.doing.empty() && peer_watch_.missed() != 0)
     h.doing = fmt::format("it does not hear node {}; check the network between them", peer_watch_.missed());
-  if (disk_watch_.disk_timed_out()) h.doing = wire::kDiskTimedOut;
+  if (const char* reason = reason_to_leave()) h.doing = reason;
   if (member_.leading()) {
     progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;

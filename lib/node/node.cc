@@ -299,13 +299,19 @@ void Node::follow_servers() {
   stop_status_ = kExitRestartInitial | (start_wanted_ ? 0 : kExitThenWait);
 }
 
+void Node::on_applied(const control::Member::Applied& entry) {
+  if (!std::holds_alternative<meta::EpochDurable>(entry.command.body)) last_change_ = entry.catalog->version;
+}
+
 void Node::on_own_drains(const wire::DrainOrders& orders) {
   drain_desk_.on_orders(options_.node, orders);
   context_.out->wake_at(context_.now);
 }
 
 void Node::on_epoch_order(const wire::EpochOrder& o) {
-  if (!in_sync() || !epoch_orders_.is_news(o)) return;
+  const bool is_member = start_ == StartStage::joined && stop_ != Stop::gone && workers_.recovered();
+  const bool joins = is_member && context_.self()->state == meta::NodeState::joining;
+  if ((!in_sync() && !joins) || !epoch_orders_.is_news(o)) return;
   if (stop_whole_ && lease_returned_) return;  // the others may have left already, and would lack this epoch
   if (o.epoch >= epoch_) raise_epoch(o.epoch + 1);
   epoch_orders_.begin(o);

@@ -4,9 +4,9 @@
 //   frame in -> messages to worker kControl: here
 //            -> messages to worker w: its reorg::Mover, else txn::Worker
 //
-// A start: learn the log's leader -> ask for admission (NodeJoins) -> fill the replicas from their primaries -> ask
-// to be in sync (NodeInSync) -> serve -> leave (NodeDown). A node that finds itself declared dead ends with
-// kExitRestart: its rows are stale, and it has to come back as a node restart.
+// A start: learn the log's leader -> ask for admission (NodeJoins) -> fill the replicas from their primaries -> flush
+// an epoch -> ask to be in sync (NodeInSync) -> serve -> leave (NodeDown). A node that finds itself declared dead ends
+// with kExitRestart: its rows are stale, and it has to come back as a node restart.
 #pragma once
 #include <map>
 #include <memory>
@@ -77,6 +77,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   // --- what the control plane tells
   void on_peer_change(const control::Peers::Change& c) override;
   void on_catalog(std::shared_ptr<const meta::Catalog> catalog) override;
+  void on_applied(const control::Member::Applied& entry) override;
   void on_result(const control::Member::Finished& f) override;
   void on_epoch(Epoch present) override { raise_epoch(present); }
   void on_own_drains(const wire::DrainOrders& orders) override;
@@ -92,6 +93,9 @@ class Node : public env::Machine, private control::Plane::Owner {
   void give_up_files();
   bool awaits_disk() const;
   void join();
+  void ask_for_sync(const meta::Node& self);
+  Epoch durable_wanted() const;
+  const char* reason_to_leave() const;
   void check_own_state();
   void follow_servers();
   void on_order(const wire::Message& m, env::LinkId link);
@@ -138,6 +142,7 @@ class Node : public env::Machine, private control::Plane::Owner {
 
   Time next_heartbeat_ = 0;
   Version told_version_ = 0;
+  Version last_change_ = 0;  // the last entry that did more than to end an epoch
   View told_open_ = 0;
   Epoch told_wanted_ = 0;
   std::vector<TableId> told_indexing_;

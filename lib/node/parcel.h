@@ -86,6 +86,7 @@ struct Status {
   Epoch durable_wanted = 0;
   Epoch filled_epoch = 0;
   Epoch restored = 0;
+  Epoch flushed = 0;  // joining: as in meta::NodeInSync
   std::uint64_t epoch_done = 0;
   std::uint64_t flush_awaited = 0;     // the tag of the oldest one
   std::uint64_t data_files_stall = 0;  // txn::DiskData::stall()
@@ -97,13 +98,15 @@ struct Status {
   std::vector<wire::DrainReport> drains;
   std::vector<wire::DrainNote> drain_notes;
   bool filled = false;
-  bool quiet = false;  // it takes nothing new, and nothing is open
+  bool epoch_is_visible = false;  // wire::EpochReport::is_visible
+  bool quiet = false;             // it takes nothing new, and nothing is open
   bool recovered = false;
   bool damaged = false;
   bool tail_doubted = false;  // damaged, but only if no other member is in sync
   bool disk_failed = false;
   bool data_files_failed = false;
   bool disk_full = false;
+  bool redo_runs_out = false;  // ... and writers will soon have to wait
   bool owes_checkpoint = false;
   bool out_of_memory = false;
   friend bool operator==(const Status&, const Status&) = default;

@@ -101,6 +101,10 @@ void Reports::send_statistics() {
   s.node_links = peers_.links(wire::PeerKind::data).size();
   s.client_links = peers_.links(wire::PeerKind::api).size();
   s.management_links = servers.size();
+  if (context_.options.free_disk) {
+    s.disk_free = context_.options.free_disk();
+    s.has_disk = s.disk_free != UINT64_MAX ? 1 : 0;
+  }
   s.relayed_messages = context_.workers.relayed();
   for (const WorkerProxy& w : context_.workers) {
     const txn::WorkerCounters& c = w.details.counters;

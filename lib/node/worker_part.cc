@@ -112,12 +112,7 @@ void WorkerPart::obey(const Directive& w) {
       worker_.set_before_images(w.a != 0);
       break;
     case Kind::epoch_step:
-      epoch_step_ = static_cast<wire::EpochStep>(w.a);
-      epoch_closing_ = w.b;
-      epoch_time_ms_ = w.time_ms;
-      epoch_number_ = w.number;
-      epoch_step_begun_ = false;
-      break;
+      return epoch_steps_.begin(w.number, static_cast<wire::EpochStep>(w.a), w.b, w.time_ms);
     case Kind::no_new:
       stopping_ = w.a != 0;
       worker_.set_stopping(stopping_);
@@ -157,9 +152,6 @@ void WorkerPart::run() {
     worker_.surveyor().note_busy_step();
   }
   if (!deferred_ && now_ >= worker_.wake()) worker_.on_time();
-  if (epoch_step_ == wire::EpochStep::make_visible && worker_.roles_settled() &&
-      !std::exchange(epoch_step_begun_, true))
-    worker_.replication().mark_epoch();
   if (!deferred_) mover_.pump(now_);
   if (!deferred_) passes_.pump(now_);
   worker_.end();
@@ -167,7 +159,7 @@ void WorkerPart::run() {
   epoch_ = std::max(epoch_, worker_.epoch());  // a keeper's round may have ended it
   if (!worker_.roles_settled()) return;
   if (!deferred_) disk_progress();
-  epoch_progress();
+  if (epoch_steps_.is_open()) epoch_progress();
 }
 
 // Handles the messages of worker and mover to themselves until none is left. The others are for other workers.
@@ -208,30 +200,14 @@ void WorkerPart::disk_progress() {
     return;
   }
   if (joining_) worker_.persistence().probe_disk();
-  const bool idle = epoch_number_ != epoch_done_ && epoch_step_ == wire::EpochStep::flush;
-  worker_.persistence().checkpoint_step((state_ & kInSync) != 0 && !idle);
+  worker_.persistence().checkpoint_step((state_ & kInSync) != 0 && !epoch_steps_.flushes());
 }
 
 void WorkerPart::epoch_progress() {
-  if (epoch_number_ == epoch_done_) return;
-  bool ready = false;
-  switch (epoch_step_) {
-    case wire::EpochStep::enter:
-      ready =
-          worker_.persistence().filled_epoch() <= epoch_closing_ && worker_.coordinator().decided_upto(epoch_closing_);
-      break;
-    case wire::EpochStep::make_visible:
-      ready = worker_.replication().marks_visible();
-      break;
-    case wire::EpochStep::flush:
-      if (!epoch_step_begun_) {
-        epoch_step_begun_ = true;
-        worker_.persistence().flush_epoch(epoch_closing_, epoch_time_ms_);
-      }
-      ready = worker_.persistence().flushed_epoch() >= epoch_closing_;
-      break;
-  }
-  if (ready) epoch_done_ = epoch_number_;
+  epoch_steps_.advance(joining_);
+  if (self_.empty()) return;
+  run_loopback();
+  epoch_ = std::max(epoch_, worker_.epoch());
 }
 
 Time WorkerPart::wake() const {
@@ -254,13 +230,16 @@ Time WorkerPart::wake() const {
   s->filled_epoch = worker_.persistence().filled_epoch();
   s->recovered = worker_.persistence().recovered();
   s->restored = s->recovered ? worker_.persistence().restored() : 0;
-  s->epoch_done = epoch_done_;
+  s->epoch_done = epoch_steps_.done();
+  s->epoch_is_visible = epoch_steps_.is_visible();
   s->fetched_rows = worker_.counters().fetched_rows;
   s->filled = joining_ && s->recovered && worker_.filled();
   if (const Epoch lacked = worker_.persistence().covers_after(); s->filled && lacked > catalog_->durable_epoch) {
     s->durable_wanted = std::max(s->durable_wanted, lacked);
     s->filled = false;
   }
+  s->flushed =
+      s->filled && worker_.persistence().restores(catalog_->durable_epoch) ? worker_.persistence().flushed_epoch() : 0;
   s->quiet = stopping_ && worker_.quiet();  // otherwise each write would change the status and wake the node
   s->damaged = worker_.persistence().files_damaged();
   s->tail_doubted = worker_.persistence().tail_doubted();
@@ -269,6 +248,7 @@ Time WorkerPart::wake() const {
   s->data_files_failed = worker_.disk_data().failed();
   s->data_files_stall = worker_.disk_data().in_use() ? worker_.disk_data().stall() : 0;
   s->disk_full = worker_.persistence().disk_full();
+  s->redo_runs_out = worker_.persistence().redo_runs_out();
   s->owes_checkpoint = worker_.persistence().owes_checkpoint();
   s->out_of_memory = worker_.out_of_memory();
   if (!worker_.drains().is_idle() || !s->drains.empty()) {

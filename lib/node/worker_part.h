@@ -9,6 +9,7 @@
 #include <string>
 
 #include "node/client_leases.h"
+#include "node/epoch_steps.h"
 #include "node/fragment_passes.h"
 #include "node/parcel.h"
 #include "node/routes.h"
@@ -132,11 +133,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   std::uint64_t state_ = 0;  // the node's view of itself
   bool stopping_ = false;
   bool joining_ = false;  // it fills replicas
-  wire::EpochStep epoch_step_ = wire::EpochStep::enter;
-  Epoch epoch_closing_ = 0;
-  std::uint64_t epoch_time_ms_ = 0;
-  std::uint64_t epoch_number_ = 0, epoch_done_ = 0;
-  bool epoch_step_begun_ = false;
+  EpochSteps epoch_steps_{worker_};
   Version settled_version_ = 0;
   std::uint64_t reports_ = 0, reports_told_ = 0;
   std::map<TableId, std::uint64_t> reported_;  // tables that were asked about, and for which report last

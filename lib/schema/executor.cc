@@ -72,10 +72,14 @@ Result<Redefined> Executor::submit(const meta::Table& old, const meta::TableChan
   return failure ? Result<Redefined>(failure) : done;
 }
 
+Result<Redefined> Executor::commit(const meta::Table& old, const meta::TableChange& change, Until until) {
+  if (Failure f = until == Until::planned ? Failure{} : update_counter(old, change)) return f;
+  return submit(old, change, until);
+}
+
 Result<Redefined> Executor::change(const meta::Table& old, const meta::TableChange& change, Until until) {
   const Version before = cluster_.catalog()->version;
-  if (Failure f = until == Until::planned ? Failure{} : update_counter(old, change)) return f;
-  Result<Redefined> done = submit(old, change, until);
+  Result<Redefined> done = commit(old, change, until);
   if (!done || until != Until::ended) return done;
   if (Failure f = await_indexes(change.table.name)) return f;
   if (Failure f = await_columns(change.table.name, before)) return f;

@@ -27,6 +27,8 @@ class Executor {
   Failure in_turn(const std::function<Result<Version>()>& request);  // repeats it while the table is busy
   // With Until::ended, it also waits for new indexes, and for columns on their way between memory and disk.
   Result<client::Schema::Redefined> change(const meta::Table& old, const meta::TableChange& change, Until until);
+  // The same without these waits.
+  Result<client::Schema::Redefined> commit(const meta::Table& old, const meta::TableChange& change, Until until);
   Failure rename(const meta::RenameTables& renames);
 
   Failure await_indexes(const std::string& table);

@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint16_t kManagementPort = 1186;
 constexpr std::uint16_t kDataPort = 2202;
 constexpr NodeId kFirstManagement = 145;
-constexpr std::uint32_t kDurableRounds = 3;  // what a node in sync holds is on its disk after so many durable epochs
+constexpr std::uint32_t kDurableRounds = 3;  // a node in sync has its vote back after so many durable epochs
 constexpr Time kAngel = 100 * kMillisecond;  // until a process that wants to be restarted is
 std::string host(const char* kind, std::size_t i) { return fmt::format("{}{}", kind, i); }
 }  // namespace
@@ -48,11 +48,17 @@ std::string Cluster::config_text() const {
   if (std::string_view(settings_.parameters).find("HeartbeatIntervalDbDb") == std::string_view::npos)
     s += fmt::format("HeartbeatIntervalDbDb={}\n", limits::kLease / 4 / kMillisecond);  // faults soon have effects
   s += settings_.parameters;
+  const auto zone_of = [&](ProcessId p) {
+    return settings_.zones.empty() ? ""
+                                   : fmt::format("LocationDomainId={}\n", settings_.zones[p % settings_.zones.size()]);
+  };
   for (std::uint32_t i = 0; i < settings_.management; i++) {
     s += fmt::format("[ndb_mgmd]\nNodeId={}\nHostName={}\n", kFirstManagement + i, host("m", i + 1));
+    s += zone_of(i);
   }
   for (std::uint32_t i = 0; i < data_nodes(); i++) {
     s += fmt::format("[ndbd]\nNodeId={}\nHostName={}\nServerPort={}\n", i + 1, host("n", i + 1), kDataPort);
+    s += zone_of(settings_.management + i);
     if (i >= settings_.groups * settings_.replicas) s += "NodeGroup=65536\n";
   }
   return s + "[mysqld]\n[mysqld]\n";
@@ -288,13 +294,7 @@ void Cluster::look_for_restarts(const meta::Catalog& c) {
       Process& p = processes_[data_[id - 1u]];
       if (!serves(id)) continue;
       if (p.incomplete != 0) p.incomplete--;
-      p.durable_rounds++;
     }
-  }
-  for (NodeId id = 1; id <= data_nodes() && c.version >= checks_.newest();
-       id++) {  // one that joins a group fetches rows
-    const meta::Node* n = c.node(id);
-    if (n != nullptr && n->state != meta::NodeState::in_sync) processes_[data_[id - 1u]].durable_rounds = 0;
   }
   for (const auto& [id, g] : c.groups) {
     if (g.restarted <= restart_seen_) continue;
@@ -306,7 +306,6 @@ void Cluster::look_for_restarts(const meta::Catalog& c) {
 }
 
 void Cluster::lost(ProcessId p, bool power) {
-  processes_[p].durable_rounds = 0;
   processes_[p].disk->crashed();
   if (processes_[p].rows) processes_[p].rows->crashed(power);
   for (const auto& b : processes_[p].backups) b->drop();
@@ -446,8 +445,7 @@ bool Cluster::lose_files(NodeId id) {
     if (other != id && processes_[data_[other - 1u]].incomplete != 0) return false;
   }
   bool safe = false;
-  for (NodeId other : staying_members(*c, *g, id))
-    safe = safe || (serves(other) && processes_[data_[other - 1u]].durable_rounds >= kDurableRounds);
+  for (NodeId other : staying_members(*c, *g, id)) safe = safe || serves(other);
   const ProcessId p = data_[id - 1u];
   safe = safe && c->version >= checks_.newest();  // else the other member may not know that it was declared dead
   if (!safe || !log_survives_loss(id)) return false;

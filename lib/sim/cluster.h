@@ -50,6 +50,7 @@ struct ClusterSettings {
   double read_faults = 0;                // the chance that a read of a data file fails, or returns wrong bytes
   std::uint32_t client_interval_ms = 0;  // HeartbeatIntervalDbApi; 0 = the default
   const char* parameters = "";           // further lines of [ndbd default]
+  std::vector<std::uint32_t> zones{};    // LocationDomainId by process: the management servers, then the data nodes
   std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
   bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
   static ClusterSettings draw(Prng& prng);
@@ -92,7 +93,7 @@ class Cluster {
   // The same for checks that know about durability: with disks, groups and whole clusters may lose all their members.
   NemesisOptions ruthless_options();
   // Kills a data node and removes its files; its next start is an initial one. Only when another member of its group
-  // surely has the rows on its disk: otherwise false, and nothing happens.
+  // is in sync: otherwise false, and nothing happens.
   bool lose_files(NodeId id);
   // The same, and it comes back with so many workers.
   bool change_workers(NodeId id, std::uint8_t workers);
@@ -104,6 +105,7 @@ class Cluster {
   // Lets these disks of a process hang, and the others answer. Bit w stands for that of worker w.
   static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
   void hang_disks(ProcessId p, std::uint32_t disks);
+  void fill_disks(NodeId id, bool full) { processes_[data_[id - 1u]].rows->set_full(full); }
   MemoryDataFiles& data_files(NodeId id, WorkerId w) { return processes_[data_[id - 1u]].rows->data_files(w); }
   bool log_survives_loss(NodeId id);
   std::uint64_t restarts() const { return restarts_; }      // of the whole cluster from its disks
@@ -134,8 +136,7 @@ class Cluster {
     std::unique_ptr<RowDisks> rows;                       // of a data node that is not diskless
     std::vector<std::unique_ptr<MemoryBackups>> backups;  // of a data node's workers, also of former ones
     std::uint8_t workers = 0;
-    std::uint32_t incomplete = 0;      // its files were lost, and the rows fetched since are not durable yet
-    std::uint32_t durable_rounds = 0;  // epochs that became durable while it served: its fetched rows are on its disk
+    std::uint32_t incomplete = 0;  // its files were lost, and the metadata log may still miss its vote
     std::uint64_t raft_id = 0;
     const meta::Catalog* seen = nullptr;
     std::shared_ptr<const meta::Catalog> keep;  // so that `seen` is not used for another one

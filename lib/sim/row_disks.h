@@ -40,14 +40,14 @@ class RowDisks {
     Prng prng(seed_ ^ 0x66756c6c);
     if (!prng.chance(0.25)) return;
     const auto from = static_cast<Time>(prng.below(10 * kSecond)), lasts = static_cast<Time>(prng.below(5 * kSecond));
-    auto set = [this](bool full) {
-      for (auto& d : disks_) {
-        d->disk.set_full(full);
-        d->files.set_full(full);
-      }
-    };
-    world_.after(from, [set] { set(true); });
-    world_.after(from + lasts, [set] { set(false); });
+    world_.after(from, [this] { set_full(true); });
+    world_.after(from + lasts, [this] { set_full(false); });
+  }
+  void set_full(bool full) {
+    for (auto& d : disks_) {
+      d->disk.set_full(full);
+      d->files.set_full(full);
+    }
   }
   // While no process uses them.
   bool hold_rows() {

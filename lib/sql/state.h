@@ -119,6 +119,7 @@ struct Session::State {
 
   void connect(std::shared_ptr<client::Cluster> to) {
     cluster = std::move(to);
+    cluster->follow_rebuilds(false);  // a statement is prepared again instead
     transaction.attach(*cluster);
     transaction.interrupted = [this] { return interrupted; };
   }

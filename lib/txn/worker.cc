@@ -71,6 +71,8 @@ void Worker::end() {
   replication_.flush();
   participant_.run_ready();
   replication_.flush();
+  if (clients_.take_new_wait()) [[unlikely]]
+    replication_.tell_committed();  // the end of the epoch will need it
   if (!context_.deferred->empty()) [[unlikely]]
     context_.deferred->resume();
   snapshots_.end_step();

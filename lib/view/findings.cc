@@ -8,6 +8,7 @@
 #include "view/activity_findings.h"
 #include "view/disk_findings.h"
 #include "view/figures.h"
+#include "view/layout_findings.h"
 #include "view/numbers.h"
 #include "view/replicas.h"
 #include "wire/trouble.h"
@@ -93,10 +94,13 @@ class Collector {
     } else if (n.state == "in_sync") {
       trouble(n);
       memory(n);
-    } else if (n.connected && n.doing == wire::kDiskTimedOut) {
-      std::string sentence = who + " is down because its disk does not answer";
+      disk(n);
+    } else if (n.connected && wire::asks_to_leave(n.doing)) {
+      const bool is_full = n.doing == wire::kRedoRunsOut;
+      std::string sentence = who + " is down because its disk " + (is_full ? "is full" : "does not answer");
       if (n.group) sentence += fmt::format(", node group {} has {}", *n.group, copies(*n.group));
-      add(Severity::warning, n.id, std::move(sentence), "check that disk; the node returns when it answers");
+      add(Severity::warning, n.id, std::move(sentence),
+          is_full ? "make room on it; the node then returns" : "check that disk; the node returns when it answers");
     } else if (n.state == "joining") {
       add(n.group ? Severity::warning : Severity::info, n.id, who + " is joining" + progress(n));
     } else if (n.state == "not_started") {
@@ -116,8 +120,7 @@ class Collector {
     if (n.state == "in_sync" && n.removed) {
       add(Severity::info, n.id, departure_sentence(n));
     } else if (n.state == "in_sync" && !n.group && !status_.stock) {
-      add(Severity::info, n.id, who + " is in no node group and holds no rows",
-          "'ndb-nodegroup create' takes it into use");
+      add(Severity::info, n.id, who + " is in no node group and holds no rows", use_of_spare(n));
     }
   }
 
@@ -192,6 +195,28 @@ class Collector {
     add(*advice != 0 ? Severity::critical : Severity::warning, n.id, fmt::format("node {}: {}", n.id, n.doing), advice);
   }
 
+  std::string use_of_spare(const NodeStatus& spare) const {
+    for (const NodeStatus& n : status_.nodes) {
+      if (!n.group || n.state != "down" || n.restarting) continue;
+      return fmt::format(
+          "if node {0} is lost, 'ndb-nodegroup add {1} --node={2}' and 'ndb-nodegroup remove {1} --node={0}' replace "
+          "it",
+          n.id, *n.group, spare.id);
+    }
+    return "'ndb-nodegroup create' takes it into use";
+  }
+
+  // A checkpoint is about as large as the rows in memory, and the next one may be larger.
+  void disk(const NodeStatus& n) {
+    constexpr std::uint64_t kForLogs = std::uint64_t{32} << 20;
+    const std::uint64_t needed = 2 * n.memory_used.value_or(0) + kForLogs;
+    if (!n.disk_free || *n.disk_free >= needed || n.doing.starts_with(wire::kDiskIsFull)) return;
+    add(Severity::warning, n.id,
+        fmt::format("the disk of node {} has only {} free, and its checkpoints may need {}", n.id,
+                    show_bytes(*n.disk_free), show_bytes(needed)),
+        "make room on it");
+  }
+
   void memory(const NodeStatus& n) {
     const std::optional<std::uint64_t> known = memory_percent(n);
     if (!known) return;
@@ -224,6 +249,7 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
     else if (n.type == "mgm" && !status.stock)
       c.management_server(n);
   }
+  add_layout_findings(status, &c.found);
   c.seals();
   add_disk_findings(status.disk, &c.found);
   add_activity_findings(status, &c.found);

@@ -40,6 +40,8 @@ NodeStatus read_node(const JsonValue& v) {
   n.workers = v["workers"].number();
   n.memory_used = optional_number(v["memory_used"]);
   n.memory_total = optional_number(v["memory_total"]);
+  n.zone = static_cast<std::uint32_t>(v["zone"].number());
+  n.disk_free = optional_number(v["disk_free"]);
   n.rows = optional_number(v["rows"]);
   n.phase = v["phase"].number();
   n.percent = v["percent"].number();

@@ -47,8 +47,10 @@ struct NodeStatus {
   std::string longest_step;                      // the same in words
   // Of the last second; nothing: not known.
   std::optional<std::uint64_t> reads_per_s, writes_per_s, read_p99_us, transaction_p99_us;
-  std::int64_t dynamic_id = 0;    // of a stock server's data nodes: the lowest one's is their master
-  std::uint64_t ndb_version = 0;  // as a stock server packs it
+  std::int64_t dynamic_id = 0;             // of a stock server's data nodes: the lowest one's is their master
+  std::uint64_t ndb_version = 0;           // as a stock server packs it
+  std::uint32_t zone = 0;                  // LocationDomainId
+  std::optional<std::uint64_t> disk_free;  // bytes, where its checkpoints are
 
   bool data() const { return type == "data"; }
   bool serves() const { return state == "in_sync" && connected; }  // without a leader, the dead stay "in_sync"

@@ -182,6 +182,7 @@ void encode(Writer& w, const EpochReport& o) {
   w.u64(o.now);
   w.u64(o.filled);
   w.u8(static_cast<std::uint8_t>(o.step));
+  if (o.is_visible) w.u8(1);
 }
 bool decode(Reader& r, EpochReport* o) {
   o->node = r.u16();
@@ -190,6 +191,7 @@ bool decode(Reader& r, EpochReport* o) {
   o->now = r.u64();
   o->filled = r.u64();
   o->step = static_cast<EpochStep>(r.u8());
+  o->is_visible = r.left() > 0 && r.u8() != 0;
   return !r.bad() && o->step >= EpochStep::enter && o->step <= EpochStep::flush;
 }
 

@@ -284,10 +284,11 @@ bool decode(Reader& r, EpochOrder* o);
 struct EpochReport {
   NodeId node = 0;
   std::uint32_t incarnation = 0;
-  std::uint64_t round = 0;
-  Epoch now = 0;     // the epoch that the node is in
-  Epoch filled = 0;  // enter: its peers filled it in this epoch; its files hold no end of an earlier one
+  std::uint64_t round = 0;  // 0: a joining node asks to take part in the next rounds
+  Epoch now = 0;            // the epoch that the node is in
+  Epoch filled = 0;         // enter: its peers filled it in this epoch; its files hold no end of an earlier one
   EpochStep step = EpochStep::enter;
+  bool is_visible = false;  // enter: if every node says so, the step make_visible has nothing left to do
 };
 void encode(Writer& w, const EpochReport& o);
 bool decode(Reader& r, EpochReport* o);

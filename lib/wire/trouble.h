@@ -8,7 +8,11 @@ inline constexpr const char* kDiskHangs =
     "its disk does not answer: no commit of the cluster becomes durable until it does, or the node is stopped";
 inline constexpr const char* kDiskTimedOut = "its disk does not answer in time: it takes no writes until it does";
 inline constexpr const char* kEpochTimedOut = "commits do not become durable: it takes no writes until they do";
+inline constexpr std::string_view kDiskIsFull = "its disk is full";  // several values begin like this
+inline constexpr const char* kRedoRunsOut =
+    "its disk is full: checkpoints wait for room, and its redo log is nearly used up";
 
+inline bool asks_to_leave(std::string_view doing) { return doing == kDiskTimedOut || doing == kRedoRunsOut; }
 inline bool tells_of_hung_disk(std::string_view doing) { return doing == kDiskHangs || doing == kDiskTimedOut; }
 
 }  // namespace ndb::wire

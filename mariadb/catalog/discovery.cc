@@ -239,20 +239,6 @@ std::optional<std::string> LocalAlteration::old_version_of(const TableName& tabl
   return found == local_alterations.end() ? std::nullopt : std::optional((*found)->version_);
 }
 
-void LocalAlteration::keep_old_definition(const TABLE_SHARE& altered) {
-  const std::string version(view_of(altered.tabledef_version.str, altered.tabledef_version.length));
-  const std::lock_guard lock(altered_mutex);
-  fitting_versions_ = {version, version_during_build(version)};
-}
-
-bool LocalAlteration::fits(std::string_view open, std::string_view current) {
-  if (open == current) return true;
-  const std::lock_guard lock(altered_mutex);
-  return std::ranges::any_of(local_alterations, [&](const LocalAlteration* a) {
-    return a->version_ == open && std::ranges::count(a->fitting_versions_, current) != 0;
-  });
-}
-
 // Outside a transaction, MariaDB gives up the session's locks first.
 bool LocalAlteration::forbids_discovery(THD* thd, const TABLE_SHARE& share) {
   return thd->in_active_multi_stmt_transaction() && old_version_of(TableName::of_path(share.normalized_path.str));
@@ -262,7 +248,7 @@ bool LocalAlteration::has_committed(const TableName& table) {
   const std::optional<std::string> old = old_version_of(table);
   if (!old) return false;
   const auto known = dictionary().find(table);
-  return !known || !fits(*old, (*known)->version);
+  return !known || *old != (*known)->version;
 }
 
 void forget_old_definitions(THD* thd) {
@@ -276,7 +262,7 @@ void forget_old_definitions(THD* thd) {
   if (tdc_iterate(thd, collect_share, &shares, true) != 0) return;
   for (const OpenShare& share : shares) {
     const auto known = dictionary().find({share.database, share.table});
-    if (known ? !LocalAlteration::fits(share.version, (*known)->version) : known.error() == Error::no_such_table)
+    if (known ? share.version != (*known)->version : known.error() == Error::no_such_table)
       forget_share(thd, {share.database, share.table});
   }
   checked = generation;

@@ -38,11 +38,6 @@ class LocalAlteration {
   LocalAlteration(const LocalAlteration&) = delete;
   LocalAlteration& operator=(const LocalAlteration&) = delete;
 
-  // It only adds ordered indexes, so the other sessions can use the old definition until it ends.
-  void keep_old_definition(const TABLE_SHARE& altered);
-  // Whether an open table of the one version can stand for the cluster's table of the other.
-  static bool fits(std::string_view open, std::string_view current);
-
   static bool forbids_discovery(THD* thd, const TABLE_SHARE& share);  // the transaction has to fail instead
 
   static bool has_committed(const TableName& table);  // the cluster has its new definition
@@ -52,7 +47,6 @@ class LocalAlteration {
 
   const TableName name_;
   const std::string version_;
-  std::vector<std::string> fitting_versions_;
 };
 
 }  // namespace ndb::mariadb

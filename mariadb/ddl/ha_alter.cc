@@ -24,6 +24,7 @@ struct PlannedAlteration final : inplace_alter_handler_ctx {
   Alteration alteration;
   OnlineChange online;
   LocalAlteration running;
+  bool awaits_commit = false;  // where MariaDB holds the exclusive lock
 };
 
 // MariaDB asks for a copy at every change of partitions or of the order, although most of them concern no row here.
@@ -36,11 +37,23 @@ bool changes_only_partitions_or_order(const TABLE& altered, THD* thd) {
          (!orders || altered.s->primary_key != MAX_KEY);
 }
 
-bool adds_only_ordered_indexes(const Alter_inplace_info& info) {
-  constexpr alter_table_operations kAdds = ALTER_ADD_INDEX | ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX | ALTER_INDEX_ORDER;
-  if ((info.handler_flags & ~kAdds) != 0) return false;
-  return std::ranges::none_of(std::span(info.index_add_buffer, info.index_add_count),
-                              [&](uint key) { return is_fulltext(info.key_info_buffer[key]); });
+bool fails(THD* thd, const Failure& failure) {
+  if (failure) report_change(thd, failure);
+  return static_cast<bool>(failure);
+}
+
+// MariaDB leaves an .frm file, which says nothing of indexes that are being built. Nobody may open the table by it.
+void remove_frm_under_lock(THD* thd, const TABLE& table) {
+  MDL_request copy;
+  MDL_REQUEST_INIT_BY_KEY(&copy, table.mdl_ticket->get_key(), table.mdl_ticket->get_type(), MDL_EXPLICIT);
+  if (thd->locked_tables_mode == LTM_NONE && !thd->mdl_context.try_acquire_lock(&copy) && copy.ticket != nullptr) {
+    const TableName name{table.s->db.str, table.s->table_name.str};
+    after_statement(thd, [thd, name, ticket = copy.ticket] {  // after an error, MariaDB may have released it
+      if (thd->mdl_context.is_lock_owner(MDL_key::TABLE, name.database.c_str(), name.table.c_str(), MDL_SHARED))
+        thd->mdl_context.release_lock(ticket);
+    });
+  }
+  remove_frm_afterwards(thd, table.s->normalized_path.str);
 }
 
 }  // namespace
@@ -65,25 +78,32 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
     planned->online.replace_copy();
     return HA_ALTER_INPLACE_COPY_NO_LOCK;
   }
-  if (adds_only_ordered_indexes(*info)) planned->running.keep_old_definition(*altered->s);
   if (alteration.cost() == schema::Cost::instant) return HA_ALTER_INPLACE_INSTANT;
+  planned->awaits_commit = alteration.cost() != schema::Cost::rebuilds && planned->online.needs_no_job();
   return alteration.cost() == schema::Cost::rebuilds ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
 }
 
 bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
   THD* thd = ha_thd();
-  thd_progress_init(thd, 1);
   auto* planned = static_cast<PlannedAlteration*>(info->handler_ctx);
-  const Failure failure = reorganises(*info) ? SchemaClient(thd).reorganise(definition()) : planned->online.carry_out();
+  if (planned != nullptr && fails(thd, planned->online.test_rows())) return true;
+  if (planned != nullptr && planned->awaits_commit) return false;
+  thd_progress_init(thd, 1);
+  const Failure failure = planned == nullptr ? SchemaClient(thd).reorganise(definition()) : planned->online.carry_out();
   thd_progress_end(thd);
-  if (failure) return report_change(thd, failure), true;
+  if (fails(thd, failure)) return true;
   note_tables_are_final(thd);
   return false;
 }
 
 bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool commit) {
-  if (commit) remove_frm_afterwards(ha_thd(), table_share->normalized_path.str);
+  THD* thd = ha_thd();
+  auto* planned = static_cast<PlannedAlteration*>(info->handler_ctx);
   info->group_commit_ctx = nullptr;
+  if (!commit) return false;
+  if (planned != nullptr && planned->awaits_commit && fails(thd, planned->online.carry_out())) return true;
+  note_tables_are_final(thd);
+  remove_frm_under_lock(thd, *table);
   return false;
 }
 
@@ -118,6 +138,7 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
         if (!dropped) return {Error::bad_definition, {}};
         if (Failure f = empty_partitions(*table, definition(), *dropped)) return f;
       }
+      if (Failure f = planned.online.test_rows()) return f;
       thd_progress_init(thd, 1);
       Failure failure = planned.online.carry_out();
       thd_progress_end(thd);

@@ -4,12 +4,15 @@
 
 #include "auto_increment.h"
 #include "conversions.h"
+#include "discovery.h"
 #include "duplicates.h"
 #include "key_columns.h"
 #include "online_clauses.h"
 #include "row_conversion.h"
 #include "schema/change.h"
 #include "schema_client.h"
+#include "statement_change.h"
+#include "statement_hooks.h"
 #include "table_copy.h"
 #include "table_rows.h"
 #include "without_copy.h"
@@ -74,6 +77,16 @@ bool has_zero_month_or_day(Field& field) {
   MYSQL_TIME time;
   if (field.is_null() || field.get_date(&time, date_mode_t(0))) return false;
   return (time.month == 0 || time.day == 0) && time.year + time.month + time.day != 0;
+}
+
+// The statement has succeeded, and is in the binary log, whatever becomes of the wait.
+void end_with(THD* thd, const std::function<Failure()>& await) {
+  if (thd->is_error()) return;
+  finish_statement(thd);
+  thd_proc_info(thd, "altering table");
+  if (const Failure failure = await()) warn(thd, failure.sentence());
+  end_change(thd);
+  forget_old_definitions(thd);
 }
 
 }  // namespace
@@ -197,13 +210,37 @@ void OnlineChange::report_misfit() const {
   (void)TableRows(old_, TableName::of(alteration_.old())).read(convert, TableRows::Order::primary);
 }
 
-Failure OnlineChange::carry_out() {
+bool OnlineChange::needs_no_job() const {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || !alteration_.postponed_keys().empty()) return false;
+  const meta::CommandResult trial =
+      dry_run(**catalog, {{}, 0, meta::ChangeTable{alteration_.old().name, alteration_.change()}});
+  return trial.error == Error::ok && trial.ids.empty();
+}
+
+Failure OnlineChange::test_rows() const {
   if (Failure f = check_indexed_dates()) return f;
-  if (replaces_copy_ || !alteration_.takes_rows()) {
-    if (Failure f = test_rows_instead_of_copy(old_, altered_, statement_, alteration_)) return f;
-  }
-  Failure failure =
-      SchemaClient(old_.in_use).redefine(alteration_.old(), alteration_.change(), alteration_.next_number());
+  if (!replaces_copy_ && alteration_.takes_rows()) return {};
+  return test_rows_instead_of_copy(old_, altered_, statement_, alteration_);
+}
+
+// The server's other sessions cannot use the new definition before the statement has released the table. So it waits
+// for indexes and columns only after that.
+Failure OnlineChange::redefine() const {
+  THD* thd = old_.in_use;
+  const auto await = [thd, name = alteration_.change().table.name, before = dictionary().catalog_version()] {
+    return SchemaClient(thd).await_indexes_and_columns(name, before);
+  };
+  const bool waits_later = alteration_.cost() != schema::Cost::instant && thd->locked_tables_mode == LTM_NONE &&
+                           alteration_.postponed_keys().empty();
+  if (waits_later) after_statement(thd, [thd, await] { end_with(thd, await); });
+  if (Failure f = SchemaClient(thd).redefine(alteration_.old(), alteration_.change(), alteration_.next_number()))
+    return f;
+  return waits_later ? Failure{} : await();
+}
+
+Failure OnlineChange::carry_out() {
+  Failure failure = redefine();
   const Error e = failure.error;
   const bool is_duplicate = e == Error::unique_violation || e == Error::row_exists;
   if (is_duplicate || e == Error::value_out_of_range || e == Error::null_in_not_null || e == Error::invalid_text)

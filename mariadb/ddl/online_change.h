@@ -16,7 +16,11 @@ class OnlineChange {
   std::string reason_for_copy(const Alter_inplace_info& info);
   bool must_replace_copy(const Alter_inplace_info& info) const;  // MariaDB cannot copy, but the cluster may succeed
   void replace_copy() { replaces_copy_ = true; }                 // in spite of such a reason (without_copy.h)
-  Failure carry_out();                                           // the session may have the error already
+  // The cluster changes the definition at once, and only then builds indexes or moves columns.
+  bool needs_no_job() const;
+  // The session may have the error of these two already.
+  Failure test_rows() const;
+  Failure carry_out();
 
  private:
   std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
@@ -24,6 +28,7 @@ class OnlineChange {
   bool is_used_by_rule(const Field& field) const;
   bool lowers_counter() const;
   Failure check_indexed_dates() const;
+  Failure redefine() const;
   void report_misfit() const;
 
   TABLE &old_, &altered_;

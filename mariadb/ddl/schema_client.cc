@@ -164,9 +164,17 @@ Failure SchemaClient::redefine(const meta::Table& t, const meta::TableChange& ch
     if (Failure f = side.raise_counter(next_number)) return f;
   }
   Failure failure = execute(
-      [&](schema::Executor& executor) { return executor.change(t, change, client::Schema::Until::ended).failure(); });
+      [&](schema::Executor& executor) { return executor.commit(t, change, client::Schema::Until::ended).failure(); });
   if (failure) dictionary().refresh_if_in_contact(os::monotonic_now());  // even a job that is undone changes the table
   return failure && alteration_->timeout() ? alteration_->timeout() : failure;
+}
+
+Failure SchemaClient::await_indexes_and_columns(const std::string& table, Version before_change) {
+  const auto cluster = connections().get();
+  if (!cluster) return cluster.failure();
+  schema::Executor executor(*schema_, **cluster, *this);
+  if (Failure f = executor.await_indexes(table)) return f;
+  return executor.await_columns(table, before_change);
 }
 
 Failure SchemaClient::exchange(const meta::ExchangeTable& exchange) {

@@ -20,8 +20,9 @@ class SchemaClient final : public admin::Client, private schema::Requester {
   Failure drop(const meta::Table& t, bool unchecked);
   Failure rename(const std::vector<std::pair<TableName, TableName>>& pairs);  // from, to
   Failure alter(const meta::AlterTable& change, const meta::Table& t);
-  // With its job, indexes and moves. `next_number`: the least that the AUTO_INCREMENT counter is to give out.
+  // With its job. `next_number`: the least that the AUTO_INCREMENT counter is to give out.
   Failure redefine(const meta::Table& t, const meta::TableChange& change, std::uint64_t next_number);
+  Failure await_indexes_and_columns(const std::string& table, Version before_change);
   Failure exchange(const meta::ExchangeTable& exchange);
   Failure reorganise(const meta::Table& t);
   Failure publish_database(const meta::Database& database);  // creates or alters it

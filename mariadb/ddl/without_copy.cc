@@ -97,6 +97,7 @@ Failure add_postponed_keys(THD* thd, const Alteration& alteration) {
   t.foreign.insert(t.foreign.end(), alteration.postponed_keys().begin(), alteration.postponed_keys().end());
   const auto change = schema::change_by_names(now, std::move(t), {});
   Failure failure = change ? SchemaClient(thd).redefine(now, *change, 0) : change.failure();
+  if (!failure) failure = SchemaClient(thd).await_indexes_and_columns(now.name, dictionary().catalog_version());
   if (failure) failure.text = failure.sentence() + "; the table has its other changes";
   return failure;
 }

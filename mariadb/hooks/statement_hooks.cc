@@ -5,6 +5,7 @@
 #include "admission.h"
 #include "database_statements.h"
 #include "discovery.h"
+#include "durability.h"
 #include "excuses.h"
 #include "guard.h"
 #include "local_tables.h"
@@ -79,6 +80,7 @@ void begin_statement(THD* thd, std::string_view command) {
   if (!opt_log && (thd->variables.option_bits & OPTION_LOG_OFF) == 0 && !logger.log_command(thd, COM_CONNECT))
     hear_of_logins();  // SIGHUP has undone it
   dictionary().renew(thd);
+  durability::follow(thd);
   forget_old_definitions(thd);
   object_thread().catch_up(thd);
   if (command == "Execute") {

@@ -62,17 +62,20 @@ waits_for_session() {
   [ "$(say "INSERT INTO t VALUES (0, 0); COMMIT; SELECT count(*) FROM t, other")" = 101 ]
 }
 
-@test "ADD INDEX fails no transaction of its own server" {
+@test "changes of indexes and of storage fail no transaction of its own server" {
   on 1 "INSERT INTO t SELECT seq, 0 FROM seq_101_to_5000"
   writers=()
   for k in 1 2 3 4; do
     on 1 "$(yes "BEGIN; UPDATE t SET n = n + 1 WHERE id = $k; DO SLEEP(0.0$k); UPDATE t SET n = n + 1 WHERE id = $k; COMMIT;" |
-      head -n 60)" 3>&- &
+      head -n 100)" 3>&- &
     writers+=($!)
   done
-  for i in 1 2 3; do on 1 "DO SLEEP(0.1); ALTER TABLE t ADD INDEX i$i (n), LOCK=NONE"; done
+  for change in 'ADD INDEX i1 (n)' 'ADD c INT, ADD INDEX i2 (n)' 'RENAME INDEX i2 TO i3' 'STORAGE DISK' 'STORAGE MEMORY' \
+    'DROP INDEX i1, ADD INDEX i1 (n, c)' 'ADD UNIQUE (c), ADD INDEX (c, n)'; do
+    on 1 "DO SLEEP(0.1); ALTER TABLE t $change, LOCK=NONE; DO (SELECT count(*) FROM t FORCE INDEX (i1) WHERE n = 1)"
+  done
   for writer in "${writers[@]}"; do wait "$writer"; done
-  gives 2 'SELECT count(*) FROM t FORCE INDEX (i3) WHERE n = 120' 4
+  gives 2 'SELECT count(*) FROM t FORCE INDEX (i3) WHERE n = 200' 4
 }
 
 @test "ndb_allow_copying_alter_table = OFF refuses only a copy that was not asked for" {
@@ -82,6 +85,20 @@ waits_for_session() {
   done
   on 1 "$off; ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD c INT AS (id) STORED, ALGORITHM=COPY"
   gives 2 'SELECT sum(c) FROM t' 5050
+}
+
+@test "a scan of an index at READ UNCOMMITTED outlasts a restart beside inserts" {
+  on 1 "CREATE TABLE w (id INT PRIMARY KEY, pad CHAR(200)) SELECT seq AS id, repeat('x', 200) AS pad FROM seq_1_to_30000"
+  open_session 1
+  [ "$(say "SELECT get_lock('scan', 0)")" = 1 ]
+  on 1 "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
+    SELECT pad, if(id = 2, get_lock('scan', 600), 0) FROM w FORCE INDEX (PRIMARY) WHERE id >= 0 ORDER BY id" >"$DIR/rows" 3>&- &
+  until_true gives 1 "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" 1
+  on 2 "INSERT INTO w VALUES (0, '')"
+  ndb-mgm restart 1 --wait
+  say "DO release_lock('scan')"
+  wait $!
+  [ "$(wc -l <"$DIR/rows")" -eq 30000 ]
 }
 
 @test "many LIKEs on long texts give InnoDB's rows" {
@@ -105,5 +122,19 @@ SQL
   gives 1 'SHOW TABLES' t
   open_session 1
   waits_for_session ndb-reorg start --all --wait
+  waits_for_session ndb-reorg start --all --drain=1 --wait
+
+  ndb-reorg start --table="$DB.t" --rate=1
+  until_true why_says copying
+  connection=$(say "BEGIN; UPDATE t SET n = n + 1; SELECT connection_id()")
+  ndb-mgm restart 49 --wait
+  until_true ndb-reorg set --rate=0
+  until_true why_says "job [0-9]+ waits for transaction [0-9]+ of SQL connection $connection"
+  ndb-config set DrainTimeout=1000
+  ndb-reorg wait
+  [[ $(say COMMIT) == "ERROR 1213 "* ]]
+
+  ndb-config set DrainTimeout=600000
+  on 1 "ALTER TABLE t COMMENT 'NDB_TABLE=FULLY_REPLICATED=1'"
   waits_for_session ndb-reorg start --all --drain=1 --wait
 }

@@ -90,12 +90,15 @@ damage() {
   [ "$(count)" = 1001 ]
 }
 
-# Beside traffic, with redo rings of 12 MB: rows that no ring holds, imported in the background until writers wait.
-fill_rings() {
+# Beside traffic, with redo rings of 12 MB: rows that no ring holds, imported in the background.
+import_beyond_rings() {
   awk 'BEGIN { t = sprintf("%440s", ""); gsub(/ /, "x", t); for (i = 1; i <= 60000; i++) print i "," t }' >"$DIR/big.csv"
   ndb-sql -e 'CREATE TABLE big (id BIGINT PRIMARY KEY, word VARCHAR(500))'
   until_true ndb-import --table=big --quiet --ignore-existing "$DIR/big.csv" >"$DIR/import.log" 2>&1 3>&- 4>&- &
   IMPORT=$!
+}
+fill_rings() {
+  import_beyond_rings
   logged 'the redo log is nearly full: writes wait' "$DIR"/node?.log
 }
 # There is room again: the import and the traffic end without an error, and all that was acknowledged is there.
@@ -111,19 +114,18 @@ same_processes() { # NAME..: none has ended since its start
 }
 small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
 
-@test "checkpoints that find no room are given up: writers wait, reads go on, and so does all when there is room" {
+@test "a node whose checkpoints find no room leaves its group, and returns when there is room" {
   DEFAULTS=$small_rings start_with_shim
   ndb-sql -e 'CREATE TABLE bank (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)'
   start_traffic
   echo "/ndb_1_fs/w0/checkpoint." >"$DIR/shim/full"
-  fill_rings
+  import_beyond_rings
   until_true grep -E "WARNING.*cannot write '$DIR/ndb_1_fs/w0/checkpoint.[0-9]+.new': No space left on device; this checkpoint is given up" "$DIR/node1.log"
-  says_so() { ndb-mgm status --format=json | json '[n["doing"] for n in j["nodes"] if n["id"] == 1][0]' | grep 'its disk is full'; }
-  until_true says_so
-  [ "$(count)" -gt 0 ]
-  rm "$DIR/shim/full"
   rings_are_emptied
-  same_processes node1 node2 mgmd
+  [[ $(ndb-mgm check) == 'WARNING: node 1 is down because its disk is full'* ]]
+  rm "$DIR/shim/full"
+  ndb-mgm wait 1 --timeout=120
+  ndb-reorg verify --all
 }
 
 @test "a disk that others fill stops neither of two members, nor the management server, and costs nothing" {
@@ -138,7 +140,11 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
   ndb-sql -e 'CREATE TABLE t (id BIGINT PRIMARY KEY, n INT NOT NULL, word VARCHAR(20))' \
     -e 'CREATE TABLE bank (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)'
   start_traffic --durable
-  cat /dev/zero >"$MOUNTED/filler" || true
+  fallocate -l $(($(df --output=avail "$MOUNTED" | tail -n 1) - 20000))K "$MOUNTED/filler"
+  warns() { ndb-mgm check | grep 'WARNING: the disk of node . has only'; }
+  until_true warns
+  ndb-mgm metrics | grep '^ndb_node_disk_free_bytes{node="1"}'
+  cat /dev/zero >>"$MOUNTED/filler" || true
   run df --output=avail "$MOUNTED"
   [ "${lines[1]// /}" = 0 ]
   fill_rings

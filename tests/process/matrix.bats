@@ -218,7 +218,7 @@ run_cell() {
 @test "reorganisation: a new node lost after the commit point: goes on with its successor" { run_cell; }
 @test "reorganisation: all new nodes lost before the commit point: rolled back" { run_cell; }
 @test "reorganisation: all new nodes lost after the commit point: comes back on new groups" { run_cell; }
-@test "reorganisation: the master lost before the commit point: rolled back" { run_cell; }
+@test "reorganisation: the master lost before the commit point: rolled forward" { run_cell; }
 @test "reorganisation: the master lost after the commit point: rolled forward" { run_cell; }
 @test "reorganisation: the whole cluster lost before the commit point: comes back on old groups" { run_cell; }
 @test "reorganisation: the whole cluster lost after the commit point: comes back on new groups" { run_cell; }

@@ -49,7 +49,7 @@ TEST_CASE("reorganisation: a new node lost before the commit point: goes on with
 TEST_CASE("reorganisation: a new node lost after the commit point: goes on with its successor") { run_cell(); }
 TEST_CASE("reorganisation: all new nodes lost before the commit point: rolled back") { run_cell(); }
 TEST_CASE("reorganisation: all new nodes lost after the commit point: comes back on new groups") { run_cell(); }
-TEST_CASE("reorganisation: the master lost before the commit point: rolled back") { run_cell(); }
+TEST_CASE("reorganisation: the master lost before the commit point: rolled forward") { run_cell(); }
 TEST_CASE("reorganisation: the master lost after the commit point: rolled forward") { run_cell(); }
 TEST_CASE("reorganisation: the whole cluster lost before the commit point: comes back on old groups") { run_cell(); }
 TEST_CASE("reorganisation: the whole cluster lost after the commit point: comes back on new groups") { run_cell(); }

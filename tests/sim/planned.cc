@@ -25,6 +25,7 @@ class PlannedSession final : public sim::Actor {
     if (is_waiting_ || now < due_) return std::max(due_, now + (is_waiting_ ? 5 * kMillisecond : 0));
     if (is_idle()) {
       if (run_.quiet || !m.catalog() || m.catalog()->table(run_.other.id()) == nullptr) return now + 10 * kMillisecond;
+      m.follow_rebuilds(true);
       handle_ = m.open(0);
       if (prng_.chance(0.5)) m.set_lock_wait(handle_, 50 * kSecond);
       began_ = now;
@@ -200,7 +201,9 @@ class Planner {
 
   void alter() {
     meta::Table t = *run_.cluster.newest()->table("t");
-    if (std::erase_if(t.unique, [](const meta::UniqueIndex& u) { return u.name == "both"; }) == 0)
+    if (run_.prng.chance(0.4) && rebuilds_++ < limits::kFormerVersionsKept)
+      std::swap(t.columns[2].length, other_length_);
+    else if (std::erase_if(t.unique, [](const meta::UniqueIndex& u) { return u.name == "both"; }) == 0)
       t.unique.push_back({"both", {1, 0}});
     order("ndb redefine table", {}, definition_json(t));
   }
@@ -212,6 +215,7 @@ class Planner {
   PlannedRun& run_;
   const bool kills_;
   bool has_victim_ = false;
+  std::uint32_t rebuilds_ = 0, other_length_ = 200;
 };
 
 sim::ClusterSettings settings_without_faults(std::uint64_t seed) {
@@ -252,8 +256,10 @@ Verdict run_planned(std::uint64_t seed) {
     expected.insert(session.rows().begin(), session.rows().end());
     commits += session.commits();
   }
-  for (const TestTable* table : {&run.table, &run.other}) {
-    for (const auto& [id, image] : run.scan_all(*table)) found[{table->id(), id}] = table->value_of(image);
+  for (const auto& [table, name] : {std::pair(&run.table, "t"), std::pair(&run.other, "u")}) {
+    const TableId first = table->id();
+    table->find(*run.cluster.newest(), name);
+    for (const auto& [id, image] : run.scan_all(*table)) found[{first, id}] = table->value_of(image);
   }
   if (found != expected || commits == 0) run.world.fail("the tables differ from what was committed");
   run.cluster.check_rows("t");

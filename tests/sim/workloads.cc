@@ -27,6 +27,7 @@ Verdict run_unique_reads(std::uint64_t seed);
 Verdict run_statements(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
 Verdict run_planned(std::uint64_t seed);
+Verdict run_zones(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
 const std::vector<Workload>& workloads() {
@@ -58,6 +59,7 @@ const std::vector<Workload>& workloads() {
       {"statements", "buffered statements give the rows and errors of statements that go row by row", run_statements},
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"planned", "without faults and conflicts, planned work aborts no transaction (I22)", run_planned},
+      {"zones", "the cluster survives the loss of a zone exactly where its layout promises that", run_zones},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };
   return all;

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils import layout  # type: ignore
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed  # type: ignore
 
 DOCUMENTATION = r"""
@@ -61,17 +62,14 @@ removed:
   returned: always
 """
 
-Groups = dict[int, list[int]]
 
-
-def additions(groups: Groups, hosts: dict[int, str], free: list[int], leaving: list[int],
+def additions(groups: layout.Groups, places: layout.Places, free: list[int], leaving: list[int],
               count: int) -> Iterator[tuple[int, int]]:
-    """(group, node). A group gets a node on a host that it does not use yet, if there is one."""
+    """(group, node). A group gets a node in a zone or on a host that it does not use yet, if there is one."""
     for group, members in groups.items():
         staying = [n for n in members if n not in leaving]
         while len(staying) < count and free:
-            used = [hosts[n] for n in staying]
-            node = min(free, key=lambda n: hosts[n] in used)
+            node = max(free, key=lambda n: layout.spread([*staying, n], places))
             free.remove(node)
             staying.append(node)
             yield group, node
@@ -97,7 +95,7 @@ def main() -> None:
         module.fail_json(msg="the number of replicas is %d; it takes 1 to 4" % count)
     nodes = {n["id"]: n for n in cluster["nodes"]}
     wanted = [int(n["NodeId"]) for n in module.params["data_nodes"]]
-    hosts = {int(n["NodeId"]): n["HostName"] for n in module.params["data_nodes"]} | {i: n["host"] for i, n in nodes.items()}
+    places = layout.places_of(module.params["data_nodes"], cluster)
     groups = {g["id"]: g["members"] for g in cluster["groups"] if not (removes and set(g["members"]) <= set(leaving))}
 
     def is_free(node: int) -> bool:
@@ -105,7 +103,7 @@ def main() -> None:
             return bool(module.check_mode)  # the steps that configure and start it were left out
         return nodes[node]["group"] is None and not nodes[node]["disabled"] and (nodes[node]["connected"] or module.check_mode)
 
-    added = list(additions(groups, hosts, [n for n in wanted if n not in leaving and is_free(n)], leaving, count))
+    added = list(additions(groups, places, [n for n in wanted if n not in leaving and is_free(n)], leaving, count))
     removed: list[tuple[int, int]] = []
     for group, members in groups.items():
         going = [n for n in members if n in leaving] if leaving else surplus(members, nodes, wanted, count)

@@ -102,7 +102,8 @@ bool Scans::is_new(Scan& s, const Strand& t, Bytes image) {
 }
 
 void Scans::end_rereading(Scan& s) {
-  if (*std::exchange(s.reread, std::nullopt) != s.given) return scan_failed(s, Error::scan_interrupted);
+  const bool have_moved = *std::exchange(s.reread, std::nullopt) != s.given;
+  if (have_moved && !s.options.allows_moved_rows) return scan_failed(s, Error::scan_interrupted);
   NDB_PROBE("client.range_goes_on");
   s.restarts = 0;
 }

@@ -54,6 +54,7 @@ ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   s.handle = h;
   s.table = table;
   s.options = std::move(options);
+  if (!context_.for_sql_server) s.options.allows_moved_rows = false;
   s.moment = context_.moment(s.options.snapshot);
   if (s.options.parallel == 0) s.options.parallel = 1;
   if (s.options.range) s.options.parallel = UINT32_MAX;  // every fragment may have the next row

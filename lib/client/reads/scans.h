@@ -63,6 +63,9 @@ struct ScanOptions {
   // False: an equality in a global index asks every fragment. A scan that relies on locks needs that, because the
   // commit that it has waited for may not have reached the index's directory yet.
   bool uses_directory = true;
+  // In an SQL server: an interrupted range goes on behind its last row, even if rows have moved across that place.
+  // InnoDB's reads outside a snapshot miss or repeat such rows, too.
+  bool allows_moved_rows = false;
 };
 
 class Scans {

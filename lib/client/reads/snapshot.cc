@@ -1,6 +1,7 @@
 #include "client/reads/snapshot.h"
 
 #include "client/core.h"
+#include "client/rebuilt_table.h"
 #include "client/reads/table_lock_wait.h"
 #include "client/side_table.h"
 
@@ -27,6 +28,25 @@ Result<Snapshots::Images> read_once(detail::Core& core, SnapshotId snapshot, con
                 });
   if (!images) core.with([&](ClientMachine& m) { m.snapshots().cancel(id); });
   return std::move(images).value_or(Error::cancelled);
+}
+
+Result<std::vector<std::string>> read_converted(Snapshot& snapshot, const RebuiltTable& rebuilt, const Table& present,
+                                                std::span<const std::string> former_keys) {
+  std::vector<std::string> keys;
+  for (const std::string& former : former_keys) {
+    Writer key;
+    if (const Error e = rebuilt.convert_key(former, key); e != Error::ok) return e;
+    keys.emplace_back(key.view());
+  }
+  auto images = snapshot.read_keys(present, keys);
+  if (!images) return images;
+  for (std::string& image : *images) {
+    if (image.empty()) continue;
+    Writer former;
+    if (const Error e = rebuilt.convert_back(image, former); e != Error::ok) return e;
+    image = former.view();
+  }
+  return images;
 }
 
 }  // namespace
@@ -78,7 +98,17 @@ void Snapshot::close() {
 
 Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<const std::string> keys) {
   if (Failure f = fix()) return f;
-  return detail::read_when_unlocked(*core_, Cluster(core_), [&] { return read_once(*core_, id_, t, keys); });
+  auto images = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return read_once(*core_, id_, t, keys); });
+  if (images) return images;
+  std::shared_ptr<const RebuiltTable> rebuilt;
+  core_->with([&](ClientMachine& m) {
+    if (m.follows_rebuilds()) rebuilt = RebuiltTable::find(*m.catalog(), t.id());
+  });
+  if (rebuilt == nullptr) return images;
+  const Cluster cluster(core_);
+  Table present;
+  if (Failure f = cluster.open_table(*cluster.catalog(), rebuilt->present_id(), &present)) return f;
+  return read_converted(*this, *rebuilt, present, keys);
 }
 
 Result<bool> Snapshot::read_key(const Table& t, Bytes key, std::string* image) {

@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_earlier.h"
 #include "meta/apply/apply_rules.h"
+#include "wire/drain.h"
 
 namespace ndb::meta {
 namespace {
@@ -52,7 +53,9 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
   }
   if (outcome.text.size() > limits::kOutcomeTextBytesMax) outcome.text.resize(limits::kOutcomeTextBytesMax);
   c->version = index;
-  rules::remember(c, command.request, outcome);
+  // Hundreds of epochs a second would push out the requests that are worth remembering.
+  const bool is_epoch = std::holds_alternative<EpochDurable>(command.body);
+  if (!is_epoch || c->feature_level < kLevelWithQuickEpochs) rules::remember(c, command.request, outcome);
   return outcome;
 }
 
@@ -76,6 +79,12 @@ void remember(Catalog* c, const RequestId& id, CommandResult outcome) {
   while (c->requests.size() > limits::kRequestIdsKept) c->requests.pop_front();
 }
 
+// Planned restarts and slow packets change the leader, too, and must cost no transaction.
+bool ends_with_its_leader(const Catalog& c, const Job& job) {
+  if (c.feature_level >= wire::kLevelWithDrains || job.resume_on_failure) return false;
+  return !job.tables.empty() && !past_commit_point(job.phase);
+}
+
 CommandResult run(Change& change, const LeaderStarts& x) {
   Catalog& c = change.c;
   c.leader_number++;
@@ -84,7 +93,7 @@ CommandResult run(Change& change, const LeaderStarts& x) {
   for (auto& [id, j] : c.jobs) {
     if (j.state != JobState::running) continue;
     j.leader_number = c.leader_number;
-    if (!j.tables.empty() && !past_commit_point(j.phase) && !j.resume_on_failure) rolled_back.push_back(id);
+    if (ends_with_its_leader(c, j)) rolled_back.push_back(id);
   }
   for (const std::uint64_t id : rolled_back) {
     roll_back(change, id, Error::node_failure, "the leader of the metadata log changed");

@@ -10,8 +10,22 @@ bool is_requested(const Table& t, const StartReorg& x) {
   return x.tables.empty() || std::ranges::any_of(x.tables, [&](const std::string& name) { return is_called(t, name); });
 }
 
-bool postpones_copies(const Catalog& c, const StartReorg& x) {
+bool saves_memory(const Catalog& c, const StartReorg& x) {
   return x.spread == Spread::only_groups && x.drain.empty() && c.feature_level >= kLevelWithLateCopies;
+}
+
+bool postpones_copies(const Catalog& c, const StartReorg& x) {
+  if (!saves_memory(c, x)) return false;
+  const auto moving = tables_to_move(c, x.tables, x.drain, x.spread);
+  return c.running_job() != nullptr || !moving || !moving->empty();
+}
+
+GroupId uncopied_home(const Catalog& c, const Table& t) {
+  std::set<GroupId> homes(t.distribution.groups.begin(), t.distribution.groups.end());
+  homes.erase(kNoGroup);
+  if (homes.size() != 1 || c.feature_level < kLevelWithLateCopies) return kNoGroup;
+  const auto is_at_home = [&](TableId copy) { return homes.contains(c.home({copy, 0})); };
+  return std::ranges::any_of(t.copies, is_at_home) ? kNoGroup : *homes.begin();
 }
 
 bool has_copies_as_asked(const Catalog& c, const Table& t, const StartReorg& x) {

@@ -118,6 +118,8 @@ CommandResult run(Change& change, const NodeInSync& x) {
       return refuse(std::move(f));
     }
   }
+  if (x.flushed != 0 && x.flushed < c.durable_epoch)
+    return refuse(Error::version_moved, fmt::format("the files of node {} lack epoch {}", x.node, c.durable_epoch));
   if (is_newcomer(c, n)) c.groups.at(n.group).passages.erase(n.id);
   n.state = NodeState::in_sync;
   change.view();

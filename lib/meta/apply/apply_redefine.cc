@@ -144,9 +144,11 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
   }
   for (FullTextIndex& i : target.fulltext) i.table = kept_index(*t, i)->table;
   std::vector<TableId>* added = &t->alteration.tables;
+  const bool is_frugal = reorg != nullptr ? saves_memory(change.c, *reorg) : !rebuild && !t->copies.empty();
+  const GroupId spared = is_frugal ? uncopied_home(change.c, *t) : kNoGroup;
   if (!failure)
-    failure = reorg != nullptr ? add_copies(change, &target, added, reorg->drain, reorg->spread)
-                               : add_copies(change, &target, added);
+    failure = reorg != nullptr ? add_copies(change, &target, added, reorg->drain, reorg->spread, spared)
+                               : add_copies(change, &target, added, {}, Spread::only_groups, spared);
   if (!failure) failure = add_side(change, &target);
   t->side = target.side;
   target.id = place;

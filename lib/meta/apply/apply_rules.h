@@ -114,7 +114,7 @@ Failure add_side(Change& change, Table* t);  // if it needs one and has none
 // Completes t->copies; the ids of new ones are appended to *added.
 // With Spread::workers, it also replaces those that miss workers.
 Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain = {},
-                   Spread spread = Spread::only_groups);
+                   Spread spread = Spread::only_groups, GroupId spared = kNoGroup);
 
 // ---- databases (apply_databases.cc)
 Failure settle_database(const Catalog& c, Table* t);  // it must take new tables; spells its name as the catalog does
@@ -177,6 +177,9 @@ CommandResult renew_copies(Change& change, const Table& t, const StartReorg& x);
 // ---- copies of fully replicated tables (apply_copies.cc)
 bool is_requested(const Table& t, const StartReorg& x);
 bool postpones_copies(const Catalog& c, const StartReorg& x);  // the old groups have room for theirs only afterwards
+// The group that has all of the table's own fragments and no copy, or kNoGroup. It gets none while memory is short.
+GroupId uncopied_home(const Catalog& c, const Table& t);
+bool saves_memory(const Catalog& c, const StartReorg& x);
 bool has_copies_as_asked(const Catalog& c, const Table& t, const StartReorg& x);  // or an alteration is seeing to it
 // renew_copies() for all tables of a reorganisation. Its id is that of the first job to wait for.
 CommandResult follow_groups(Change& change, const StartReorg& x);
@@ -189,6 +192,7 @@ void restart_backup(Change& change, TableId before, const Table& after);
 // The seal of this table has ended with its drop. A running backup begins again if it could lack a copy of its rows.
 void keep_copy_in_backup(Change& change, TableId dropped);
 
+bool ends_with_its_leader(const Catalog& c, const Job& job);
 CommandResult run(Change& change, const LeaderStarts& x);
 CommandResult run(Change& change, const ChangeConfig& x);
 CommandResult run(Change& change, const NodeJoins& x);

@@ -174,9 +174,10 @@ Failure add_side(Change& change, Table* t) {
 }
 
 Failure add_copies(Change& change, Table* t, std::vector<TableId>* added, const std::vector<GroupId>& drain,
-                   Spread spread) {
+                   Spread spread, GroupId spared) {
   const Catalog& c = change.c;
   std::vector<GroupId> groups = groups_for_copies(c, *t, drain);
+  std::erase(groups, spared);
   const std::vector<GroupId> renewed =
       spread == Spread::workers ? lacking_copies(c, *t, drain) : std::vector<GroupId>();
   std::erase_if(t->copies, [&](TableId id) {

@@ -87,6 +87,7 @@ void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
     context_.writer(link).raw(message);
     return;
   }
+  if (epoch > durable_wanted()) has_new_wait_ = true;
   const auto at =
       std::upper_bound(held_.begin(), held_.end(), epoch, [](Epoch e, const HeldReply& h) { return e < h.epoch; });
   held_.insert(at, HeldReply{link, epoch, std::string(message)});

@@ -46,6 +46,8 @@ class Clients {
   void release_replies();  // the catalog is new
   void want_durable(Epoch epoch) { wanted_ = std::max(wanted_, epoch); }
   // The newest epoch that a client waits for; 0 = none.
+  // Whether the first reply of an epoch has begun to wait since the last call.
+  bool take_new_wait() { return has_new_wait_ && std::exchange(has_new_wait_, false); }
   Epoch durable_wanted() const { return std::max(wanted_, held_.empty() ? Epoch{0} : held_.back().epoch); }
 
  private:
@@ -64,6 +66,7 @@ class Clients {
   std::multimap<std::uint64_t, std::string> holders_;  // of sessions: the certificate of each link
   std::deque<HeldReply> held_;                         // ascending by epoch
   Epoch wanted_ = 0;                                   // a client that asked for an outcome waits for this epoch
+  bool has_new_wait_ = false;
 };
 
 }  // namespace ndb::txn

@@ -69,6 +69,8 @@ class Coordinator {
   void forbid(Replica& r, const TxnId& t);
   // Every participant has confirmed the decisions made here up to e. REQUIRES: the epoch is later than e.
   bool decided_upto(Epoch e);
+  // A participant may have been beyond e when it heard of one of those decisions.
+  bool had_late_decision(Epoch e) const { return late_decision_in_ > e; }
   void watch_decisions(Replica& r) { deciders_.add(r); }  // a primary that has decisions, or is in takeover
   void forget(Replica& r) { deciders_.remove(r); }        // it is removed
   const Pool<Coordination>& coordinations() const { return coordinations_; }
@@ -133,6 +135,7 @@ class Coordinator {
   static constexpr std::uint32_t kOpenOfReaderMax = 1024;
   std::unordered_map<std::string, std::uint32_t> open_by_reader_;  // by Coordination::reader
   ReplicaList deciders_{&Replica::decides};  // primaries with decisions that are not confirmed, or in takeover
+  Epoch late_decision_in_ = 0;               // the last epoch in which a decision of an earlier one has ended
   bool adopt_again_ = false;                 // there was no room for an inherited decision
   std::vector<FragmentRef> participants_;    // scratch: of a decision
   Writer held_;                              // scratch: a reply that waits for its epoch

@@ -331,6 +331,7 @@ void Coordinator::free(std::uint32_t n) {
   Coordination& c = coordinations_[n];
   if (const auto adopted = adopted_.find(c.txn); adopted != adopted_.end() && adopted->second == n)
     adopted_.erase(adopted);
+  if (c.decided() && c.epoch < context_.epoch) late_decision_in_ = context_.epoch;
   context_.views.end(c.view);
   if (find(c.txn) == n) requested_.erase(c.txn);
   if (!c.reader.empty()) open_by_reader_[c.reader]--;

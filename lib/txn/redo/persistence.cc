@@ -93,6 +93,7 @@ bool Persistence::room_to_move() const {
 
 // Epochs become durable without this node until it is in sync.
 void Persistence::catalog_changed() {
+  if (in_sync_) exact_from_ = 0;  // it may join another group
   if (!std::exchange(in_sync_, context_.in_sync(context_.node)))
     covers_after_ = std::max(covers_after_, context_.catalog->durable_epoch);
 }
@@ -105,6 +106,7 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   if (!recovered()) return;
   // The node stops while a restart, once there is room on the disk, can still log what it needs to free the ring.
   if (checkpoints_->disk_full() && ring_room() < marks_.reserve / 8) failed_ = true;
+  if (exact_from_ == 0) exact_from_ = std::max(e, filled_);
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
   const meta::Catalog& c = *context_.catalog;
   redo_->complete(e, {c.version, covers_after_, time_ms},
@@ -126,7 +128,7 @@ void Persistence::probe_disk() {
 
 void Persistence::rows_arrive() {
   if (!has_disk()) return;
-  restored_ = 0;
+  restored_ = exact_from_ = 0;
   if (fill_ == Fill::none) fill_ = Fill::under_way;
   filled_ = std::max(filled_, context_.epoch);
 }

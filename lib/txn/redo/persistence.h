@@ -27,8 +27,9 @@ class Persistence {
   void on_disk(std::uint64_t tag, int status);  // a request has ended
   bool disk_failed() const { return failed_; }
   bool disk_full() const { return checkpoints_ && checkpoints_->disk_full(); }
+  bool redo_runs_out() const { return disk_full() && ring_room() < marks_.roomy; }
   std::uint64_t flush_awaited() const { return flushes_.empty() ? 0 : flushes_.front().tag; }  // the oldest; 0 = none
-  // A joining node flushes no epochs. This flushes its redo now and then, so that a hung disk is noticed.
+  // A node that is being filled flushes no epochs. This flushes its redo now and then, so that a hung disk is noticed.
   void probe_disk();
   // Commits do not become durable, so no new writes are admitted (node/disk_watch.h).
   void set_stalled(bool stalled) { stalled_ = stalled; }
@@ -61,6 +62,8 @@ class Persistence {
   void flush_epoch(Epoch e, std::uint64_t time_ms = 0);
   void catalog_changed();
   Epoch flushed_epoch() const { return flushed_epoch_; }
+  // Whether recovery would reach exactly that epoch, as far as the flushes of this process show.
+  bool restores(Epoch e) const { return exact_from_ != 0 && exact_from_ <= e && e <= flushed_epoch_; }
   // Peers have filled this worker: no earlier epoch can be flushed exactly; 0 = already logged.
   Epoch filled_epoch() const { return filled_; }
   // This log lacks changes up to this epoch. The node is not in sync before they are durable in its peers' logs, so
@@ -123,6 +126,7 @@ class Persistence {
   Epoch flushed_epoch_ = 0;
   Epoch restored_ = 0;
   Epoch filled_ = 0;
+  Epoch exact_from_ = 0;    // the first epoch that has ended in the log since the fill
   Epoch covers_after_ = 0;  // see store::EpochMark
   Fill fill_ = Fill::none;
   bool in_sync_ = false;

@@ -65,6 +65,7 @@ class Replication {
   void on_message(const wire::Message& m, NodeId from);  // stream, stream_ack, stream_resume
   void on_time();
   Time wake() const { return tell_commits_at_; }
+  void tell_committed();    // to the backups now, and not with the next records
   void continue_commits();  // that a full step has interrupted
 
   // ---- roles
@@ -102,7 +103,6 @@ class Replication {
   void mark_some();
   void cut(Replica& r, Sequence first);
   void send_stream(Replica& r, RemoteReplica& p);
-  void tell_committed();
   StreamAck acknowledgement(const Replica& r) const;
   void resume(const Replica& r);
   void wake_resumes(const Replica& r);

@@ -232,15 +232,15 @@ TEST_CASE("warnings leave a configuration usable") {
   std::string lines;
   for (const Problem& p : r.problems) lines += problem_line(p) + "\n";
   CHECK(lines ==
-        "line 1: warning: the arbitrator node 49 shares the host of data node 50: the loss of that "
-        "host may stop the "
-        "cluster\n"
         "line 3: warning: 'Id' is deprecated; write 'NodeId'\n"
         "line 5: warning: parameter 'BackupMemory' is deprecated: old sum of the backup buffers\n"
         "line 6: warning: parameter 'ODirect' is accepted but not used here\n"
-        "line 10: warning: node 50 and node 51 are replicas of each other on one host 'a': its "
-        "loss stops the "
-        "cluster\n");
+        "line 10: warning: the loss of host 'a' would stop the cluster: it holds all replicas of node group 0; give "
+        "each node group a member on another host\n");
+  CHECK(
+      says("[ndb_mgmd]\nHostName=m\nId=9\n[ndbd]\nHostName=a\n[ndbd]\nHostName=a\n[ndbd]\nHostName=b\n[ndbd]\nHostName="
+           "b\n[mysqld]\n",
+           "write NodeGroup=0 for nodes 10, 12 and NodeGroup=1 for nodes 11, 13"));
   CHECK(says("[ndb_mgmd]\nHostName=localhost\nArbitrationRank=0\n[ndbd]\n[ndbd]\n[mysqld]\n",
              "warning: there is no arbitrator"));
 }

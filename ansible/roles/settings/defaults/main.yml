@@ -1,6 +1,7 @@
 # What a host runs: a management server, data nodes, or both. Set these for each host.
 # ndb_mgmd_id: 145
 ndb_data_ids: []
+# ndb_zone: 1  # 1 to 16: hosts that may fail together, such as those of one rack or data centre
 
 # The address of a host in the cluster's configuration: a name or number that all other hosts can reach.
 ndb_address: "{{ inventory_hostname }}"
@@ -60,6 +61,7 @@ ndb_servers: >-
   {%- set found = [] -%}
   {%- for host in groups['ndb'] if hostvars[host].ndb_mgmd_id is defined -%}
   {%- set _ = found.append({'NodeId': hostvars[host].ndb_mgmd_id, 'HostName': hostvars[host].ndb_address | default(host)}) -%}
+  {%- set _ = found[-1].update({'LocationDomainId': hostvars[host].ndb_zone} if hostvars[host].ndb_zone is defined else {}) -%}
   {%- endfor -%}
   {{ found }}
 ndb_data_nodes: >-
@@ -67,6 +69,7 @@ ndb_data_nodes: >-
   {%- for host in groups['ndb'] -%}
   {%- for id in hostvars[host].ndb_data_ids | default([]) -%}
   {%- set _ = found.append({'NodeId': id, 'HostName': hostvars[host].ndb_address | default(host)}) -%}
+  {%- set _ = found[-1].update({'LocationDomainId': hostvars[host].ndb_zone} if hostvars[host].ndb_zone is defined else {}) -%}
   {%- endfor -%}
   {%- endfor -%}
   {{ found }}

@@ -1,0 +1,102 @@
+#include "durability.h"
+
+#include <set_var.h>
+#include <sys_vars_shared.h>
+
+namespace ndb::mariadb::durability {
+namespace {
+
+constexpr char kWasChecked = 2;  // beside a value; MariaDB checks all but DEFAULT
+
+int check_durable(THD* thd, st_mysql_sys_var* variable, void* checked, st_mysql_value* value);
+void set_durable(THD* thd, st_mysql_sys_var*, void* target, const void* checked);
+
+char like_innodb = 0;
+const ulong* flush_of_innodb = nullptr;  // null without InnoDB
+
+// NOLINTBEGIN: MariaDB's macros
+MYSQL_SYSVAR_BOOL(durable_like_innodb, like_innodb, PLUGIN_VAR_READONLY | PLUGIN_VAR_OPCMDARG,
+                  "Unless it is set, ndb_durable is ON while innodb_flush_log_at_trx_commit is 1 or 3", nullptr,
+                  nullptr, FALSE);
+MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it is on the disks of the data nodes",
+                  check_durable, set_durable, FALSE);
+MYSQL_THDVAR_BOOL(has_own_durability, PLUGIN_VAR_NOSYSVAR | PLUGIN_VAR_NOCMDOPT, "", nullptr, nullptr, FALSE);
+// NOLINTEND
+
+bool innodb_is_durable() {
+  return flush_of_innodb == nullptr || __atomic_load_n(flush_of_innodb, __ATOMIC_RELAXED) % 2 != 0;
+}
+
+// `scope`: a session, or null for the global value.
+bool is_outdated(THD* scope) {
+  if (like_innodb == 0 || THDVAR(scope, has_own_durability) != 0) return false;
+  return (THDVAR(scope, durable) != 0) != innodb_is_durable();
+}
+
+void update(THD* scope) {
+  if (is_outdated(scope)) THDVAR(scope, durable) = innodb_is_durable() ? 1 : 0;
+}
+
+int check_durable(THD* thd, st_mysql_sys_var* variable, void* checked, st_mysql_value* value) {
+  const int status = MYSQL_SYSVAR_NAME(durable_like_innodb).check(thd, variable, checked, value);
+  *static_cast<char*>(checked) |= kWasChecked;
+  return status;
+}
+
+void set_durable(THD* thd, st_mysql_sys_var*, void* target, const void* checked) {
+  THD* const scope = target == &THDVAR(nullptr, durable) ? nullptr : thd;
+  const char value = *static_cast<const char*>(checked);
+  const bool inherits_a_choice = scope != nullptr && THDVAR(nullptr, has_own_durability) != 0;
+  THDVAR(scope, has_own_durability) = (value & kWasChecked) != 0 || inherits_a_choice ? 1 : 0;
+  THDVAR(scope, durable) = static_cast<char>(value & ~kWasChecked);
+  update(scope);
+}
+
+// find_sys_var() would lock the variable's plugin for good.
+sys_var* variable_named(std::string_view name) {
+  mysql_prlock_rdlock(&LOCK_system_variables_hash);
+  sys_var* variable = intern_find_sys_var(name.data(), name.size());
+  mysql_prlock_unlock(&LOCK_system_variables_hash);
+  return variable;
+}
+
+bool is_in_options(std::string_view name) {
+  const sys_var* variable = variable_named(name);
+  return variable != nullptr && variable->value_origin != sys_var::COMPILE_TIME;
+}
+
+}  // namespace
+
+std::vector<st_mysql_sys_var*> variables() {
+  return {MYSQL_SYSVAR(durable), MYSQL_SYSVAR(durable_like_innodb), MYSQL_SYSVAR(has_own_durability)};
+}
+
+void start() {
+  const sys_var* flush = variable_named("innodb_flush_log_at_trx_commit");
+  const bool is_chosen = is_in_options("ndb_durable");
+  mysql_mutex_lock(&LOCK_global_system_variables);
+  if (flush != nullptr)
+    flush_of_innodb = reinterpret_cast<const ulong*>(flush->value_ptr(nullptr, OPT_GLOBAL, &null_clex_str));
+  if (is_chosen) THDVAR(nullptr, has_own_durability) = 1;
+  update(nullptr);
+  mysql_mutex_unlock(&LOCK_global_system_variables);
+  if (is_chosen || is_in_options("ndb_durable_like_innodb") || !innodb_is_durable()) return;
+  sql_print_warning(
+      "NDB: unlike InnoDB's commits, those of the last seconds are lost if all members of a node group fail; add "
+      "'ndb_durable_like_innodb = ON' to the option file to prevent that, or 'ndb_durable = OFF' to accept it");
+}
+
+void follow(THD* thd) {
+  update(thd);
+  if (!is_outdated(nullptr)) return;
+  mysql_mutex_lock(&LOCK_global_system_variables);
+  update(nullptr);
+  mysql_mutex_unlock(&LOCK_global_system_variables);
+}
+
+bool is_wanted(THD* thd) {
+  update(thd);
+  return THDVAR(thd, durable) != 0;
+}
+
+}  // namespace ndb::mariadb::durability

@@ -1,0 +1,78 @@
+#!/usr/bin/env bats
+# What MariaDB has acknowledged survives the crash of all data nodes. Here no epoch becomes durable unasked.
+load ../cli/cluster
+load engine
+
+setup_file() { start_sql --sql-servers=1 --set=TimeBetweenGlobalCheckpoints=32000; }
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  on 1 'SET GLOBAL innodb_flush_log_at_trx_commit = 1, GLOBAL ndb_durable = DEFAULT'
+}
+
+crash() {
+  end_ours KILL "$DIR"/box/ndb_[12].pid
+  until_true ndb-sandbox start --dir="$DIR/box" 3>&-
+  until_true on 1 'SELECT count(*) FROM t'
+}
+
+restart_with() {
+  printf '%s\n' "$@" >>"$DIR/box/sql/servers.cnf"
+  ndb-sandbox stop --dir="$DIR/box"
+  ndb-sandbox start --dir="$DIR/box" 3>&-
+}
+
+@test "ndb_durable follows InnoDB's variable until it is set" {
+  for flush in 0 1 2 3; do
+    gives 1 "SET GLOBAL innodb_flush_log_at_trx_commit = $flush; SELECT @@ndb_durable, @@global.ndb_durable" \
+      "$((flush % 2)) $((flush % 2))"
+  done
+  gives 1 'SET ndb_durable = OFF; SELECT @@ndb_durable; SET ndb_durable = DEFAULT; SELECT @@ndb_durable' '0;1'
+  gives 1 'SET STATEMENT ndb_durable = OFF FOR SELECT @@ndb_durable; SELECT @@ndb_durable' '0;1'
+  gives 1 'SET ndb_durable = ON, GLOBAL innodb_flush_log_at_trx_commit = 0; SELECT @@ndb_durable' 1
+  gives 1 'SET GLOBAL ndb_durable = ON; SELECT @@ndb_durable; SET ndb_durable = DEFAULT; SELECT @@ndb_durable' '0;1'
+  gives 1 'SELECT @@ndb_durable; SET GLOBAL ndb_durable = DEFAULT; SELECT @@global.ndb_durable' '1;0'
+  fails 1 'SET ndb_durable = 2' 1231
+}
+
+@test "each kind of commit survives" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT DEFAULT 1); CREATE SEQUENCE s'
+  echo 4 >"$DIR/rows"
+  sum=0
+  for statements in 'INSERT INTO t VALUES (1, 1)' 'BEGIN; INSERT INTO t VALUES (2, 0), (3, 1); COMMIT' \
+    'UPDATE t SET n = n + 1 WHERE id = 1' "LOAD DATA LOCAL INFILE '$DIR/rows' INTO TABLE t (id)"; do
+    on 1 "$statements" --local-infile
+    crash
+    gives 1 'SELECT sum(n) FROM t' $((++sum))
+  done
+  gives 1 'SELECT nextval(s); SELECT nextval(s)' '1;2'
+  crash
+  [ "$(on 1 'SELECT nextval(s)')" -gt 2 ]
+
+  on 1 'CREATE TABLE runs (n INT) ENGINE=InnoDB; SET GLOBAL event_scheduler = ON'
+  on 1 'CREATE EVENT e ON SCHEDULE AT now() + INTERVAL 1 SECOND ON COMPLETION PRESERVE DO
+    BEGIN DO sleep(0.5); DELETE FROM t; INSERT INTO runs VALUES (1); END' --delimiter=//
+  until_true gives 1 'SELECT count(*) FROM runs' 1
+  crash
+  gives 1 'SELECT count(*) FROM t' 0
+}
+
+@test "a transaction that has changed nothing ends no epoch" {
+  version() { ndb-mgm status --format=json | json 'j["version"]'; }
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)'
+  before=$(version)
+  on 1 "$(yes 'BEGIN; SELECT * FROM t FOR UPDATE; COMMIT; UPDATE t SET n = 0 WHERE id = 9; SELECT * FROM t;' | head -n 100)"
+  [ $(($(version) - before)) -lt 100 ]
+}
+
+@test "an option file of an earlier release keeps the speed, with one warning" {
+  warnings() { grep -c "unlike InnoDB's commits" "$DIR/box/sql/1.log"; }
+  [ "$(warnings)" -eq 0 ]
+  restart_with 'ndb_durable = OFF'
+  gives 1 'SELECT @@ndb_durable' 0
+  grep -v ndb_durable "$BIN/mariadb/ndb.cnf" >"$DIR/old.cnf"
+  sed -i -e '/ndb_durable/d' -e "s|^!include .*|!include $DIR/old.cnf|" "$DIR/box/sql/servers.cnf"
+  restart_with
+  gives 1 'SELECT @@ndb_durable, @@innodb_flush_log_at_trx_commit' '0 1'
+  [ "$(warnings)" -eq 1 ]
+}
