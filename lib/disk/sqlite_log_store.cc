@@ -193,9 +193,10 @@ void SqliteLogStore::drain() {
 }
 
 void SqliteLogStore::order(std::uint64_t tag, bool reported, std::function<bool()> work_of_it) {
-  std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   orders_.push_back({tag, std::move(work_of_it), reported});
   ++ordered_;
+  lock.unlock();
   changed_.notify_all();
 }
 

@@ -358,7 +358,7 @@ void Log::Impl::run_until_idle() {
 
 // Sends heartbeats at once instead of at the next tick, so that followers learn what is committed. To libraft they
 // appear to be due. A follower commits only what it has stored, so one that stores an entry after the majority is told
-// again. False: there is nothing to tell.
+// then. False: there is nothing to tell.
 bool Log::Impl::announce_commit() {
   const bool is_new = raft.commit_index > announced_commit;
   if (is_new) excused = 0;  // a majority answers
@@ -368,7 +368,7 @@ bool Log::Impl::announce_commit() {
   for (unsigned i = 0; i < raft.configuration.n; ++i) {
     const std::uint64_t can_commit = std::min(raft.match_index(i), raft.commit_index);
     const bool has_more = can_commit > std::exchange(announced_to[i], can_commit);
-    if (!is_new && (!has_more || raft.configuration.servers[i].id == id)) continue;
+    if (!has_more || raft.configuration.servers[i].id == id) continue;
     raft.make_heartbeat_due(i);
     tells = true;
   }

@@ -8,7 +8,9 @@ void EpochSteps::begin(std::uint64_t number, wire::EpochStep step, Epoch epoch, 
   epoch_ = epoch;
   time_ms_ = time_ms;
   has_begun_ = is_visible_ = false;
-  if (step == wire::EpochStep::enter) sits_out_ = false;
+  if (step != wire::EpochStep::enter) return;
+  sits_out_ = false;
+  worker_.note_round(epoch);
 }
 
 // A joining worker has no primaries, so the round loses nothing if it sits out. It always asks for the second trip,

@@ -71,8 +71,10 @@ void Worker::end() {
   replication_.flush();
   participant_.run_ready();
   replication_.flush();
-  if (clients_.take_new_wait()) [[unlikely]]
+  if (context_.now >= clients_.wake()) [[unlikely]] {
+    clients_.ask_for_epoch();
     replication_.tell_committed();  // the end of the epoch will need it
+  }
   if (!context_.deferred->empty()) [[unlikely]]
     context_.deferred->resume();
   snapshots_.end_step();
@@ -241,7 +243,7 @@ Time Worker::wake() const {
   const auto earliest = [](Time first, auto... others) { return ((first = std::min<Time>(first, others)), ...); };
   return earliest(context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(), snapshots_.wake(),
-                  deadlocks_.wake(), held_.wake(), drains_.wake(), context_.deferred->wake(),
+                  deadlocks_.wake(), held_.wake(), drains_.wake(), clients_.wake(), context_.deferred->wake(),
                   disk_data_.in_use() ? disk_data_.wake() : kNever);
 }
 

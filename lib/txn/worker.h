@@ -123,6 +123,7 @@ class Worker {
   }
   int filled_percent(std::set<NodeId>* from) const { return fill_receiver_.filled_percent(from); }
   const std::vector<std::pair<NodeId, std::uint32_t>>& awaited() const { return fill_sender_.awaited(); }
+  void note_round(Epoch closing) { clients_.note_round(closing); }
   Epoch durable_wanted() const;  // the newest epoch that a client or a checkpoint waits for; 0 = none
 
   // ---- parts with an interface of their own for the node

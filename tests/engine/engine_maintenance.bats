@@ -136,5 +136,9 @@ SQL
 
   ndb-config set DrainTimeout=600000
   on 1 "ALTER TABLE t COMMENT 'NDB_TABLE=FULLY_REPLICATED=1'"
-  waits_for_session ndb-reorg start --all --drain=1 --wait
+  say "BEGIN; UPDATE t SET n = 1"
+  ndb-reorg start --all --drain=1 --wait 3>&- &
+  until_true why_says "of SQL connection $connection"
+  [ "$(say COMMIT)" = "" ]
+  wait $!
 }

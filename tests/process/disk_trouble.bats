@@ -121,10 +121,11 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
   echo "/ndb_1_fs/w0/checkpoint." >"$DIR/shim/full"
   import_beyond_rings
   until_true grep -E "WARNING.*cannot write '$DIR/ndb_1_fs/w0/checkpoint.[0-9]+.new': No space left on device; this checkpoint is given up" "$DIR/node1.log"
-  rings_are_emptied
+  wait "$IMPORT"
   [[ $(ndb-mgm check) == 'WARNING: node 1 is down because its disk is full'* ]]
   rm "$DIR/shim/full"
   ndb-mgm wait 1 --timeout=120
+  prove
   ndb-reorg verify --all
 }
 

@@ -22,7 +22,7 @@ teardown() { finish; }
 @test "a cluster grows although a fully replicated table does not fit twice" {
   MEMORY=8M start_cluster 1 2 3:free 4:free
   ndb-sql -e 'CREATE TABLE units (id INT PRIMARY KEY, body BINARY(250)) FULLY_REPLICATED=1; CREATE TABLE notes (id INT PRIMARY KEY)'
-  seq -f '%g,00' 16000 | ndb-import --table=units --quiet
+  seq -f '%g,0x00' 16000 | ndb-import --table=units --quiet
   ndb-nodegroup create --nodes=3,4
   ndb-reorg start --all --wait
   [[ $(ndb-reorg start --all) == *'nothing to do'* && $(ndb-mgm why) != *'no copy'* ]]

@@ -87,18 +87,38 @@ void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
     context_.writer(link).raw(message);
     return;
   }
-  if (epoch > durable_wanted()) has_new_wait_ = true;
   const auto at =
       std::upper_bound(held_.begin(), held_.end(), epoch, [](Epoch e, const HeldReply& h) { return e < h.epoch; });
   held_.insert(at, HeldReply{link, epoch, std::string(message)});
+  plan_asking();
 }
 
 void Clients::release_replies() {
+  const std::size_t waiting = held_.size();
   while (!held_.empty() && held_.front().epoch <= context_.catalog->durable_epoch) {
     const HeldReply& h = held_.front();
     if (h.link != 0) context_.writer(h.link).raw(h.message);
     held_.pop_front();
   }
+  if (held_.size() != waiting) group_.note_answers(context_.now, waiting, waiting - held_.size());
+  plan_asking();
+}
+
+void Clients::note_round(Epoch closing) {
+  group_.note_round(context_.now, closing);
+  plan_asking();
+}
+
+void Clients::plan_asking() {
+  const bool awaits_round = asked_ > context_.catalog->durable_epoch;
+  ask_at_ = held_.empty() || awaits_round ? kNever
+            : context_.stopping           ? 0
+                                          : group_.due(held_.size(), context_.catalog->durable_epoch);
+}
+
+void Clients::ask_for_epoch() {
+  asked_ = held_.back().epoch;
+  ask_at_ = kNever;
 }
 
 }  // namespace ndb::txn

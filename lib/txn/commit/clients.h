@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "txn/commit/group_commit.h"
 #include "txn/context.h"
 
 namespace ndb::txn {
@@ -45,10 +46,10 @@ class Clients {
   void reply_when_durable(env::LinkId link, Epoch epoch, Bytes message);
   void release_replies();  // the catalog is new
   void want_durable(Epoch epoch) { wanted_ = std::max(wanted_, epoch); }
-  // The newest epoch that a client waits for; 0 = none.
-  // Whether the first reply of an epoch has begun to wait since the last call.
-  bool take_new_wait() { return has_new_wait_ && std::exchange(has_new_wait_, false); }
-  Epoch durable_wanted() const { return std::max(wanted_, held_.empty() ? Epoch{0} : held_.back().epoch); }
+  Epoch durable_wanted() const { return std::max(wanted_, asked_); }  // for clients; 0 = none
+  void note_round(Epoch closing);
+  Time wake() const { return ask_at_; }
+  void ask_for_epoch();  // at wake()
 
  private:
   struct HeldReply {
@@ -57,6 +58,7 @@ class Clients {
     std::string message;
   };
 
+  void plan_asking();
   const wire::SqlUser* find_user(env::LinkId link, std::uint64_t transaction) const;
 
   Context& context_;
@@ -66,7 +68,9 @@ class Clients {
   std::multimap<std::uint64_t, std::string> holders_;  // of sessions: the certificate of each link
   std::deque<HeldReply> held_;                         // ascending by epoch
   Epoch wanted_ = 0;                                   // a client that asked for an outcome waits for this epoch
-  bool has_new_wait_ = false;
+  GroupCommit group_;
+  Epoch asked_ = 0;  // for held replies
+  Time ask_at_ = kNever;
 };
 
 }  // namespace ndb::txn
