@@ -19,19 +19,32 @@ int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed
   if (std::int64_t after = 0;
       !segments.empty() && parse_number(segments[0].substr(feed::kSegmentPrefix.size()), &after))
     p.head.since = std::max(p.head.since, static_cast<Epoch>(after));
+  const archive::UploadState uploaded = files.upload_state();
+  if (!uploaded.remote.empty()) {
+    p.head.epoch = uploaded.epoch;
+    p.head.time_ms = uploaded.time_ms;
+  }
   const auto time_s = static_cast<std::int64_t>(p.head.time_ms / 1000);
   const std::int64_t lag_s = p.head.epoch == 0 ? 0 : std::max<std::int64_t>(0, os::unix_now_ns() / kSecond - time_s);
   text::Json j;
   j.object().member("format_version", 1).member("changed", changed).member("running", files.running());
+  if (!uploaded.remote.empty()) j.member("remote", uploaded.remote);
   j.member("since", p.head.since)
       .member("epoch", p.head.epoch)
       .member("time_s", time_s)
       .member("lag_seconds", lag_s)
       .end_object();
-  const std::string covered = fmt::format("; it takes a backup of epoch {} or later up to epoch {} ({} UTC)",
+  const std::string holder = uploaded.remote.empty() ? "it" : "'" + uploaded.remote + "'";
+  const std::string covered = fmt::format("; {} takes a backup of epoch {} or later up to epoch {} ({} UTC)", holder,
                                           p.head.since, p.head.epoch, show_when(time_s));
   print_line(tool.json() ? j.text() : what + (p.head.epoch == 0 ? "" : covered));
   return kExitDone;
+}
+
+// After a stop on purpose, `ndb-mgm check` does not miss the archiver.
+void announce_stop(const Tool& tool, const ArchiveOptions& options) {
+  if (const Failure f = archive::report_stop(tool.connectstring, options.directory))
+    tool.note("warning: a management server may still expect this archiver, so repeat the command: " + f.sentence());
 }
 
 }  // namespace
@@ -40,6 +53,8 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
   const archive::ArchiveFiles files(options.directory);
   if (files.running()) {
     if (Failure f = archive::check_owner(tool, files)) return tool.fail(f);
+    if (options.remote != files.upload_state().remote)
+      return tool.refuse("the archive is running without this remote; stop it first");
     if (!options.seal.recipient.empty() && !files.segments().empty() && !files.last_segment_is_locked(""))
       tool.note("warning: the last file of the archive is not encrypted; if it runs without --encrypt, stop it first");
     return report_archive(tool, options, false, "nothing to do: the archive is running");
@@ -68,12 +83,16 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
 int stop_archive(Tool& tool, const ArchiveOptions& options) {
   const archive::ArchiveFiles files(options.directory);
   if (!files.exists()) tool.note(fmt::format("warning: '{}' has no archive", options.directory));
-  if (!files.running()) return report_archive(tool, options, false, "nothing to do: the archive is stopped");
+  if (!files.running()) {
+    if (!options.dry_run) announce_stop(tool, options);
+    return report_archive(tool, options, false, "nothing to do: the archive is stopped");
+  }
   if (Failure f = archive::check_owner(tool, files)) return tool.fail(f);
   if (options.dry_run) return report_archive(tool, options, false, "would stop the archive");
   const auto stopped = archive::stop_archiver(files);
   if (!stopped) return tool.fail(stopped.failure());
   if (!*stopped) return tool.refuse("the archive is still stopping", kExitStillRunning);
+  announce_stop(tool, options);
   const int status = report_archive(tool, options, true, "the archive is stopped");
   const auto trouble = os::read_file(files.stop_file(), 4096);
   if (!trouble || trouble->empty()) return status;
@@ -88,8 +107,12 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   if (Failure f = p.read(files.directory())) return tool.fail(f);
   const Failure foreign = archive::check_owner(tool, files, 3 * kSecond);
   if (foreign) tool.note("warning: " + foreign.sentence());
+  const archive::UploadState uploaded = files.upload_state();
+  if (options.remote != uploaded.remote) return tool.refuse("this archive has uploaded nothing to that remote");
+  if (!uploaded.remote.empty()) p.head.time_ms = uploaded.time_ms;
+  if (!uploaded.trouble.empty()) tool.note("warning: " + uploaded.trouble);
   const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
-  const bool stuck = p.head.epoch != 0 && behind > 6 * options.lag;
+  const bool stuck = p.head.epoch != 0 && behind > Time{view::kLagsUntilLate} * options.lag;
   const auto covered = files.gap_is_noted() ? archive::has_full_backup_since(tool, p.head.since) : Result<bool>(true);
   if (!covered) tool.note("warning: cannot list the backups: " + covered.failure().sentence());
   const bool gap = !covered || !*covered;

@@ -6,6 +6,8 @@
 
 #include "archive.h"
 #include "backup_parts.h"
+#include "backup_remote.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "view/json_value.h"
 #include "cli/passphrase.h"
@@ -37,11 +39,23 @@ struct BackupRow {
   bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
   bool kept() const { return state == "done"; }
   ListedBackup listed() const { return {id, bytes, nodes, !directory.empty()}; }
+  archive::Manifest manifest(std::uint64_t cluster) const {
+    archive::Manifest m{.cluster = hex(cluster),
+                        .id = id,
+                        .epoch = epoch,
+                        .rows = rows,
+                        .started_s = started_s,
+                        .ended_s = ended_s,
+                        .partial = tables.has_value(),
+                        .tables = {}};
+    if (tables) m.tables.assign(tables->begin(), tables->end());
+    return m;
+  }
 };
 
 struct BackupCommand final : Command {
   static constexpr std::uint64_t kAsStarted = UINT64_MAX;
-  std::string verb, subject, directory, password_file, compress = "zstd";
+  std::string verb, subject, directory, remote, cluster_id, password_file, compress = "zstd";
   std::uint64_t id = 0, keep = 0, timeout_s = 0, lag_s = kAsStarted;
   std::vector<std::string> tables;
   bool wait = false, encrypt = false, nodaemon = false;
@@ -55,6 +69,8 @@ struct BackupCommand final : Command {
     o.list("--table", &tables, "start: only this table; may be given again", "NAME");
     o.text("--to", &directory, "start, archive, prune: the shared directory of the backups; fetch: a file, or -",
            "PATH");
+    o.text("--remote", &remote, "object storage, as rclone names it", "NAME:PATH");
+    o.text("--cluster", &cluster_id, "list, verify, prune with --remote: only the backups of this cluster", "ID");
     o.flag("--encrypt", &encrypt, "start: encrypt with a passphrase");
     o.text("--password-file", &password_file, "file with the passphrase; -: standard input", "FILE");
     o.choice("--compress", &compress, "start: how to compress", {"zstd", "none"});
@@ -68,12 +84,15 @@ struct BackupCommand final : Command {
 
   int run(Tool& tool) override {
     if (const char* option = unused_option()) return tool.usage(fmt::format("backup {} takes no {}", verb, option));
+    if (const std::string wrong = wrong_place(); !wrong.empty()) return tool.usage(wrong);
     if (Failure f = change.if_version != 0 ? read_status_for(tool, change).failure() : Failure{}) return tool.fail(f);
     if (verb == "archive") return archive(tool);
     std::int64_t number = 0;
     if (!subject.empty() && (!parse_number(subject, &number) || number < 0))
       return tool.usage("'" + subject + "' is not the id of a backup");
     id = static_cast<std::uint64_t>(number);
+    if (verb == "prune" && keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
+    if (reads_manifests()) return in_remote(tool);
     if (verb == "start" || verb == "status" || verb == "abort") {
       if (tool.is_stock()) return verb == "start" ? start_in_stock(tool) : running_in_stock(tool);
     }
@@ -96,6 +115,24 @@ struct BackupCommand final : Command {
     if (!directory.empty() && !writes && !prunes && verb != "fetch") return "--to";
     if (keep != 0 && !prunes) return "--keep";
     return prunes && !subject.empty() ? "id" : nullptr;
+  }
+
+  bool reads_manifests() const { return !remote.empty() && (verb == "list" || verb == "verify" || verb == "prune"); }
+
+  // Why --to, --remote and --cluster do not fit the verb; empty: they do.
+  std::string wrong_place() const {
+    // An archiver that an earlier release has started in such a folder can still be stopped.
+    if (archive::is_url(directory) && subject != "stop") return "--to takes no URL; for object storage, give --remote";
+    if (!cluster_id.empty()) {
+      if (!reads_manifests()) return "--cluster belongs to list, verify and prune with --remote";
+      if (!archive::is_cluster_id(cluster_id)) return "--cluster is an id that 'backup list --remote' shows";
+    }
+    if (remote.empty()) return {};
+    if (const Failure f = archive::Remote::check(remote)) return f.sentence();
+    if (verb == "archive") return {};
+    if (verb == "start") return wait ? "" : "--remote needs --wait, because this command uploads the backup";
+    if (verb != "fetch" && !reads_manifests()) return fmt::format("backup {} takes no --remote", verb);
+    return directory.empty() ? "" : fmt::format("backup {} takes either --to or --remote", verb);
   }
 
   static int refuse(const Tool& tool, const Failure& f) {
@@ -174,6 +211,7 @@ struct BackupCommand final : Command {
     }
     if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
     ArchiveOptions o{{directory, {}, static_cast<Time>(lag_s) * kSecond}, nodaemon, change.dry_run};
+    o.remote = remote.empty() ? archive::ArchiveFiles(directory).upload_state().remote : remote;
     if (const int status = read_seal(tool, &o.seal, &o.passphrases)) return status;
     if (subject == "start" && !encrypt) {
       const auto read = read_config(tool);
@@ -191,14 +229,16 @@ struct BackupCommand final : Command {
 
   int read_parts(Tool& tool) {
     const bool fetch = verb == "fetch";
-    if (fetch && (directory.empty() || (directory == "-" && ::isatty(STDOUT_FILENO))))
-      return tool.usage("fetch needs --to=FILE, or --to=- and a pipe");
+    const bool lacks_file = directory.empty() || (directory == "-" && ::isatty(STDOUT_FILENO));
+    if (fetch && lacks_file && remote.empty())
+      return tool.usage("fetch needs --to=FILE, or --to=- and a pipe, or --remote");
     auto all = read(tool);
     if (!all) return tool.fail(all.failure());
     const auto b =
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.kept() && (id == 0 || x.id == id); });
     if (b == all->end())
       return tool.fail({Error::no_such_backup, "there is no complete backup" + (id == 0 ? "" : " " + subject)});
+    if (!remote.empty() && !change.dry_run) return upload(tool, *b);
     const auto passphrase = read_passphrase(password_file, true);
     if (!passphrase) return tool.fail(passphrase.failure());
     const auto cluster = connect_cluster(tool.connectstring);
@@ -214,6 +254,60 @@ struct BackupCommand final : Command {
                fmt::format("backup {} is {}: {} rows, {}", b->id, fetch ? "in '" + directory + "'" : "intact",
                            show_count(b->rows), show_bytes(b->bytes)),
                b->id, false, &*b);
+  }
+
+  int upload(Tool& tool, const BackupRow& b) const {
+    const std::string repeat =
+        fmt::format("'ndb-mgm backup fetch {} --remote={}' uploads it", b.id, shell_word(remote));
+    tool.on_interrupt("the backup is only in the cluster; " + repeat);
+    const auto cluster = connect_cluster(tool.connectstring);
+    if (!cluster) return tool.fail(cluster.failure());
+    RemoteParts parts;
+    if (Failure f = find_parts(**cluster, b.listed(), &parts)) return tool.fail(f);
+    const auto is_new =
+        upload_parts(tool, parts, b.manifest((*cluster)->catalog()->cluster_id), archive::Remote(remote));
+    if (!is_new)
+      return tool.fail({is_new.error(), is_new.failure().sentence() + "; the cluster has the backup, and " + repeat});
+    return say(tool,
+               fmt::format("{}backup {} is in '{}': {} rows, {}, epoch {}", *is_new ? "" : "nothing to do: ", b.id,
+                           remote, show_count(b.rows), show_bytes(b.bytes), b.epoch),
+               b.id, *is_new, &b);
+  }
+
+  int in_remote(Tool& tool) {
+    const archive::Remote store(remote);
+    auto backups = archive::list_backups(store, cluster_id);
+    if (!backups) return tool.fail(backups.failure());
+    if (verb == "verify" && id == 0 && backups->damage) return tool.fail(backups->damage);
+    for (const std::string& sentence : backups->unusable) tool.note("warning: " + sentence);
+    if (id != 0) std::erase_if(backups->usable, [&](const archive::Manifest& b) { return b.id != id; });
+    const bool lists_all = verb == "list" && id == 0;
+    if (backups->usable.empty() && !lists_all)
+      return tool.fail({Error::no_such_backup, fmt::format("'{}' holds no such backup", remote)});
+    if (verb == "verify") return verify_in_remote(tool, backups->usable.front());
+    if (verb == "list") {
+      print_remote_backups(tool, backups->usable);
+      return kExitDone;
+    }
+    const auto pruned = archive::prune_remote(store, *backups, keep, change.dry_run);
+    if (!pruned) return tool.fail(pruned.failure());
+    say_pruned(tool, pruned->backups, pruned->archive_files, backups->usable.size());
+    return kExitDone;
+  }
+
+  int verify_in_remote(const Tool& tool, const archive::Manifest& b) const {
+    const auto passphrase = read_passphrase(password_file, true);
+    const auto reach = passphrase ? verify_remote(archive::Remote(remote), b, *passphrase) : passphrase.failure();
+    if (!reach) return tool.fail(reach.failure());
+    std::string text = fmt::format("backup {} is intact: {} rows, {}", b.id, show_count(b.rows), show_bytes(b.bytes));
+    if (reach->has_gap) {
+      text += fmt::format("; the archive has a gap after epoch {}, so make a new backup", reach->epoch);
+    } else if (reach->epoch > b.epoch) {
+      text += fmt::format("; the archive continues it until {} UTC",
+                          show_when(static_cast<std::int64_t>(reach->time_ms / 1000)));
+    }
+    say(tool, text, b.id, false);
+    return reach->has_gap ? kExitDegraded : kExitDone;
   }
 
   // The shared directory may hold the backups of an earlier cluster.
@@ -255,6 +349,7 @@ struct BackupCommand final : Command {
   }
 
   int start_in_stock(Tool& tool) const {
+    if (!remote.empty()) return tool.refuse_stock("--remote");
     if (!directory.empty() || !tables.empty() || change.if_version != 0)
       return tool.refuse_stock("--to, --table or --if-version");
     if (feed::SealOptions unused; !encrypt && read_seal(tool, &unused) != kExitDone) return kExitUsage;
@@ -319,6 +414,7 @@ struct BackupCommand final : Command {
       progress.finish();
       if (b->running()) return tool.refuse(who + " is still running", kExitStillRunning);
       if (b->kept()) {
+        if (!remote.empty()) return upload(tool, *b);
         return say(tool,
                    fmt::format("{} is complete: {} rows, {}, epoch {}", who, show_count(b->rows), show_bytes(b->bytes),
                                b->epoch),
@@ -420,7 +516,6 @@ struct BackupCommand final : Command {
   }
 
   int prune(Tool& tool) {
-    if (keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
     if (keep >= limits::kBackupsKept)
       return tool.usage(fmt::format("--keep is below {}: the cluster lists no more backups", limits::kBackupsKept));
     auto all = read(tool);  // the newest first

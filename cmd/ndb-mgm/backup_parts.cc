@@ -99,25 +99,37 @@ Failure find_parts(client::Cluster& cluster, const ListedBackup& backup, RemoteP
 Failure verify_parts(RemoteParts& parts, Bytes passphrase) {
   feed::BackupReader reader;
   for (RemotePart& part : parts) reader.add(part);
+  return verify_backup(reader, passphrase);
+}
+
+Failure verify_backup(feed::BackupReader& reader, Bytes passphrase) {
   if (Failure f = reader.open(0, passphrase)) return f;
   if (Failure f = reader.check()) return f;
   return reader.read_changes();
 }
 
-namespace {
-Failure write_tar(RemoteParts& parts, std::int64_t time_s, int fd, const std::string& path) {
+std::uint64_t tar_size(const RemoteParts& parts) {
+  std::uint64_t size = 2 * feed::kTarBlock;
+  for (const RemotePart& part : parts) size += feed::kTarBlock + part.size() + feed::tar_padding(part.size());
+  return size;
+}
+
+Failure write_tar(RemoteParts& parts, std::int64_t time_s, const archive::Sink& sink) {
   for (RemotePart& part : parts) {
     const std::uint64_t size = part.size();
-    if (Failure f = os::write_all(fd, feed::tar_header({part.path(), size}, time_s), path)) return f;
+    if (Failure f = sink(feed::tar_header({part.path(), size}, time_s))) return f;
     for (std::uint64_t at = 0; at < size; at += limits::kFileReadBytes) {
       const auto piece = part.read(at, std::min<std::uint64_t>(limits::kFileReadBytes, size - at));
-      if (Failure f = piece ? os::write_all(fd, *piece, path) : piece.failure()) return f;
+      if (Failure f = piece ? sink(*piece) : piece.failure()) return f;
     }
-    if (Failure f = os::write_all(fd, std::string(feed::tar_padding(size), '\0'), path)) return f;
+    if (Failure f = sink(std::string(feed::tar_padding(size), '\0'))) return f;
   }
-  return os::write_all(fd, std::string(2 * feed::kTarBlock, '\0'), path);
+  return sink(std::string(2 * feed::kTarBlock, '\0'));
 }
-}  // namespace
+
+static Failure write_tar(RemoteParts& parts, std::int64_t time_s, int fd, const std::string& path) {
+  return write_tar(parts, time_s, [&](Bytes piece) { return os::write_all(fd, piece, path); });
+}
 
 Failure fetch_parts(RemoteParts& parts, std::int64_t time_s, const std::string& path) {
   if (path == "-") return write_tar(parts, time_s, STDOUT_FILENO, "standard output");

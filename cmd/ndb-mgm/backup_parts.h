@@ -2,8 +2,9 @@
 #pragma once
 #include <deque>
 
+#include "archive/remote.h"
 #include "client/cluster.h"
-#include "feed/part.h"
+#include "feed/backup_reader.h"
 
 namespace ndb::cli {
 
@@ -35,6 +36,9 @@ struct ListedBackup {
 // The writers may have had other numbers of workers then, so it looks for parts until they have `bytes` together.
 Failure find_parts(client::Cluster& cluster, const ListedBackup& backup, RemoteParts* parts);
 Failure verify_parts(RemoteParts& parts, Bytes passphrase);
+Failure verify_backup(feed::BackupReader& reader, Bytes passphrase);  // REQUIRES: it has its parts
+std::uint64_t tar_size(const RemoteParts& parts);
+Failure write_tar(RemoteParts& parts, std::int64_t time_s, const archive::Sink& sink);
 // As a tar file, which appears when it is complete; "-" is standard output.
 Failure fetch_parts(RemoteParts& parts, std::int64_t time_s, const std::string& path);
 

@@ -68,6 +68,17 @@ struct ClusterLog final : mgmt::EventLog {
   void add(std::string_view line) override { file->add(line); }
 };
 
+struct KeptFile final : mgmt::KeptText {
+  explicit KeptFile(std::string p) : path(std::move(p)) {}
+  std::string path;
+  std::string read() override {
+    constexpr std::size_t kBytesMax = 1u << 20;
+    const auto text = os::read_file(path, kBytesMax);
+    return text ? *text : "";
+  }
+  Failure write(const std::string& text) override { return os::write_file_atomically(path, text); }
+};
+
 struct AuditFile final : mgmt::AuditLog {
   explicit AuditFile(std::string p) : path(std::move(p)) {}
   std::string path;
@@ -252,6 +263,8 @@ int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rej
   Names names(loop);
   AuditFile audit(fmt::format("{}/ndb_{}_audit.log", p.directory, p.node));
   options.audit_log = &audit;
+  KeptFile archivers(fmt::format("{}/ndb_{}_archivers.json", p.directory, p.node));
+  options.archivers = &archivers;
   options.host_names = &names;
   options.event_log = cluster_log.file ? &cluster_log : nullptr;
   machine.server = std::make_unique<mgmt::Server>(store, files, std::move(options));

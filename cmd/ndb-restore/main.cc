@@ -2,6 +2,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "archive/download.h"
 #include "base/text.h"
 #include "cli/dispatch.h"
 #include "cli/ndb_names.h"
@@ -13,6 +14,7 @@
 #include "os/loop.h"
 #include "replay/native_backup.h"
 #include "ndb_output.h"
+#include "remote_choice.h"
 #include "stock_options.h"
 #include "text/json.h"
 
@@ -36,17 +38,32 @@ std::int64_t parse_time(const std::string& text) {
   return 0;
 }
 
+void add_objects(text::Json& j, const std::vector<RestoredObject>& objects) {
+  j.name("objects").array();
+  for (const RestoredObject& o : objects)
+    j.object()
+        .member("object", o.title)
+        .member("restored", o.obstacle.empty())
+        .member("reason", o.obstacle)
+        .end_object();
+  j.end_array();
+}
+
 struct Restore final : cli::Command {
-  std::string directory, password_file, zero_dates, only, to_epoch, to_time;
+  std::string directory, password_file, zero_dates, only, to_epoch, to_time, remote, cluster;
+  std::optional<archive::Download> download;
   Options options;
   StockOptions stock;
   std::vector<std::string> tables, excluded, renamed;
   std::uint64_t id = 0, node = 0, timeout_s = 600;
-  bool dry_run = false, replace = false, quiet = false;
+  bool dry_run = false, replace = false, quiet = false, prints_config = false;
 
   void declare(cli::Options& o) override {
     o.text("PATH", &directory,
            "a directory with the files of all data nodes, a fetched backup, or - for standard input", "PATH");
+    o.text("--remote", &remote, "instead of PATH: object storage, as rclone names it", "NAME:PATH");
+    o.text("--cluster", &cluster, "with --remote: whose backup, if it holds those of several clusters", "ID");
+    o.flag("--print-config", &prints_config, "with --remote: print the saved configuration, and restore nothing");
     o.text("--to-epoch", &to_epoch, "go on through the archive up to this epoch, or to its end", "EPOCH|latest");
     o.text("--to-time", &to_time, "the same up to a time: 'YYYY-MM-DD HH:MM:SS' (UTC), or @SECONDS since 1970", "TIME");
     o.text("--archive", &options.archive, "the archive, if it is not the directory ARCHIVE in or next to PATH", "DIR");
@@ -80,8 +97,10 @@ struct Restore final : cli::Command {
     Options o = options;
     o.print_line = cli::print_line;
     if (directory.empty()) directory = stock.backup_path;
+    if (Failure f = check_remote()) return tool.usage(f.text);
     if (directory.empty() && id != 0) directory = ".";
-    if (directory.empty()) return tool.usage("name a backup: a directory, a file, or -; see 'ndb-restore --help'");
+    if (directory.empty() && remote.empty())
+      return tool.usage("name a backup: a directory, a file, or -; see 'ndb-restore --help'");
     if (directory == "-" && password_file == "-")
       return tool.usage("the backup and its passphrase cannot both be on standard input");
     if (Failure f = interpret(&o)) return tool.usage(f.text);
@@ -89,6 +108,10 @@ struct Restore final : cli::Command {
     auto password = cli::read_passphrase(password_file, true);
     if (!password) return tool.fail(password.failure());
     o.password = std::move(*password);
+    if (!remote.empty()) {
+      if (Failure f = fetch(tool, &o)) return tool.fail(f);
+      if (prints_config) return cli::kExitDone;
+    }
     const compat::Arguments& a = cli::ndb_arguments();
     const bool like_ndb = cli::ndb_name() != nullptr;
     if (like_ndb) cli::print_line(fmt::format("Backup Id = {}\nNodeid = {}", id, node));
@@ -111,6 +134,39 @@ struct Restore final : cli::Command {
   }
 
  private:
+  Failure check_remote() const {
+    const auto wrong = [](const char* sentence) { return Failure{Error::bad_definition, sentence}; };
+    if (remote.empty()) {
+      if (prints_config || !cluster.empty()) return wrong("--cluster and --print-config need --remote");
+      return {};
+    }
+    if (!directory.empty() || !options.archive.empty()) return wrong("--remote replaces PATH and --archive");
+    if (!cluster.empty() && !archive::is_cluster_id(cluster))
+      return wrong("--cluster is an id that 'ndb-mgm backup list --remote' shows");
+    return archive::Remote::check(remote);
+  }
+
+  // Prints the configuration, or downloads what is needed and makes that the backup to restore.
+  Failure fetch(cli::Tool& tool, Options* o) {
+    const archive::Remote store(remote);
+    const auto backup = choose_backup(tool, store, {cluster, id, o->until});
+    if (!backup) return backup.failure();
+    download.emplace(store);
+    if (prints_config) {
+      const auto config = download->get_config(*backup, o->password);
+      if (config) cli::print(*config);
+      return config.failure();
+    }
+    if (backup->encrypted && o->password.empty())
+      return {Error::bad_definition,
+              fmt::format("backup {} is encrypted: give its passphrase with --password-file", backup->id)};
+    if (Failure f = download->get_backup(*backup, o->until)) return f;
+    id = backup->id;
+    directory = download->file_of(backup->path(archive::kTarSuffix));
+    o->archive = download->archive();
+    return {};
+  }
+
   // Prints definitions and rows in NDB's layout. The layout of a value depends on its column, which a first pass finds.
   int show(cli::Tool& tool, Options o) const {
     const compat::Arguments& a = cli::ndb_arguments();
@@ -213,7 +269,7 @@ struct Restore final : cli::Command {
 
   // Whichever kind of backup the directory holds. Sets its number.
   Result<std::unique_ptr<Restoration>> open(cli::Tool& tool, Options o, std::uint64_t* number) const {
-    auto parts = find_parts(directory);
+    auto parts = archive::find_parts(directory);
     if (!parts) return parts.failure();
     if (!parts->empty()) {
       if (!zero_dates.empty())
@@ -239,6 +295,8 @@ struct Restore final : cli::Command {
     text::Json tables_json;
     tables_json.array();
     bool created = restorer.created_databases();
+    const auto objects = std::ranges::count_if(restorer.objects(), &RestoredObject::is_new);
+    if (objects > 0 && !dry_run) created = true;
     for (const auto& [table, r] : restorer.tables()) {
       rows += r.rows;
       written += r.written;
@@ -262,6 +320,7 @@ struct Restore final : cli::Command {
           .member("rejected", rejected)
           .member("violations", restorer.violations());
       j.name("seconds").raw(time).name("tables").raw(tables_json.end_array().text());
+      add_objects(j, restorer.objects());
       if (failure) cli::add_error(j, failure);
       cli::print_line(j.end_object().text());
       return status;
@@ -279,6 +338,7 @@ struct Restore final : cli::Command {
     std::string line = dry_run ? fmt::format("backup {} can be restored: {} rows in ", number, cli::show_count(rows))
                                : "restored " + cli::show_count(written) + " rows of ";
     line += fmt::format("{}{}", restorer.tables().size(), restorer.tables().size() == 1 ? " table" : " tables");
+    if (objects > 0) line += fmt::format(" and {} other {}", objects, objects == 1 ? "object" : "objects");
     if (restorer.epoch() != 0) line += fmt::format(" as of epoch {}", restorer.epoch());
     if (there > 0) line += ", " + cli::show_count(there) + " existed already";
     if (rejected > 0) line += ", " + cli::show_count(rejected) + " could not be restored";

@@ -57,7 +57,7 @@ class Run final : public SandboxCommand {
     if (const Failure f = interruption().pause(0)) return fail(tool, f);
     for (const auto& [name, value] : variables_of(box, *address)) ::setenv(name.c_str(), value.c_str(), 1);
     int error = 0;
-    auto child = sandbox::Child::command(command_, &error);
+    auto child = os::Child::command(command_, &error);
     if (!child) return tool.refuse(child.failure().text, error == ENOENT ? kExitNotFound : kExitCannotRun);
     for (;;) {
       if (const std::optional<int> status = child->status()) return *status;

@@ -117,6 +117,38 @@ groups:
           summary: 'The last complete backup is {{ $value | humanizeDuration }} old'
           description: ndb-mgm backup list shows why later ones failed.
 
+      - alert: NdbBackupIncomplete
+        expr: max(ndb_backup_last_missing_nodes) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The newest backup lacks the parts of {{ $value }} data nodes'
+          description: Make a new backup.
+
+      - alert: NdbArchiverDown
+        expr: max by (directory) (ndb_archiver_up) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The archiver of {{ $labels.directory }} does not report'
+          description: Start it again before the redo logs lose the changes that it lacks.
+
+      - alert: NdbArchiveLate
+        expr: min by (directory) (ndb_archive_late and ndb_archiver_up == 1) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The archive of {{ $labels.directory }} is late'
+          description: ndb-mgm why shows the error of its last upload.
+
+      - alert: NdbArchiveGap
+        expr: max by (directory) (ndb_archive_gap) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The archive of {{ $labels.directory }} has a gap'
+          description: Make a new backup.
+
       - alert: NdbFeedBehind
         expr: max(ndb_node_feed_lag_seconds) > 60
         for: 2m

@@ -6,6 +6,7 @@
 #include "disk/backup_directory.h"
 #include "feed/archive.h"
 #include "os/daemon.h"
+#include "view/json_records.h"
 
 namespace ndb::archive {
 
@@ -71,11 +72,23 @@ Result<std::size_t> ArchiveFiles::prune(Epoch oldest_backup, bool dry_run) const
   if (backups_.empty() || !os::is_directory(directory())) return std::size_t{0};
   const auto names = os::list_directory(directory());
   if (!names) return names.failure();
+  if (os::exists(upload_file())) oldest_backup = std::min(oldest_backup, upload_state().epoch);
   const auto earlier = feed::split_segments(*names, oldest_backup).earlier;
   for (const std::string& name : earlier) {
     if (Failure f = dry_run ? Failure{} : os::remove_file(path(name))) return f;
   }
   return earlier.size();
+}
+
+UploadState ArchiveFiles::upload_state() const {
+  constexpr std::size_t kBytesMax = 1u << 16;
+  const auto text = os::read_file(upload_file(), kBytesMax);
+  const auto state = text ? view::parse_record<UploadState>(*text) : text.failure();
+  return state ? *state : UploadState{};
+}
+
+Failure ArchiveFiles::write_upload_state(const UploadState& state) const {
+  return os::write_file_atomically(upload_file(), view::json_of_record(state), 0640);
 }
 
 Failure ArchiveFiles::note_gap() const {

@@ -5,11 +5,20 @@
 #include <vector>
 
 #include "base/errors.h"
+#include "base/fields.h"
 #include "base/ids.h"
 
 namespace ndb::archive {
 
 inline constexpr std::size_t kSegmentBytesMax = 64u << 20;  // of plain content, beyond which a segment is written
+
+struct UploadState {
+  std::string remote;         // empty: the archive has none
+  Epoch epoch = 0;            // the end of the last uploaded segment
+  std::uint64_t time_ms = 0;  // the remote has all commits up to this time
+  std::string trouble;        // why the last upload has failed
+  NDB_FIELDS(remote, epoch, time_ms, trouble)
+};
 
 class ArchiveFiles {
  public:
@@ -34,8 +43,12 @@ class ArchiveFiles {
   std::string missing_segment() const;
   // It is encrypted, and none of the passphrases opens it.
   bool last_segment_is_locked(const std::string& passphrases) const;
-  // Removes the segments that end before this epoch, and returns their number.
+  // Removes the segments that end before this epoch and await no upload, and returns their number.
   Result<std::size_t> prune(Epoch oldest_backup, bool dry_run) const;
+
+  std::string upload_file() const { return path("uploaded"); }
+  UploadState upload_state() const;
+  Failure write_upload_state(const UploadState& state) const;
 
   // A gap stays noted until the archiver has seen a backup of all tables that follows it.
   Failure note_gap() const;

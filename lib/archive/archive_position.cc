@@ -24,20 +24,22 @@ void read_definitions(Reader& r, std::map<TableId, meta::Table>* tables) {
   }
 }
 
-std::string seal_position(const ArchivePosition& p, const feed::SealOptions& seal) {
+}  // namespace
+
+std::string ArchivePosition::sealed(const feed::SealOptions& seal) const {
   feed::PartEncoder encoder({}, seal);
   std::string file(encoder.begin());
   Writer block;
-  block.put(p.head);
-  file += encoder.block(feed::BlockKind::head, p.head.time_ms, block.view());
-  for (auto t = p.tables.begin(); t != p.tables.end();) {
-    for (block.clear(); t != p.tables.end() && block.size() < feed::kBlockBytes; ++t) meta::encode(block, t->second);
-    file += encoder.block(feed::BlockKind::tables, p.head.time_ms, block.view());
+  block.put(head);
+  file += encoder.block(feed::BlockKind::head, head.time_ms, block.view());
+  for (auto t = tables.begin(); t != tables.end();) {
+    for (block.clear(); t != tables.end() && block.size() < feed::kBlockBytes; ++t) meta::encode(block, t->second);
+    file += encoder.block(feed::BlockKind::tables, head.time_ms, block.view());
   }
-  return file += encoder.end(p.head.time_ms);
+  return file += encoder.end(head.time_ms);
 }
 
-Failure unseal_position(const std::string& path, Bytes passphrases, ArchivePosition* p) {
+Failure ArchivePosition::unseal(const std::string& path, Bytes passphrases) {
   const auto bytes = os::read_file(path);
   if (!bytes) return bytes.failure();
   feed::MemoryPart part(path, *bytes);
@@ -47,19 +49,16 @@ Failure unseal_position(const std::string& path, Bytes passphrases, ArchivePosit
     const auto block = reader.read(place);
     if (!block) return damaged_position(path);
     Reader r(*block);
-    if (place.kind == feed::BlockKind::head) p->head = r.get<ArchivePosition::Head>();
-    read_definitions(r, &p->tables);
+    if (place.kind == feed::BlockKind::head) head = r.get<ArchivePosition::Head>();
+    read_definitions(r, &tables);
     if (!r.done()) return damaged_position(path);
   }
   return {};
 }
 
-}  // namespace
-
 Failure ArchivePosition::write(const std::string& archive, const feed::SealOptions& seal) const {
   const bool seals = !seal.recipient.empty();
-  if (Failure f = seals ? os::write_file_atomically(sealed_file(archive), seal_position(*this, seal), 0640) : Failure{})
-    return f;
+  if (Failure f = seals ? os::write_file_atomically(sealed_file(archive), sealed(seal), 0640) : Failure{}) return f;
   Writer w;
   w.u32(0);
   w.put(head);
@@ -83,9 +82,9 @@ Failure ArchivePosition::read(const std::string& archive) {
 Failure ArchivePosition::read_whole(const std::string& archive, Bytes passphrases) {
   if (Failure f = read(archive)) return f;
   if (head.epoch == 0 || !tables.empty() || !os::exists(sealed_file(archive))) return {};
-  ArchivePosition sealed;
-  if (Failure f = unseal_position(sealed_file(archive), passphrases, &sealed)) return f;
-  if (sealed.head.cluster == head.cluster && sealed.head.epoch >= head.epoch) *this = std::move(sealed);
+  ArchivePosition whole;
+  if (Failure f = whole.unseal(sealed_file(archive), passphrases)) return f;
+  if (whole.head.cluster == head.cluster && whole.head.epoch >= head.epoch) *this = std::move(whole);
   return {};
 }
 

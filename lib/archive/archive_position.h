@@ -24,6 +24,9 @@ struct ArchivePosition {
   Failure write(const std::string& archive, const feed::SealOptions& seal) const;
   Failure read(const std::string& archive);  // without sealed definitions; nothing if there is no position yet
   Failure read_whole(const std::string& archive, Bytes passphrases);
+
+  std::string sealed(const feed::SealOptions& seal) const;  // all of it, in the form of a segment
+  Failure unseal(const std::string& path, Bytes passphrases);
 };
 
 }  // namespace ndb::archive

@@ -15,6 +15,8 @@ constexpr std::size_t kSegmentBytes = 1u << 20;  // a smaller segment is rewritt
 constexpr Time kPrompt = 2 * kSecond;            // within this, it knows well enough when a table was dropped
 constexpr Time kSilence = 10 * kSecond;          // then it looks whether its cluster still exists
 constexpr Time kArchivePatience = 30 * kSecond;  // with the cluster, while it starts and stops
+constexpr Time kUploadPatience = 20 * kSecond;   // the same with the remote
+constexpr Time kIdleUploadEvery = 60 * kSecond;  // for segments without changes
 constexpr Time kLevelEvery = 60 * kSecond;
 constexpr Time kLookEvery = 10 * kSecond;  // after a gap, for a new backup
 
@@ -37,15 +39,30 @@ Failure Archiver::run() {
   const std::uint64_t id = (*cluster)->catalog()->cluster_id;
   if (position_.head.cluster != 0 && position_.head.cluster != id) return of_another_cluster(files_);
   if (Failure f = read_level()) return f;
+  position_.head.cluster = id;
+  if (options_.remote.empty()) return follow_across_gaps(**cluster);
+  uploader_.emplace(files_, options_.remote, id, options_.passphrases);
+  if (Failure f = uploader_->start(&position_)) return f;
+  if (Failure f = follow_across_gaps(**cluster)) {
+    if (reporter_) (void)uploader_->drain(kUploadPatience);  // a lost cluster makes the last segments matter most
+    return f;
+  }
+  return uploader_->drain(kUploadPatience);
+}
+
+Failure Archiver::follow_across_gaps(client::Cluster& cluster) {
+  const std::uint64_t id = position_.head.cluster;
   while (true) {
     position_.head.cluster = id;
-    Failure failure = follow(**cluster);
+    Failure failure = follow(cluster);
     if (Failure f = flush()) return f;
+    upload_segment();
     if (failure.error != Error::feed_gap) return failure;
     tool_.note("warning: the archive has a gap: " + failure.sentence());
     if (Failure f = files_.note_gap()) return f;
     position_ = {};
     segment_ = {};
+    has_new_definitions_ = true;
   }
 }
 
@@ -97,11 +114,35 @@ Failure Archiver::follow(client::Cluster& cluster) {
     if (!stopping) deadline = kNever;
     if (!stopping && os::monotonic_now() > level_read_ + kLevelEvery) (void)read_level();  // or next time
     if (!stopping) look_for_backup();
-    if (!daemon_.awaited()) continue;
-    daemon_.detach();
-    daemon_.ready("");
+    if (reporter_) continue;
+    if (Failure f = announce_start()) return f;
   }
   return {};
+}
+
+// A remote that refuses the first upload fails the start.
+Failure Archiver::announce_start() {
+  if (uploader_ && uploader_->is_new()) {
+    if (!segment_.empty()) return {};  // there is nothing to upload yet
+    if (Failure f = uploader_->await_first(kUploadPatience)) return f;
+  }
+  reporter_.emplace(tool_.connectstring, position_.head.cluster, [this] { return state(); });
+  if (!daemon_.awaited()) return {};
+  daemon_.detach();
+  daemon_.ready("");
+  return {};
+}
+
+view::ArchiverState Archiver::state() const {
+  const UploadState saved = uploader_ ? uploader_->state() : UploadState{{}, 0, written_ms_, {}};
+  const Time behind = std::max<Time>(0, os::unix_now_ns() - static_cast<Time>(saved.time_ms) * kMillisecond);
+  return {.directory = options_.directory,
+          .host = os::host_name(),
+          .remote = options_.remote,
+          .lag_s = static_cast<std::uint64_t>(options_.lag / kSecond),
+          .behind_s = static_cast<std::uint64_t>(behind / kSecond),
+          .has_gap = files_.gap_is_noted(),
+          .trouble = saved.trouble};
 }
 
 void Archiver::add(const feed::Batch& batch) {
@@ -112,7 +153,10 @@ void Archiver::add(const feed::Batch& batch) {
     if (c.operation == feed::Operation::define) position_.tables[t.id] = t;
     if (c.operation == feed::Operation::define && t.former) position_.tables.erase(t.former->id);
     if (c.operation == feed::Operation::drop) position_.tables.erase(t.id);
+    if (c.operation == feed::Operation::define || c.operation == feed::Operation::drop) has_new_definitions_ = true;
   }
+  const bool is_idle = batch.changes.empty() && batch.events.empty() && batch.vanished.empty() && !batch.databases;
+  if (!is_idle) upload_at_ = 0;
   if (position_.head.epoch == 0) position_.head.since = batch.after;
   position_.head.epoch = batch.epoch;
   position_.head.time_ms = batch.time_ms;
@@ -126,8 +170,30 @@ Failure Archiver::flush() {
           os::write_file_atomically(files_.path(name), segment_.encode(position_.head.cluster, options_.seal), 0640))
     return f;
   if (Failure f = std::exchange(listed_, name) != name ? files_.list_segment(name) : Failure{}) return f;
-  if (segment_.plain_bytes() >= kSegmentBytes) segment_ = {};
-  return position_.write(files_.directory(), position_seal_);
+  if (Failure f = position_.write(files_.directory(), position_seal_)) return f;
+  written_ms_ = position_.head.time_ms;
+  if (uploader_) {
+    upload_if_due();
+  } else if (segment_.plain_bytes() >= kSegmentBytes) {
+    segment_ = {};
+  }
+  return {};
+}
+
+void Archiver::upload_if_due() {
+  if (os::monotonic_now() >= upload_at_) return upload_segment();
+  uploader_->note_idle(position_.head.time_ms);
+}
+
+// Closes the segment, because the remote's objects are never rewritten. One without an epoch of its own stays open: the
+// next one would take its name. REQUIRES: it is written.
+void Archiver::upload_segment() {
+  if (!uploader_ || segment_.empty() || segment_.after() == position_.head.epoch) return;
+  if (std::exchange(has_new_definitions_, false))
+    uploader_->set_definitions(position_.head.epoch, position_.sealed(options_.seal));
+  uploader_->add(feed::segment_file(segment_.after()));
+  segment_ = {};
+  upload_at_ = os::monotonic_now() + kIdleUploadEvery;
 }
 
 Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time patience) {

@@ -1,6 +1,8 @@
 // Writes the change feed of a cluster into its archive (docs/internals/FEED.md), from where the last run has stopped.
 #pragma once
+#include <atomic>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "admin/client.h"
@@ -8,6 +10,8 @@
 #include "os/daemon.h"
 #include "archive/archive_files.h"
 #include "archive/archive_position.h"
+#include "archive/reporter.h"
+#include "archive/uploader.h"
 
 namespace ndb::archive {
 
@@ -16,6 +20,7 @@ struct ArchiverOptions {
   feed::SealOptions seal;
   Time lag = 0;
   std::string passphrases{};  // one a line: that of `seal`, then earlier ones
+  std::string remote{};       // empty: none
 };
 
 class Archiver {
@@ -32,9 +37,14 @@ class Archiver {
   Failure run();
 
  private:
+  Failure follow_across_gaps(client::Cluster& cluster);
   Failure follow(client::Cluster& cluster);
   void add(const feed::Batch& batch);
   Failure flush();
+  void upload_if_due();
+  void upload_segment();
+  Failure announce_start();
+  view::ArchiverState state() const;  // for any thread
   Failure read_level();
   void look_for_backup();
 
@@ -48,7 +58,12 @@ class Archiver {
   Time level_read_ = 0, next_look_ = 0;
   feed::SegmentWriter segment_;
   bool unwritten_ = false;
-  std::string listed_;  // the last segment that this process has added to the list
+  std::string listed_;                         // the last segment that this process has added to the list
+  std::atomic<std::uint64_t> written_ms_ = 0;  // the time of the position in the file
+  std::optional<Uploader> uploader_;
+  Time upload_at_ = 0;               // of the open segment, at the latest
+  bool has_new_definitions_ = true;  // which the uploader lacks
+  std::optional<Reporter> reporter_;
 };
 
 // wrong_cluster: a cluster answers that is not the one of the archive.

@@ -97,6 +97,15 @@ Result<PartName> PartReader::identify() {
   return name;
 }
 
+Result<std::string> PartReader::recipient() {
+  if (auto name = identify(); !name) return name.failure();
+  if (first_ == kHeaderBytes) return std::string();
+  if (first_ < kHeaderBytes + kRecipientBytes) return damaged(kHeaderBytes, "its key");
+  const auto bytes = source_.read(kHeaderBytes, kRecipientBytes);
+  if (!bytes) return bytes.failure();
+  return std::string(*bytes);
+}
+
 Failure PartReader::open(Bytes passphrase) {
   if (auto name = identify(); !name) return name.failure();
   auto whole = source_.read(0, static_cast<std::size_t>(first_));

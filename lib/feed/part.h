@@ -111,6 +111,7 @@ class PartReader {
   explicit PartReader(PartSource& source) : source_(source) {}
   // Only what an encrypted part says, too.
   Result<PartName> identify();
+  Result<std::string> recipient();  // feed/seal.h; empty: it is not encrypted
   // bad_definition: no passphrase, or a wrong one; bad_message: damaged, not finished, or another kind of file.
   Failure open(Bytes passphrase);
   const std::vector<BlockPlace>& blocks() const { return blocks_; }

@@ -75,6 +75,8 @@ const Handlers kHandlers = {
     {"ndb show job", ndb_show_job},
     {"ndb list events", ndb_list_events},
     {"ndb list backups", ndb_list_backups},
+    {"ndb report archiver", ndb_report_archiver},
+    {"ndb publish objects", ndb_publish_objects},
     {"ndb metrics", ndb_metrics},
     {"ndb map", ndb_map},
     {"ndb job record", ndb_job_record},

@@ -201,6 +201,8 @@ void ndb_abort_backup(Context&, Session&, const Request&);
 void ndb_remove_backup(Context&, Session&, const Request&);
 std::string backups_json(const Context&, std::size_t most);  // newest first
 void ndb_list_backups(Context&, Session&, const Request&);
+void ndb_report_archiver(Context&, Session&, const Request&);
+void ndb_publish_objects(Context&, Session&, const Request&);
 bool waits_for_backup(const Request& r);
 void finish_backup(Context&, Waiting& w);
 std::string backup_reply(const Request& r, const meta::CommandResult& o);

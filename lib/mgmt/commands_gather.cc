@@ -55,6 +55,7 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
   const std::uint32_t request = r.u32();
   const std::string text = r.text();
   if (!r.done()) return;
+  context.backups.on_report(context.now, context.peers.node_of(link), request, text);
   context.sizes.on_report(context.peers.node_of(link), request, text);
   for (auto& w : context.sessions.waiting()) {
     if (w->search && w->search->request == request)

@@ -238,6 +238,7 @@ Seen what_is_seen(const Context& context) {
       seen.longest_steps[id] = {report->last.longest_step_us, report->last.longest_step};
     }
   }
+  seen.recovery = {context.archivers.states(context.now), context.backups.backup(), context.backups.missing_parts()};
   seen.sql_servers = context.load.sql_servers(*context.seen);
   seen.server_notes = context.load.server_notes(*context.seen);
   for (std::string& note : context.drain_board.sentences(context.now))

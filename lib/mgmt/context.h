@@ -10,6 +10,8 @@
 #include "config/config.h"
 #include "control/plane.h"
 #include "mgmt/access.h"
+#include "mgmt/archiver_board.h"
+#include "mgmt/backup_watch.h"
 #include "mgmt/cluster_log.h"
 #include "mgmt/drain_board.h"
 #include "mgmt/guest_claims.h"
@@ -74,6 +76,8 @@ struct Context {
   Surveys& surveys;
   GuestClaims& claims;
   const DrainBoard& drain_board;
+  ArchiverBoard& archivers;
+  BackupWatch& backups;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }

@@ -31,8 +31,9 @@ std::shared_ptr<const GuestClaim> GuestClaims::lock_for(const meta::Command& com
   return add(std::move(claim), catalog);
 }
 
-std::shared_ptr<const GuestClaim> GuestClaims::publish(const meta::Catalog& catalog) {
-  return add({.kind = servers::Claim::Kind::publication, .version = catalog.version}, catalog);
+std::shared_ptr<const GuestClaim> GuestClaims::publish(const meta::Catalog& catalog, bool has_objects) {
+  return add({.kind = servers::Claim::Kind::publication, .version = catalog.version, .has_objects = has_objects},
+             catalog);
 }
 
 std::shared_ptr<const GuestClaim> GuestClaims::add(servers::Claim claim, const meta::Catalog& catalog) {

@@ -16,7 +16,7 @@ class GuestClaims {
 
   // Each claim lasts as long as its pointer. Null: the cluster has no SQL server to wait for.
   std::shared_ptr<const GuestClaim> lock_for(const meta::Command& command, const meta::Catalog& catalog);
-  std::shared_ptr<const GuestClaim> publish(const meta::Catalog& catalog);
+  std::shared_ptr<const GuestClaim> publish(const meta::Catalog& catalog, bool has_objects = false);
 
   void on_verdicts(Bytes body);
   void step(Time now, const control::Plane& plane, env::Outbox& out);

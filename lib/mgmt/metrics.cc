@@ -354,6 +354,20 @@ void backup_metrics(MetricsPage& page, const meta::Catalog& c) {
   page.add({}, newest.bytes);
 }
 
+void recovery_metrics(MetricsPage& page, const view::Recovery& recovery) {
+  page.begin(Metric::backup_missing);
+  page.add({}, recovery.missing_parts.size());
+  const auto of_each = [&](Metric metric, auto value) {
+    page.begin(metric);
+    for (const view::ArchiverState& a : recovery.archivers)
+      page.add({{"directory", a.directory}}, std::uint64_t{std::invoke(value, a)});
+  };
+  of_each(Metric::archiver_up, std::not_fn(&view::ArchiverState::is_dead));
+  of_each(Metric::archive_lag, &view::ArchiverState::behind_s);
+  of_each(Metric::archive_late, &view::ArchiverState::is_late);
+  of_each(Metric::archive_gap, &view::ArchiverState::has_gap);
+}
+
 }  // namespace
 
 std::string metrics_text(const MetricsInput& in, Exposition exposition) {
@@ -367,6 +381,7 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   data_file_metrics(page, nodes);
   job_metrics(page, in);
   if (!in.old_catalog) backup_metrics(page, in.catalog);
+  if (!in.old_catalog) recovery_metrics(page, in.seen.recovery);
   page.begin(Metric::sessions);
   page.add({}, in.sessions);
   return page.take();

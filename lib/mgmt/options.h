@@ -34,6 +34,14 @@ class AuditLog {
   virtual std::string tail(std::size_t bytes) = 0;  // whole lines
 };
 
+// A short text that outlasts the process.
+class KeptText {
+ public:
+  virtual ~KeptText() = default;
+  virtual std::string read() = 0;  // empty: there is none
+  virtual Failure write(const std::string& text) = 0;
+};
+
 // Addresses of host names of the configuration. Asking never blocks: an unknown name is looked up in the background,
 // and the server gets a timer event when the answer is known.
 class HostNames {
@@ -80,6 +88,7 @@ struct ServerOptions {
   HostNames* host_names = nullptr;    // none: names are compared as they are written
   EventLog* event_log = nullptr;      // none: the process's own log
   AuditLog* audit_log = nullptr;
+  KeptText* archivers = nullptr;
   std::optional<Rejoining>* rejoining = nullptr;  // set when the server ends with kExitJoin
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
 

@@ -281,6 +281,7 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
   view::write_json(j.name("sql_servers"), seen.sql_servers);
   if (!seen.server_notes.empty()) view::write_json(j.name("server_notes"), seen.server_notes);
+  view::write_json(j.name("recovery"), seen.recovery);
   if (!seen.page.empty()) j.member("page", seen.page);
   j.name("nodes").array();
   for (const auto& [id, node] : c.nodes) write_node(j, c, node, seen);

@@ -9,6 +9,7 @@
 
 #include "config/config.h"
 #include "meta/catalog.h"
+#include "view/recovery.h"
 #include "wire/activity.h"
 #include "wire/messages.h"
 #include "text/json.h"
@@ -65,6 +66,7 @@ struct Seen {
   std::map<NodeId, Load> loads;               // of the last second
   std::vector<wire::ClientInfo> sql_servers;
   std::vector<wire::ServerNote> server_notes;
+  view::Recovery recovery;
   std::string page;  // the URL of the answering server's status page
 };
 // What nodes report of the replicas they hold; what is missing is unknown.

@@ -33,10 +33,11 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
       peers_(plane_.peers()),
       leader_(plane_.leader()),
       seen_(member_.catalog()),
-      context_{now_,    out_,      seen_,  options_,        files_,         plane_,          member_,
-               peers_,  leader_,   file_,  stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
-               *this,   sessions_, log_,   node_ids_,       orders_,        ports_,          monitor_,
-               passes_, access_,   sizes_, load_,           surveys_,       claims_,         drain_board_} {
+      context_{now_,       out_,      seen_,  options_,        files_,         plane_,          member_,
+               peers_,     leader_,   file_,  stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
+               *this,      sessions_, log_,   node_ids_,       orders_,        ports_,          monitor_,
+               passes_,    access_,   sizes_, load_,           surveys_,       claims_,         drain_board_,
+               archivers_, backups_} {
   load();
 }
 
@@ -125,6 +126,8 @@ void Server::act() {
   if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
   if (plane_.started() && runs_passes()) passes_.watch_jobs(now_, *member_.catalog(), plane_.drains());
   surveys_.step(context_);
+  archivers_.load(now_, seen_->cluster_id);
+  backups_.step(context_);
   sessions_.check_waiting();
   claims_.step(now_, plane_, *out_);
   if (options_.has_pages) sizes_.step(context_);

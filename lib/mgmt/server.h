@@ -142,6 +142,8 @@ class Server final : public env::Machine, private ServerCore, private control::P
   LoadMonitor load_;
   Surveys surveys_;
   DrainBoard drain_board_;
+  ArchiverBoard archivers_{options_.archivers};
+  BackupWatch backups_;
   GuestClaims claims_{options_.seed};
   Context context_;
   Sessions sessions_{context_};

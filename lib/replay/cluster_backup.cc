@@ -11,12 +11,14 @@
 #include "follow/pairs.h"
 #include "meta/names.h"
 #include "os/files.h"
+#include "replay/long_value_parts.h"
+#include "replay/object_restorer.h"
 
 namespace ndb::restore {
 
-Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
+Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t backup) {
   Failure damage;  // of a header, so it may be of any backup
-  for (FilePart& part : parts) {
+  for (archive::FilePart& part : parts) {
     const auto name = feed::PartReader(part).identify();
     const bool of_others = name && options_.print && options_.node != 0 && name->node != options_.node;
     if (name && !of_others) files_.push_back(std::move(part));
@@ -25,7 +27,7 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
   if (damage && backup == 0) return {damage.error, damage.sentence() + "; --backupid can name another backup"};
   const Result<std::uint64_t> chosen = backup == 0 && options_.until ? newest_before(*options_.until) : backup;
   if (!chosen) return chosen.failure();
-  for (FilePart& part : files_) reader_.add(part);
+  for (archive::FilePart& part : files_) reader_.add(part);
   if (Failure f = reader_.open(*chosen, options_.password, options_.until ? NodeId{0} : options_.node))
     return damage && f.error == Error::no_such_backup ? damage : f;
   if (Failure f = reader_.check()) return f;  // before anything is made
@@ -46,7 +48,7 @@ Failure ClusterBackup::open(std::vector<FilePart> parts, std::uint64_t backup) {
 // what can be restored.
 Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& until) {
   std::set<std::uint64_t, std::greater<>> ids;
-  for (FilePart& part : files_) {
+  for (archive::FilePart& part : files_) {
     if (const auto name = feed::PartReader(part).identify()) ids.insert(name->backup);
   }
   if (ids.empty()) return Failure{Error::no_such_backup, "there is no backup here"};
@@ -61,7 +63,7 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
   std::map<std::uint64_t, Failure> unreadable;
   for (const std::uint64_t id : ids) {
     feed::BackupReader reader;
-    for (FilePart& part : files_) reader.add(part);
+    for (archive::FilePart& part : files_) reader.add(part);
     if (Failure f = reader.open(id, options_.password)) unreadable[id] = std::move(f);
     if (unreadable.contains(id) || reader.epoch() > until.epoch || reader.written_ms() > until.time_ms) continue;
     const Choice c{reader.about().cluster == archive.head.cluster, !reader.about().partial, reader.written_ms(), id};
@@ -88,16 +90,9 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   archive::ArchivePosition written;  // first: the archiver writes it after the segments
   if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
-  const auto names = os::list_directory(options_.archive);
-  if (!names)
-    return {Error::feed_gap, "there is no archive in '" + options_.archive + "'; --archive names another directory"};
   feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until,
                              [&](const feed::EntryHead& head, Bytes body) { return reader_.replay(head, body); });
-  for (const std::string& name : feed::split_segments(*names, reader_.epoch()).rest) {
-    if (!replay.wants_more()) break;
-    auto segment = FilePart::open(options_.archive + "/" + name);
-    if (Failure f = segment ? replay.read(*segment, options_.password) : segment.failure()) return f;
-  }
+  if (Failure f = archive::replay_segments(options_.archive, options_.password, &replay)) return f;
   epoch_ = replay.epoch();
   const auto when = [](std::uint64_t ms) { return os::utc_text(static_cast<Time>(ms) * kMillisecond).substr(0, 19); };
   const std::string backup =
@@ -133,20 +128,16 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
 Failure ClusterBackup::print_rows() {
   for (const auto& [id, r] : restored_) {
     const meta::Table& t = reader_.tables().at(id);
-    const store::RowShape shape = *store::RowShape::make(t), side = *store::RowShape::make(meta::side_table(t));
-    std::map<std::uint64_t, std::map<std::uint64_t, std::string>> parts;
-    const auto keep = [&](Bytes image) {
-      parts[side.get(image, 0).u][side.get(image, 1).u] = side.stored(image, 2);
-      return Failure{};
-    };
-    if (Failure f = reader_.tables().contains(t.side) ? reader_.each_row(t.side, keep) : Failure{}) return f;
+    const store::RowShape shape = *store::RowShape::make(t);
+    auto parts = long_value_parts(reader_, t);
+    if (!parts) return parts.failure();
     std::vector<loading::TextField> fields(shape.columns());
     const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) {
       std::vector<std::string> texts(fields.size());
       for (std::uint16_t i = 0; i < fields.size(); i++) {
         const store::Value v = shape.get(image, i);
         if (v.reference) {
-          for (const auto& [number, part] : parts[store::LongValue::of(v.bytes)->id]) texts[i] += part;
+          for (const auto& [number, part] : (*parts)[store::LongValue::of(v.bytes)->id]) texts[i] += part;
         } else if (!v.is_null()) {
           store::value_to_text(t.columns[i], v, &texts[i]);
         }
@@ -159,8 +150,68 @@ Failure ClusterBackup::print_rows() {
   return {};
 }
 
+// Whether objects are restored one by one. Otherwise their table is restored like any other, or was excluded by name.
+bool ClusterBackup::picks_objects(const meta::Catalog& catalog) const {
+  const meta::Table* table = object_table_in(reader_, kObjectsTable);
+  if (table == nullptr) return false;
+  const auto has = [](const std::set<std::string>& names, const std::string& name) {
+    return std::ranges::any_of(names, [&](const std::string& given) { return same_name(given, name); });
+  };
+  if (has(options_.include, table->name) || has(options_.include_databases, table->database)) return false;
+  if (has(options_.exclude, table->name) || has(options_.exclude_databases, table->database)) return false;
+  if (!restored_.contains(table->id)) return true;
+  if (options_.restore_epoch) return false;  // the feed continues the whole table
+  if (options_.renames()) return true;
+  if (share_) return false;  // a long definition lies in the parts of several nodes
+  return options_.chooses() || (options_.data && catalog.table(table->name) != nullptr);
+}
+
+Failure ClusterBackup::restore_objects(client::Cluster& cluster) {
+  if (!picks_objects_ || !(options_.schema || writes_rows())) return {};
+  cluster.refresh();
+  auto outcomes = ObjectRestorer(tool_, cluster, options_, reader_).run(selection_);
+  if (outcomes) objects_ = std::move(*outcomes);
+  return outcomes.failure();
+}
+
+// Otherwise a write just after the restore could miss its table's triggers.
+void ClusterBackup::publish_objects() {
+  const auto is_shared = [](const auto& r) {
+    return r.second.name == kObjectsTable || r.second.name == kAccountsTable;
+  };
+  if (objects_.empty() && std::ranges::none_of(restored_, is_shared)) return;
+  if (const Failure f = tool_.ask("ndb publish objects").failure())
+    tool_.note("warning: the SQL servers may need some seconds to notice the restored objects: " + f.sentence());
+}
+
 Failure ClusterBackup::run() {
   if (options_.print) return print_rows();
+  if (options_.inspect) return restore_definitions();
+  const auto cluster = admin::connect_cluster(tool_.connectstring);
+  if (!cluster) return cluster.failure();
+  const auto catalog = (*cluster)->catalog();
+  picks_objects_ = picks_objects(*catalog);
+  for (const char* name : {kObjectsTable, kMarksTable}) {
+    const meta::Table* table = object_table_in(reader_, name);
+    if (picks_objects_ && table != nullptr) leave_out(table->id);
+  }
+  const bool lacks_objects = reader_.about().partial && object_table_in(reader_, kObjectsTable) == nullptr;
+  if (lacks_objects && catalog->table(kObjectsTable) != nullptr)
+    tool_.note(
+        fmt::format("warning: backup {} has no triggers, because it was made without --table={}", id(), kObjectsTable));
+  if (Failure f = restore_definitions()) return f;
+  if (options_.dry_run) return restore_objects(**cluster);
+  if (!options_.data && !options_.restore_epoch) {
+    if (Failure f = restore_objects(**cluster)) return f;
+    return options_.check_only ? check_constraints() : Failure{};
+  }
+  if (Failure f = restore_contents(**cluster)) return f;
+  const auto is_left_out = [](const RestoredObject& object) { return !object.obstacle.empty(); };
+  if (options_.chooses() || options_.renames() || std::ranges::none_of(objects_, is_left_out)) return {};
+  return {Error::row_exists, "some views, triggers, routines or events differ from those of the backup"};
+}
+
+Failure ClusterBackup::restore_definitions() {
   std::map<std::uint32_t, meta::Table> definitions;
   for (auto& [id, r] : restored_) {
     (definitions[id] = reader_.tables().at(id)).name = r.name;
@@ -177,33 +228,33 @@ Failure ClusterBackup::run() {
     reader_.each_row(definitions[id].side,
                      [&table = r](Bytes image) { return table.bytes += image.size(), Failure{}; });
   }
-  if (Failure f = create_tables(definitions)) return f;
-  if (options_.dry_run) return {};
-  if (!options_.data && !options_.restore_epoch) return options_.check_only ? check_constraints() : Failure{};
-  const auto cluster = admin::connect_cluster(tool_.connectstring);
-  if (!cluster) return cluster.failure();
+  return create_tables(definitions);
+}
+
+Failure ClusterBackup::restore_contents(client::Cluster& cluster) {
   const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
   const bool all_sources = status != restored_.end();
   // The positions of another cluster count only once its rows have been verified.
-  const bool later =
-      all_sources && options_.restore_epoch && reader_.about().cluster != (*cluster)->catalog()->cluster_id;
+  const bool later = all_sources && options_.restore_epoch && reader_.about().cluster != cluster.catalog()->cluster_id;
   const TableId positions = later ? restored_.extract(status).key() : 0;
   if (all_sources && !later && !writes_rows()) restored_.erase(status);  // recording the epoch changes it
   for (auto& [id, r] : restored_) {
     if (Failure f = restore_table(id, r)) return f;
   }
   if (Failure f = verify()) return f;
+  if (Failure f = restore_objects(cluster)) return f;  // after the comparison, because an event may change rows
+  publish_objects();
   if (Failure f = check_constraints()) return f;
   if (Failure f = options_.restore_epoch ? record_position(positions) : Failure{}) return f;
   if (!all_sources && !options_.restore_epoch) return {};
-  (*cluster)->refresh();
+  cluster.refresh();
   // Without --restore-epoch the rows are this cluster's own news, as when it undoes a mistake.
-  if (!options_.restore_epoch && reader_.about().cluster == (*cluster)->catalog()->cluster_id) return {};
+  if (!options_.restore_epoch && reader_.about().cluster == cluster.catalog()->cluster_id) return {};
   std::vector<std::string> tables;
   for (const auto& [id, r] : restored_) {
     if (options_.restore_epoch) tables.push_back(r.name);
   }
-  return replay::note_restore(**cluster, all_sources ? "" : hex(reader_.about().cluster), tables);
+  return replay::note_restore(cluster, all_sources ? "" : hex(reader_.about().cluster), tables);
 }
 
 // This cluster is to follow the backup's cluster, so the other sources of that one are cleared. Its position of this
@@ -244,9 +295,7 @@ Failure ClusterBackup::record_position(TableId positions) {
   follow::Target target{.options = {}, .source = {reader_.about().cluster}, .catalog = (*cluster)->catalog()};
   target.status = std::move(*status);
   if (Failure f = inherit_positions(positions, hex(target.catalog->cluster_id), &target.status)) return f;
-  const bool all = !reader_.about().partial && options_.include.empty() && options_.exclude.empty() &&
-                   options_.include_databases.empty() && options_.exclude_databases.empty() &&
-                   !options_.exclude_missing_tables;
+  const bool all = !reader_.about().partial && !options_.chooses();
   std::set<std::string> chosen;
   follow::Pairs pairs(target);
   for (const auto& [id, r] : restored_) {

@@ -5,7 +5,7 @@
 
 #include "replay/apply_status.h"
 #include "feed/backup_reader.h"
-#include "replay/files.h"
+#include "archive/part_files.h"
 #include "replay/restoration.h"
 
 namespace ndb::restore {
@@ -14,7 +14,7 @@ class ClusterBackup final : public Restoration {
  public:
   ClusterBackup(admin::Client& tool, Options options) : Restoration(tool, std::move(options)) {}
   // `backup` 0: the only one or, for a point in time, the newest one before it.
-  Failure open(std::vector<FilePart> parts, std::uint64_t backup);
+  Failure open(std::vector<archive::FilePart> parts, std::uint64_t backup);
   std::uint64_t id() const { return reader_.id(); }
   Failure run() override;
 
@@ -22,6 +22,11 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
+  bool picks_objects(const meta::Catalog& catalog) const;
+  Failure restore_definitions();
+  Failure restore_contents(client::Cluster& cluster);
+  Failure restore_objects(client::Cluster& cluster);
+  void publish_objects();
   Loading how_to_load() const { return writes_rows() ? Loading::images : Loading::comparison; }
   Failure inherit_positions(TableId table, const std::string& own, follow::Status* status);
   Failure record_position(TableId positions);  // the backup's ndb_apply_status, unless it has been restored; else 0
@@ -37,8 +42,9 @@ class ClusterBackup final : public Restoration {
   Failure free_unused(const Restored& r, const std::set<std::uint64_t>& held);
   Failure write_side(TableId id, const Restored& owner, Holders* holders);
 
-  std::vector<FilePart> files_;
+  std::vector<archive::FilePart> files_;
   feed::BackupReader reader_;
+  bool picks_objects_ = false;
 };
 
 }  // namespace ndb::restore

@@ -97,6 +97,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
       if (Failure f = check_columns(t, *now)) return f;
     } else if (options_.exclude_missing_tables) {
       restored_.erase(id);
+      selection_.tables.erase(id);
     } else if (!options_.schema) {
       return {Error::no_such_table, "no such table: '" + t.name + "'; restore the schema first"};
     } else if (Failure f = derived ? meta::check_definition(t) : Failure{}) {  // before the first one is made
@@ -115,27 +116,45 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   schema::Executor& executor = of_tool.get();
   if (Failure f = create_databases(executor, *catalog, std::move(databases))) return f;
   if (Failure f = create_tablespaces(executor, *catalog, &definitions, missing)) return f;
-  return create_missing(executor, definitions, std::move(missing), derived);
+  return create_missing(executor, *catalog, definitions, std::move(missing), derived);
 }
 
-// NDB accepts some foreign keys that this cluster refuses. A table of its backup is created without those.
+bool Restoration::restores(const std::string& table) const {
+  return std::ranges::any_of(restored_, [&](const auto& r) { return r.second.name == table; });
+}
+
+// A copy beside its original gets no key to the original's parent, because that would restrict the parent's changes.
+const meta::Table* Restoration::existing_parent(const meta::Catalog& catalog, const Restored& child,
+                                                const std::string& parent) const {
+  for (const auto& [from, to] : options_.prefixes) {
+    if (lowered(parent).starts_with(lowered(from) + ".")) return catalog.table(to + parent.substr(from.size()));
+  }
+  return catalog.table(child.from) == nullptr ? catalog.table(parent) : nullptr;
+}
+
+// The cluster refuses some foreign keys of NDB, and those whose parent has changed since the backup. The table is
+// created without those.
 Failure Restoration::create_table(schema::Executor& executor, meta::Table t, bool derived, Restored* r) {
   while (true) {
     const Failure refusal = executor.in_turn([&] { return admin::create_table(tool_, t, true, r->provenance); });
     if (!refusal) return r->created = tool_.last_reply().value("changed") == "1", Failure{};
     const std::string why = refusal.sentence();
     const auto key = std::ranges::find_if(t.foreign, [&](const meta::ForeignKey& k) {
+      const bool is_outside = !k.unchecked && !restores(k.parent);
+      if (!derived && !is_outside) return false;
+      if (refusal.error == Error::not_authorised) return why.ends_with("'" + k.parent + "'");
       return refusal.error == Error::illegal_change ? k.unchecked : why.starts_with("foreign key \"" + k.name + '"');
     });
-    if (!derived || key == t.foreign.end()) return {refusal.error, "table '" + t.name + "': " + why};
+    if (key == t.foreign.end()) return {refusal.error, "table '" + t.name + "': " + why};
     tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': {}", t.name, key->name, why));
     t.foreign.erase(key);
   }
 }
 
-// Parents come first, and one table of a cycle waits for its parents. A foreign key is left out if its parent is not
-// restored, unless it had none in the backup either.
-Failure Restoration::create_missing(schema::Executor& executor, const std::map<std::uint32_t, meta::Table>& definitions,
+// Parents come first, and one table of a cycle waits for its parents. A foreign key is left out if its parent is
+// neither restored nor in the cluster, unless it had none in the backup either.
+Failure Restoration::create_missing(schema::Executor& executor, const meta::Catalog& catalog,
+                                    const std::map<std::uint32_t, meta::Table>& definitions,
                                     std::deque<std::uint32_t> missing, bool derived) {
   for (std::size_t deferred = 0; !missing.empty();) {
     const std::uint32_t id = missing.front();
@@ -149,8 +168,13 @@ Failure Restoration::create_missing(schema::Executor& executor, const std::map<s
         key.unchecked = std::ranges::count(missing, parent->first) > 0;
         waits = waits || key.unchecked;
         key.parent = parent->second.name;
+      } else if (const meta::Table* existing = existing_parent(catalog, restored_[id], key.parent)) {
+        key.parent = existing->name;
+      } else if (!key.unchecked) {
+        lost.push_back(std::move(key));
+        continue;
       }
-      (parent != restored_.end() || key.unchecked ? t.foreign : lost).push_back(std::move(key));
+      t.foreign.push_back(std::move(key));
     }
     if (waits && deferred++ <= missing.size()) {
       missing.push_back(id);

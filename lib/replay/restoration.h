@@ -45,6 +45,12 @@ struct Options {
   bool accept_violations = false;  // of checks and foreign keys
   bool check_only = false;         // they are looked for although no rows are restored
   loading::LoadOptions load;
+
+  bool chooses() const {
+    return include.size() + exclude.size() + include_databases.size() + exclude_databases.size() > 0 ||
+           exclude_missing_tables;
+  }
+  bool renames() const { return !renamed.empty() || !prefixes.empty(); }
 };
 
 struct Restored {  // a table
@@ -57,6 +63,17 @@ struct Restored {  // a table
   std::string unused;                    // the store::LongValue of each reference in a rejected row
 };
 
+struct RestoredObject {  // a view, trigger, routine or event
+  std::string title;
+  bool is_new = false;
+  std::string obstacle;  // empty: it is restored
+};
+
+struct Selection {
+  std::map<std::uint32_t, Destination> tables;  // by their ids in the backup
+  std::set<std::string> databases;              // those chosen as a whole, by their old names in lower case
+};
+
 bool has_column(const meta::Table& t, const std::string& name);
 
 class Restoration {
@@ -64,6 +81,7 @@ class Restoration {
   virtual ~Restoration() = default;
   virtual Failure run() = 0;
   const std::map<std::uint32_t, Restored>& tables() const { return restored_; }  // by their ids in the backup
+  const std::vector<RestoredObject>& objects() const { return objects_; }  // unless their table was restored whole
   std::uint64_t rows_in_backup() const { return rows_; }
   Epoch epoch() const { return epoch_; }  // that is restored; 0 = unknown
   bool created_databases() const { return created_databases_; }
@@ -88,6 +106,7 @@ class Restoration {
   // Checks that all of them fit into the cluster, then creates those that are missing.
   // `derived`: from those of NDB, so they may exceed this cluster's limits.
   Failure create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived = false);
+  void leave_out(std::uint32_t table);  // REQUIRES: before create_tables()
   enum class Loading : std::uint8_t {
     values,      // the loader stores long values itself
     images,      // client::ClientOptions::replays
@@ -107,6 +126,8 @@ class Restoration {
   const Options options_;
   bool share_;  // the rows of other data nodes come with other runs
   std::map<std::uint32_t, Restored> restored_;
+  Selection selection_;  // complete after create_tables()
+  std::vector<RestoredObject> objects_;
   std::uint64_t rows_ = 0, done_ = 0;
   Epoch epoch_ = 0;
   std::unique_ptr<loading::Loader> loader_;
@@ -115,9 +136,13 @@ class Restoration {
 
  private:
   Failure check_columns(const meta::Table& then, const meta::Table& now) const;
-  Failure create_missing(schema::Executor& executor, const std::map<std::uint32_t, meta::Table>& definitions,
-                         std::deque<std::uint32_t> missing, bool derived);
+  Failure create_missing(schema::Executor& executor, const meta::Catalog& catalog,
+                         const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing,
+                         bool derived);
   Failure create_table(schema::Executor& executor, meta::Table t, bool derived, Restored* r);
+  const meta::Table* existing_parent(const meta::Catalog& catalog, const Restored& child,
+                                     const std::string& parent) const;
+  bool restores(const std::string& table) const;
   Failure check_memory(std::uint64_t bytes);
   Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);

@@ -89,8 +89,11 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
     for (const std::string& name : {t.name, t.full_name}) table_names.add(name);
     database_names.add(t.database());
   }
+  if (const std::string main(meta::kDefaultDatabase); takes_whole(options_, database_names, main))
+    selection_.databases.insert(main);
   for (meta::Database d : databases.all()) {
     const bool whole = !partial && takes_whole(options_, database_names, d.name);
+    if (whole) selection_.databases.insert(lowered(d.name));
     const std::string* new_name = database_names.replacement(options_.prefixes, d.name);
     d = {new_name != nullptr ? *new_name : d.name, d.collation, false, d.details};
     if (same_name(d.name, meta::kDefaultDatabase)) continue;
@@ -118,6 +121,11 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
   if (Failure f = check_given_names(options_, table_names, database_names)) return f;
   const bool nothing = restored_.empty() && whole_databases_.empty();
   return nothing && !tables.empty() ? Failure{Error::no_such_table, "the backup has no such tables"} : Failure{};
+}
+
+void Restoration::leave_out(std::uint32_t table) {
+  restored_.erase(table);
+  destinations_.erase(table);
 }
 
 // Below their feature level, only tables with a short name can do without a database.
@@ -154,6 +162,7 @@ Failure Restoration::name_tables(const meta::Catalog& catalog, std::map<std::uin
     if (wishes[lowered(to.short_name)] > 1 && !to.renamed) to.short_name.clear();
     if (Failure f = name_in_cluster(catalog, to, &t)) return f;
     r.name = t.name;
+    selection_.tables[id] = {t.database, std::string(own_name(t))};
     if (const auto [other, fresh] = taken.emplace(lowered(t.name), r.from); !fresh)
       return would_share_name(other->second, r.from, t.name);
   }

@@ -115,7 +115,7 @@ std::map<NodeId, pid_t> Directory::servers() const {
   if (!names) return running;
   for (const std::string& name : *names) {
     if (server_of(name) == 0 || !name.ends_with(".pid")) continue;
-    std::optional<pid_t> process = holder_of(file(name));
+    std::optional<pid_t> process = os::holder_of(file(name));
     if (!process) process = restarting_server(file(name), path_);
     if (process) running[server_of(name)] = *process;
   }

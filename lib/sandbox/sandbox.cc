@@ -83,7 +83,7 @@ Result<std::string> Sandbox::ask(std::vector<std::string> words) {
   if (!address) return address.failure();
   const std::string what = fmt::format("'{} {}'", words[0], words[1]);
   words.push_back("--connectstring=" + *address);
-  auto tool = Child::tool(std::move(words), directory_.path());
+  auto tool = os::Child::tool(std::move(words), directory_.path());
   if (!tool) return tool.failure();
   if (Failure f = await(what, [&] { return tool->status().has_value(); })) {
     tool->signal(SIGKILL);
@@ -102,7 +102,7 @@ Result<view::ClusterStatus> Sandbox::status() {
 
 // A server's program returns when the server serves or waits for others, or says why it cannot start.
 Failure Sandbox::launch(const std::vector<NodeId>& servers, Refusals refusals) {
-  std::vector<Child> programs;
+  std::vector<os::Child> programs;
   Failure failure;
   for (const NodeId id : servers) {
     std::vector<std::string> words;
@@ -118,20 +118,22 @@ Failure Sandbox::launch(const std::vector<NodeId>& servers, Refusals refusals) {
     }
     words.push_back(fmt::format("--ndb-nodeid={}", id));
     if (!options_.password_file.empty()) words.push_back("--filesystem-password-file=" + options_.password_file);
-    auto program = Child::tool(std::move(words), directory_.path());
+    auto program = os::Child::tool(std::move(words), directory_.path());
     failure = program.failure();
     if (failure) break;
     programs.push_back(std::move(*program));
     launched_.insert(id);
   }
-  const auto returned = [&] { return std::ranges::all_of(programs, [](Child& p) { return p.status().has_value(); }); };
+  const auto returned = [&] {
+    return std::ranges::all_of(programs, [](os::Child& p) { return p.status().has_value(); });
+  };
   if (!failure) {
     failure = await(node_list(servers) + " to start", [&]() -> Result<bool> {
       if (refusals == Refusals::expected && !returned()) return false;
-      for (Child& p : programs) {
+      for (os::Child& p : programs) {
         if (p.status().value_or(0) != 0) return p.failure();
       }
-      return std::ranges::all_of(programs, [](Child& p) { return p.status() == 0; });
+      return std::ranges::all_of(programs, [](os::Child& p) { return p.status() == 0; });
     });
   }
   // A program that has not returned may yet fork its server, and returns when that ends.
@@ -147,12 +149,12 @@ Failure Sandbox::await_data_nodes(const std::vector<NodeId>& nodes) {
   if (!address) return address.failure();
   std::vector<std::string> words{"ndb-mgm", "wait", "--timeout=0", "--connectstring=" + *address};
   for (const NodeId id : nodes) words.push_back(std::to_string(id));
-  auto waiter = Child::tool(std::move(words), directory_.path());
+  auto waiter = os::Child::tool(std::move(words), directory_.path());
   if (!waiter) return waiter.failure();
   std::map<NodeId, pid_t> processes = directory_.servers();
   const Failure failure = await(node_list(nodes) + " to serve", [&]() -> Result<bool> {
     for (const NodeId id : launched_) {
-      if (processes.contains(id) && !has_ended(processes[id])) continue;
+      if (processes.contains(id) && !os::has_ended(processes[id])) continue;
       return Failure{Error::os_failed, fmt::format("node {} has ended: {}", id, directory_.last_words(id))};
     }
     return waiter->status().has_value();
@@ -270,11 +272,11 @@ Failure Sandbox::shut_down() {
   const std::map<NodeId, pid_t> running = directory_.servers();
   if (Failure f = ask({"ndb-mgm", "shutdown"}).failure()) return f;
   if (const auto server = running.find(kServerId); server != running.end()) {
-    if (Failure f = await("the servers to end", [&] { return has_ended(server->second); })) return f;
+    if (Failure f = await("the servers to end", [&] { return os::has_ended(server->second); })) return f;
   }
   for (const auto& [id, process] : directory_.servers()) ::kill(process, SIGTERM);  // some had not joined
   return await("the servers to end", [&] {
-    return std::ranges::all_of(running, [](const auto& server) { return has_ended(server.second); });
+    return std::ranges::all_of(running, [](const auto& server) { return os::has_ended(server.second); });
   });
 }
 
@@ -311,7 +313,7 @@ void Sandbox::kill(const std::function<bool(NodeId)>& chosen) {
 void Sandbox::kill_all(const std::vector<pid_t>& processes) {
   for (const pid_t process : processes) ::kill(process, SIGKILL);
   const Time end = os::monotonic_now() + kPatience;
-  while (!std::ranges::all_of(processes, has_ended) && os::monotonic_now() < end) interruption_.await(kMillisecond);
+  while (!std::ranges::all_of(processes, os::has_ended) && os::monotonic_now() < end) interruption_.await(kMillisecond);
 }
 
 void Sandbox::kill_launched() {

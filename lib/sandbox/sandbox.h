@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sandbox/child.h"
+#include "os/child.h"
 #include "sandbox/directory.h"
 #include "sandbox/interruption.h"
 #include "sandbox/sql_servers.h"

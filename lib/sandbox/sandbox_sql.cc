@@ -26,7 +26,7 @@ Failure Sandbox::start_sql_servers(unsigned wanted, Started* started) {
   const auto address = directory_.connectstring();
   if (!address) return address.failure();
   const std::map<unsigned, pid_t> running = sql_.running();
-  std::map<unsigned, Child> starting;
+  std::map<unsigned, os::Child> starting;
   Failure failure;
   for (unsigned server = 1; server <= sql_.count() && !failure; server++) {
     if (running.contains(server)) continue;
@@ -50,7 +50,7 @@ Failure Sandbox::stop_sql_servers() {
   const std::map<unsigned, pid_t> running = sql_.running();
   for (const auto& [server, process] : running) ::kill(process, SIGTERM);
   Failure failure = await("the SQL servers to end", [&] {
-    return std::ranges::all_of(running, [](const auto& server) { return has_ended(server.second); });
+    return std::ranges::all_of(running, [](const auto& server) { return os::has_ended(server.second); });
   });
   kill_sql_servers([](unsigned) { return true; });
   return failure;

@@ -26,7 +26,7 @@ struct Installation {
 
 // The build tree's server, else the system's with the installed engine.
 Result<Installation> find_installation() {
-  const std::string built = beside_this_program("mariadb"), installed = os::parent_of(os::parent_of(built));
+  const std::string built = os::beside_this_program("mariadb"), installed = os::parent_of(os::parent_of(built));
   for (const Installation& i :
        {Installation{built + "/server/usr", built, built + "/ndb.cnf"},
         Installation{"/usr", installed + "/lib/mysql/plugin", installed + "/share/ndb-tools/ndb.cnf"}}) {
@@ -113,7 +113,7 @@ unsigned SqlServers::count() const {
 std::map<unsigned, pid_t> SqlServers::running() const {
   std::map<unsigned, pid_t> processes;
   for (unsigned server = 1; server <= kMax; server++) {
-    if (const auto process = holder_of(file(server, ".pid"))) processes[server] = *process;
+    if (const auto process = os::holder_of(file(server, ".pid"))) processes[server] = *process;
   }
   return processes;
 }
@@ -145,13 +145,13 @@ ndb_wait_connected = 30
                         installation->options));
 }
 
-Result<Child> SqlServers::install() const {
+Result<os::Child> SqlServers::install() const {
   const auto installation = find_installation();
   if (!installation) return installation.failure();
   if (Failure f = make_private_directory(folder_)) return f;
   std::error_code ignored;
   std::filesystem::remove_all(folder_ + "/new", ignored);
-  return Child::tool(
+  return os::Child::tool(
       {installation->prefix + "/bin/mariadb-install-db", "--no-defaults", "--datadir=./new",
        "--basedir=" + installation->prefix, "--auth-root-authentication-method=normal", "--skip-test-db",
        "--skip-name-resolve", "--force", "--innodb-log-file-size=16M", "--debug-no-sync", kOwnTemporaryFiles},
@@ -169,7 +169,7 @@ Failure SqlServers::adopt(unsigned last) const {
   return error ? os::os_failure("make a data directory in", folder_, error.value()) : Failure{};
 }
 
-Result<Child> SqlServers::start(unsigned server, const std::string& connectstring) const {
+Result<os::Child> SqlServers::start(unsigned server, const std::string& connectstring) const {
   const auto installation = find_installation();
   if (!installation) return installation.failure();
   if (Failure f = make_private_directory(socket_folder())) return f;
@@ -179,7 +179,7 @@ Result<Child> SqlServers::start(unsigned server, const std::string& connectstrin
   const std::uint16_t tcp = free_port(static_cast<std::uint16_t>(earlier));
   if (Failure f = os::write_file_atomically(file(server, ".port"), fmt::format("{}\n", tcp))) return f;
   if (Failure f = os::remove_file(socket(server))) return f;
-  return Child::server(
+  return os::Child::server(
       {installation->prefix + "/sbin/mariadbd", "--defaults-file=" + folder_ + "/servers.cnf", "--user=" + user_name(),
        "--basedir=" + installation->prefix, "--plugin-dir=" + installation->plugins, "--datadir=" + file(server, ""),
        "--log-error=" + file(server, ".log"), "--socket=" + socket(server), "--bind-address=127.0.0.1",

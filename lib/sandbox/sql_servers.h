@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sandbox/child.h"
+#include "os/child.h"
 
 namespace ndb::sandbox {
 
@@ -26,9 +26,9 @@ class SqlServers {
   std::string last_error(unsigned server) const;  // in its log
 
   // The program that makes an empty data directory, which adopt() then gives to the servers up to `last`.
-  Result<Child> install() const;
+  Result<os::Child> install() const;
   Failure adopt(unsigned last) const;
-  Result<Child> start(unsigned server, const std::string& connectstring) const;
+  Result<os::Child> start(unsigned server, const std::string& connectstring) const;
   bool answers(unsigned server) const;
   void remove_sockets() const;  // those that are not in the folder
 

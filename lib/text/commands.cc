@@ -85,6 +85,8 @@ constexpr CommandSpec kCommands[] = {
     {"ndb show job", "#job", observe},
     {"ndb list events", "#after,#limit", observe},
     {"ndb list backups", "", observe},
+    {"ndb report archiver", "directory!,cluster,host,remote,trouble,#lag_s,#behind_s,#gap,#stopped", read},
+    {"ndb publish objects", "", write},
     {"ndb metrics", "#openmetrics", observe},
     {"ndb audit", "", operate},
     {"ndb map", "table,drain,#plan", observe},

@@ -178,6 +178,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.clients_left_out = o["clients_left_out"].number();
   read_json(o["sql_servers"], s.sql_servers);
   read_json(o["server_notes"], s.server_notes);
+  read_json(o["recovery"], s.recovery);
   s.page = o["page"].text;
   for (const JsonValue& c : o["clients"].items) {
     auto& client = s.clients.emplace_back();

@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "view/activity.h"
 #include "view/disk_data.h"
+#include "view/recovery.h"
 
 namespace ndb::view {
 
@@ -90,6 +91,7 @@ struct ClusterStatus {
   Activity activity;  // empty unless it was added (admin/activity.h)
   std::vector<wire::ServerNote> server_notes;
   DiskData disk;
+  Recovery recovery;
   struct Sealed {  // tables that are about to be dropped or truncated
     std::uint64_t tables = 0;
     std::string first;

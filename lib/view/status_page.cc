@@ -146,6 +146,16 @@ void add_backups(Html& page, const StatusPage& p) {
     page.table({"#Backup", "Started", "State", "Tables", "#Rows", "#Size"}, rows);
 }
 
+void add_archivers(Html& page, const std::vector<ArchiverState>& archivers) {
+  std::vector<Html::Row> rows;
+  for (const ArchiverState& a : archivers) {
+    rows.push_back(
+        {{a.directory, a.host, a.remote, a.is_dead() ? "silent" : "running", fmt::format("{} s", a.behind_s)},
+         a.is_dead() || a.is_late() ? "warning" : ""});
+  }
+  if (!rows.empty()) page.table({"Archive", "Host", "Remote", "State", "#Behind"}, rows);
+}
+
 void add_events(Html& page, const StatusPage& p) {
   std::vector<Html::Row> rows;
   for (const StatusPage::Event& e : std::span(p.events).first(std::min(p.events.size(), StatusPage::kEvents))) {
@@ -180,6 +190,7 @@ std::string status_page(const StatusPage& p) {
   add_disk_data(page, p.status.disk);
   if (!p.map.rows.empty()) page.add("h2", "Where the rows are").picture(map_svg(p.map, false));
   add_backups(page, p);
+  add_archivers(page, p.status.recovery.archivers);
   add_events(page, p);
   return page.take();
 }

@@ -45,3 +45,18 @@ teardown_file() { stop_sql; }
   run ndb-sql --ndb-tls-search-path="$CA/sql" -e 'CREATE TABLE IF NOT EXISTS mysql.ndb_objects (id INT PRIMARY KEY)'
   [ "$status" -eq 1 ]
 }
+
+# bats test_tags=long
+@test "a restored trigger is marked, so a server that cannot read it refuses to write its table" {
+  (
+    ndb-sandbox start --dir="$DIR/source" --nodes=1 --set=RequireTls=1 --sql-servers=1 3>&-
+    trap 'ndb-sandbox destroy --dir="$DIR/source"' EXIT
+    eval "$(ndb-sandbox env --dir="$DIR/source")"
+    on 1 'CREATE DATABASE shop; CREATE TABLE shop.tills (id INT PRIMARY KEY);
+          CREATE TRIGGER shop.numbering BEFORE INSERT ON shop.tills FOR EACH ROW SET NEW.id = 7'
+    ndb-mgm backup start --wait --to="$DIR/saved"
+  )
+  [[ $(ndb-restore --ndb-tls-search-path="$CA/sql" --table=shop.tills "$DIR/saved" 2>&1) == *"is not restored"*'restored 0 rows'* ]]
+  ndb-restore --table=shop.tills "$DIR/saved"
+  until_true fails 1 'REPLACE INTO shop.tills VALUES (1)' 1296 certificate
+}

@@ -87,6 +87,8 @@ const Command kCommands[] = {
     {"ndb show job", "", "", "job", ""},
     {"ndb list events", "", "", "after,limit", ""},
     {"ndb list backups", "", "", "", ""},
+    {"ndb report archiver", "", "directory", "lag_s,behind_s,gap,stopped", "cluster,host,remote,trouble"},
+    {"ndb publish objects", "", "", "", ""},
     {"ndb metrics", "", "", "openmetrics", ""},
     {"ndb map", "", "", "plan", "table,drain"},
     {"ndb job record", "", "", "job", ""},

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "feed/part.h"
+#include "feed/archive.h"
 #include "os/files.h"
 
-namespace ndb::restore {
+namespace ndb::archive {
 
 class FilePart final : public feed::PartSource {
  public:
@@ -27,5 +27,8 @@ class FilePart final : public feed::PartSource {
 
 // A directory is searched at any depth, and may have none.
 Result<std::vector<FilePart>> find_parts(const std::string& path);
+// Gives `*replay` the segments of this archive that it wants.
+Failure replay_segments(const std::string& archive, Bytes passphrases, feed::ArchiveReplay* replay);
+std::string directory_for_copies();  // $TMPDIR, else /var/tmp: /tmp is often in memory
 
-}  // namespace ndb::restore
+}  // namespace ndb::archive

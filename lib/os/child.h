@@ -1,4 +1,4 @@
-// A program that the sandbox runs: one of the other tools, or the user's command.
+// A program that this one runs, without a shell.
 #pragma once
 #include <sys/types.h>
 
@@ -8,7 +8,7 @@
 
 #include "os/files.h"
 
-namespace ndb::sandbox {
+namespace ndb::os {
 
 class Child {
  public:
@@ -20,20 +20,24 @@ class Child {
                               const std::string& pid_file);
   // With this process's terminal and files. `*error` is errno if it does not start.
   static Result<Child> command(std::vector<std::string> words, int* error);
+  // A program on PATH that reads what is sent to the socket `*input`. Its output is kept like that of a tool.
+  static Result<Child> fed(std::vector<std::string> words, Fd* input);
 
   // As a shell reports it: 128 and the number of a signal that ended it. Nothing: it still runs.
   std::optional<int> status();
   void signal(int number);
   void signal_group(int number);  // a tool, and the programs that it runs
   std::string output() const;     // of a tool
-  Failure failure();              // of a tool that has ended: its own sentence
+  std::string errors() const;
+  Failure failure();  // of a tool that has ended: its own sentence
 
  private:
-  static Result<Child> detached(std::vector<std::string> words, const std::string& directory, const os::Fd& kept);
+  static Result<Child> detached(std::vector<std::string> words, const std::string& directory, const Fd& kept);
+  static Result<Child> with_kept_output(const std::string& name);
   std::string name_;
   pid_t process_ = 0;
   std::optional<int> status_;
-  os::Fd output_, errors_;
+  Fd output_, errors_;
 };
 
 // Whether a process has ended. It need not be a child.
@@ -42,4 +46,4 @@ bool has_ended(pid_t process);
 std::optional<pid_t> holder_of(const std::string& pid_file);
 std::string beside_this_program(const std::string& name);
 
-}  // namespace ndb::sandbox
+}  // namespace ndb::os

@@ -1,4 +1,4 @@
-#include "replay/files.h"
+#include "archive/part_files.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -11,7 +11,7 @@
 
 #include "feed/tar.h"
 
-namespace ndb::restore {
+namespace ndb::archive {
 
 namespace {
 constexpr Bytes kMagic{"NDBPART1", 8};
@@ -53,9 +53,7 @@ Failure find_in_tar(const std::string& path, std::vector<FilePart>* parts) {
 
 // Of input that is no tar archive, only the beginning.
 Result<os::Fd> copy_standard_input() {
-  const char* chosen = std::getenv("TMPDIR");
-  std::string path = std::string(chosen != nullptr ? chosen : "/var/tmp") + "/ndb-restore.XXXXXX",
-              buffer(1u << 20, '\0');
+  std::string path = directory_for_copies() + "/ndb-restore.XXXXXX", buffer(1u << 20, '\0');
   os::Fd file(::mkostemp(path.data(), O_CLOEXEC));
   if (!file || ::unlink(path.c_str()) != 0) return os::os_failure("create", path, errno);
   std::string head;
@@ -113,4 +111,21 @@ Result<std::vector<FilePart>> find_parts(const std::string& path) {
   return parts;
 }
 
-}  // namespace ndb::restore
+Failure replay_segments(const std::string& archive, Bytes passphrases, feed::ArchiveReplay* replay) {
+  const auto names = os::list_directory(archive);
+  if (!names) return {Error::feed_gap, "there is no archive in '" + archive + "'; --archive names another directory"};
+  const std::string folder = archive + "/";
+  for (const std::string& name : feed::split_segments(*names, replay->epoch()).rest) {
+    if (!replay->wants_more()) break;
+    auto segment = FilePart::open(folder + name);
+    if (Failure f = segment ? replay->read(*segment, passphrases) : segment.failure()) return f;
+  }
+  return {};
+}
+
+std::string directory_for_copies() {
+  const char* chosen = std::getenv("TMPDIR");
+  return chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
+}
+
+}  // namespace ndb::archive

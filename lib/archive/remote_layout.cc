@@ -1,0 +1,67 @@
+#include "archive/remote_layout.h"
+
+#include "view/json_records.h"
+
+namespace ndb::archive {
+
+bool is_cluster_id(std::string_view text) {
+  return text.size() == hex(0).size() && text.find_first_not_of(kHexDigits) == std::string_view::npos;
+}
+
+std::string definitions_name(Epoch epoch) { return fmt::format("definitions.{:016}", epoch); }
+
+Result<Manifest> Manifest::parse(std::string_view json) {
+  const Failure damaged{Error::bad_message, "it is damaged"};
+  if (json.size() > kManifestBytesMax) return damaged;
+  auto manifest = view::parse_record<Manifest>(json);
+  if (!manifest) return damaged;
+  if (manifest->format_version > Manifest{}.format_version) return {Error::bad_message, "a later release wrote it"};
+  if (!is_cluster_id(manifest->cluster) || manifest->epoch == 0) return damaged;
+  return manifest;
+}
+
+std::string Manifest::path(std::string_view suffix) const {
+  return fmt::format("{}{:016}-{}{}", backups_folder(cluster), epoch, id, suffix);
+}
+
+std::string RemoteSegment::name() const {
+  return fmt::format("{:016}-{}-{}-{}-{}", after, epoch, time_ms, definitions, bytes);
+}
+
+std::optional<RemoteSegment> RemoteSegment::parse(std::string_view name) {
+  RemoteSegment segment;
+  std::uint64_t* const fields[] = {&segment.after, &segment.epoch, &segment.time_ms, &segment.definitions,
+                                   &segment.bytes};
+  const std::vector<std::string_view> words = split_words(name, "-");
+  if (words.size() != std::size(fields)) return std::nullopt;
+  for (std::size_t i = 0; i < words.size(); i++) {
+    std::int64_t number = 0;
+    if (!parse_number(words[i], &number)) return std::nullopt;
+    *fields[i] = static_cast<std::uint64_t>(number);
+  }
+  if (segment.name() != name || segment.epoch < segment.after) return std::nullopt;
+  return segment;
+}
+
+std::vector<RemoteSegment> chain_of(const std::vector<RemoteSegment>& all, Epoch backup, feed::PointInTime until) {
+  std::vector<RemoteSegment> chain;
+  Epoch reached = backup - 1;  // the segment with the backup's own epoch knows its time
+  for (auto next = all.begin(); next != all.end();) {
+    if (next->after > std::max(reached, backup)) {
+      chain.push_back(*next);
+      break;
+    }
+    const Epoch from = std::max(reached, next->after);
+    auto longest = next;
+    for (; next != all.end() && next->after <= from; ++next) {
+      if (next->epoch > longest->epoch) longest = next;
+    }
+    if (longest->epoch <= reached) continue;
+    chain.push_back(*longest);
+    reached = longest->epoch;
+    if (reached >= until.epoch || longest->time_ms > until.time_ms) break;
+  }
+  return chain;
+}
+
+}  // namespace ndb::archive

@@ -1,0 +1,60 @@
+// Copies the closed segments of a local archive, its *spool*, to a remote, in their order. It has its own thread and
+// retries for ever, so a store that hangs lets the spool grow and never stops the reader of the feed.
+#pragma once
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <thread>
+
+#include "archive/archive_files.h"
+#include "archive/archive_position.h"
+#include "archive/remote.h"
+
+namespace ndb::archive {
+
+class Uploader {
+ public:
+  Uploader(ArchiveFiles files, const std::string& remote, std::uint64_t cluster, std::string passphrases);
+
+  // Begins with the segments that the remote lacks. An empty `*position` becomes that of the remote. It asks the remote
+  // only if the spool has not uploaded to it before, so an archiver can restart while the store is down.
+  Failure start(ArchivePosition* position);
+  bool is_new() const { return is_new_; }  // it had to ask
+
+  void set_definitions(Epoch epoch, std::string sealed_position);  // they hold for the segments that are added next
+  void add(const std::string& segment);                            // REQUIRES: the file does not change any more
+  void note_idle(std::uint64_t time_ms);  // nothing was committed between the last segment and this time
+  // Waits until all is uploaded. It gives up when an upload fails, or none succeeds within `patience`.
+  Failure drain(Time patience);
+  Failure await_first(Time patience);  // fails if the first upload does, but not if that is slow
+  UploadState state() const;
+
+ private:
+  struct Closed {
+    std::string name;
+    Epoch definitions = 0;
+  };
+  Failure adopt_remote(ArchivePosition* position);
+  Failure await_attempt(std::unique_lock<std::mutex>& lock, std::uint64_t number, Time patience);
+  void run(const std::stop_token& stop);
+  Failure upload_definitions(const Remote& remote, Epoch epoch);
+  Failure upload(const Remote& remote, const Closed& closed);
+
+  const ArchiveFiles files_;
+  const std::string location_;
+  const std::uint64_t cluster_;
+  const std::string passphrases_;
+  bool is_new_ = false;
+  Epoch uploaded_definitions_ = 0;  // the thread's own
+
+  mutable std::mutex mutex_;  // for all that follows
+  std::condition_variable_any changed_;
+  std::deque<Closed> queue_;
+  Epoch definitions_epoch_ = 0;
+  std::string definitions_;  // only the newest ones, so that a long queue takes little memory
+  UploadState state_;
+  std::uint64_t attempts_ = 0;
+  std::jthread thread_;
+};
+
+}  // namespace ndb::archive

@@ -1,0 +1,102 @@
+#!/usr/bin/env bats
+# Restores of some tables or databases, with their triggers, foreign keys, views, routines and events.
+load ../cli/cluster
+load engine
+
+setup_file() { start_sql --sql-servers=1 --set=TimeBetweenGlobalCheckpoints=200; }
+teardown_file() {
+  ndb-sandbox destroy --dir="$DIR/other" 2>/dev/null || true
+  stop_sql
+}
+setup() {
+  new_database
+  on 1 "CREATE TABLE ships (id INT PRIMARY KEY); CREATE TABLE log (id INT); INSERT INTO ships VALUES (1);
+    CREATE TABLE crew (id INT PRIMARY KEY, ship INT, CONSTRAINT aboard FOREIGN KEY (ship) REFERENCES ships (id));
+    CREATE TRIGGER $DB.logging AFTER INSERT ON $DB.crew FOR EACH ROW INSERT INTO $DB.log VALUES (NEW.id);
+    CREATE VIEW logged AS SELECT count($DB.id) AS n, '$DB.log\\'s' AS note FROM log AS $DB;
+    CREATE FUNCTION hands() RETURNS INT RETURN (SELECT count(*) FROM $DB.crew WHERE id <> length('$(printf '%040000d' 0)'));
+    CREATE EVENT tidy ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DELETE FROM $DB.log; INSERT INTO crew VALUES (1, 1)"
+}
+
+back_up() { ndb-mgm backup start --wait --to="$DIR/$DB" "$@"; }
+restore() { ndb-restore --quiet "$DIR/$DB" "$@" 2>&1; }
+triggered() { gives 1 "SELECT event_object_table FROM information_schema.triggers WHERE trigger_schema = '$1'" "$2"; }
+event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_schema = '$1'" "$2"; }
+
+@test "a dropped database returns with its objects, and those of others stay, even with --replace" {
+  on 1 'CREATE VIEW main.edition AS SELECT 1; CREATE TABLE main.t (id INT)'
+  back_up
+  on 1 "CREATE OR REPLACE VIEW main.edition AS SELECT 2; DROP DATABASE $DB"
+  [[ $(restore --include-databases="$DB" --dry-run) == *'3 tables and 4 other objects'* ]]
+  restore --include-databases="$DB" --replace --format=json | jq -e '[.objects[].restored] == [true, true, true, true]'
+  triggered "$DB" crew
+  event_is "$DB" ENABLED
+  restore --include-databases="$DB" --format=json | jq -e '.changed | not'
+  restore --exclude-databases=main --replace
+  gives 1 'INSERT INTO crew VALUES (2, 1); SELECT n, hands() FROM logged; SELECT * FROM main.edition' '2 2;2'
+  run restore
+  [[ $status -eq 1 && $output == *"view 'main.edition' is not restored"*--replace* ]]
+  restore --replace
+  gives 1 'SELECT * FROM main.edition' 1
+}
+
+@test "a dropped table returns with its trigger and its foreign key, also under another name" {
+  back_up
+  on 1 'DROP TABLE crew; DROP VIEW logged'
+  for name in crew sailors; do
+    restore --table="$DB.crew" --rename="$DB.crew:$name"
+    triggered "$DB" $name
+    fails 1 "INSERT INTO $name VALUES (2, 77)" 1452
+    on 1 "INSERT INTO $name VALUES (2, 1); DROP TABLE $name"
+  done
+  gives 1 'SELECT count(*) FROM log; SHOW TABLES' '3;log;ships'
+  on 1 'DROP TABLE ships; CREATE TABLE ships (name CHAR(9) PRIMARY KEY)'
+  [[ $(restore --table="$DB.crew") == *"loses its foreign key 'aboard'"*'restored 1 rows'* ]]
+}
+
+@test "a copy beside its table takes nothing from the original, and what it lacks is named" {
+  back_up
+  run restore --table="$DB.crew" --rename="$DB.crew:earlier" --replace
+  [[ $status -eq 0 && $output == *"loses its foreign key 'aboard'"*"table 'crew' has a trigger of that name"* ]]
+  on 1 'DELETE FROM crew; DELETE FROM ships'
+  triggered "$DB" crew
+  [[ $(restore --table="$DB.crew" --only=schema) == *"trigger '$DB.logging' is not restored: it comes with the rows"* ]]
+  rm -r "${DIR:?}/$DB"
+  back_up --table="$DB.crew"
+  [[ $(restore) == *'has no triggers'* ]]
+}
+
+@test "the objects of a database under another name use the copy's tables" {
+  on 1 "CREATE PROCEDURE wipe() EXECUTE IMMEDIATE 'DELETE FROM $DB.log'"
+  back_up
+  run restore --include-databases="$DB" --rewrite-database="$DB,the copy"
+  echo "$output"
+  [[ $status -eq 0 && $output == *"procedure 'the copy.wipe' is not restored"* && $output == *"tidy' is disabled"* ]]
+  triggered 'the copy' crew
+  event_is 'the copy' DISABLED
+  event_is "$DB" ENABLED
+  expected="2 $DB.log's 2"
+  DB='the copy' gives 1 'INSERT INTO crew VALUES (2, 1); SELECT *, hands() FROM logged' "$expected"
+  DB='the copy' gives 1 'CHECK VIEW logged; CHECK TABLE logged' 'the copy.logged check status OK;the copy.logged check status OK'
+  DB='the copy' on 1 'RENAME TABLE logged TO counted, crew TO sailors; SELECT * FROM counted; DROP TRIGGER logging'
+  gives 1 'SELECT n, hands() FROM logged' '1 1'
+}
+
+@test "a database moves to an empty cluster, which is told of the definer that it lacks" {
+  on 1 'CREATE USER cook; GRANT NDB_STORED_USER ON *.* TO cook; CREATE DEFINER = cook VIEW menu AS SELECT 1'
+  back_up
+  ndb-sandbox start --dir="$DIR/other" --nodes=1 --sql-servers=1 3>&-
+  eval "$(ndb-sandbox env --dir="$DIR/other")"
+  [[ $(restore --include-databases="$DB") == *"account 'cook@%', the definer of view '$DB.menu', is not restored"* ]]
+  gives 1 'SELECT n, hands() FROM logged' '1 1'
+  on 1 'CREATE VIEW later AS SELECT 1'
+  gives 1 'SELECT DISTINCT object_schema, is_shared FROM information_schema.ndb_objects WHERE object_schema IS NOT NULL' "$DB YES"
+}
+
+# The seconds that are lost depend on the machine, so only the example itself judges them.
+@test "a site that has lost every file returns from the remote" {
+  TRAFFIC_SECONDS=7 run "$BATS_TEST_DIRNAME/../../examples/disaster.sh" 3>&-
+  echo "$output"
+  [[ ${lines[-1]} == 'seconds of commits lost: '* ]]
+  [[ $status -eq 0 || ${lines[-1]##* } -gt 15 ]]
+}
