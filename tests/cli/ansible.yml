@@ -49,13 +49,14 @@
           - group is changed and drop is changed and remove is changed
           - removed is changed and removed_again is not changed
 
-    - ndb.cluster.backup: &backup {passphrase: secret, keep: 1}
+    - ndb.cluster.backup: &backup {passphrase: secret, keep: 1, remote: "{{ lookup('env', 'DIR') }}/bucket"}
       check_mode: true
       register: backup_wish
     - ndb.cluster.backup: *backup
       register: saved
     - ndb.cluster.backup: *backup
       register: saved_again
+    - ansible.builtin.command: "ndb-mgm backup list 1 --remote={{ lookup('env', 'DIR') }}/bucket"
     - ndb.cluster.feature_level:
       check_mode: true
       register: level

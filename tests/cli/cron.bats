@@ -16,7 +16,7 @@ teardown_file() { stop_cluster; }
 job() { # the one whose line has this word, as cron runs it: with sh, in the test's directory
   local line
   line=$(grep -E "^[*0-9].* ndb .*$1" "$BATS_TEST_DIRNAME/../../examples/ndb.cron")
-  sh -c "$(sed -E "s/^([^ ]+ ){6}//; s|/var/lib/ndb|$DIR|g; s/\\\\%/%/g" <<<"$line")" 2>&1
+  REMOTE='' sh -c "$(sed -E "s/^([^ ]+ ){6}//; s|/var/lib/ndb|$DIR|g; s/\\\\%/%/g" <<<"$line")" 2>&1
 }
 
 @test "jobs print nothing when all is well" {
@@ -32,9 +32,11 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
   [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM items' | tail -n 1)" = 100 ]
 }
 
-@test "seven backups stay" {
+@test "seven backups stay, and their copies need no data node" {
   for _ in $(seq 8); do [ -z "$(job backup)" ]; done
   [ "$(ndb-mgm backup list --format=json | json '[b["id"] for b in j["backups"] if b["state"] == "done"]')" = "[8, 7, 6, 5, 4, 3, 2]" ]
+  ndb-mgm backup list --remote="$DIR/copies" --format=json | jq -e '[.backups[].id] == [8, 7, 6, 5, 4, 3, 2]'
+  [ "$(ndb-restore --remote="$DIR/copies" --print-data | wc -l)" = 100 ]
 }
 
 @test "an import does not begin while another one runs" {

@@ -47,6 +47,29 @@ accepts_node_1() {
 module() { ansible localhost -m "ndb.cluster.$1" -a "$2" "${@:3}"; }
 
 # bats test_tags=long
+@test "the host that uploads gets a certificate for its archiver, and settings that keep any passphrase" {
+  with_authority
+  certificates -e "ndb_backup_remote=store:bucket ndb_archiver_tls_dir=$HERE/archiver"
+  [[ $(openssl x509 -noout -text -in archiver/ndb-*-cert) == *archiver@h1*mysql.ndb_accounts* ]]
+  secret=$'a "b" \\ $c \'d'
+  ansible localhost -m template -a "src=$BATS_TEST_DIRNAME/../../ansible/roles/server/templates/archiver.env.j2 dest=$HERE/env" \
+    -e 'ndb_backup_remote=store:bucket ndb_archiver_tls_dir=/tls ndb_archive_dir=/spool' \
+    -e "$(jq -n --arg secret "$secret" '{ndb_backup_passphrase: $secret}')"
+  [ "$(bash -c '. ./env && echo "$NDB_ARCHIVER_OPTIONS $NDB_BACKUP_PASSPHRASE"')" = "--remote=store:bucket --encrypt $secret" ]
+}
+
+# bats test_tags=long
+@test "without a remote, two hosts keep the newest backup" {
+  mkdir h1 h2
+  inventory "h1=ndb_mgmd_id: 10, ndb_data_dir: $HERE/h1" "h2=ndb_data_ids: [1], ndb_data_dir: $HERE/h2" >hosts.yml
+  ansible-playbook -i hosts.yml ndb.cluster.backup --check
+  ansible-playbook -i hosts.yml ndb.cluster.backup
+  ndb-restore --dry-run h1/last-backup.tar
+  cmp h[12]/last-backup.tar
+  [[ $(ansible-playbook -i hosts.yml ndb.cluster.backup) == *changed=0*changed=0* ]]
+}
+
+# bats test_tags=long
 @test "two runs of certificates at the same time both succeed" {
   with_authority
   flock ca/.lock sleep 12 3>&- & # so that they meet at the authority

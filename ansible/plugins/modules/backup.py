@@ -22,6 +22,12 @@ options:
   to:
     description: A directory that all data nodes share, instead of their C(BackupDataDir).
     type: path
+  remote:
+    description: Also upload the backup to this remote of rclone, verify it there, and apply I(keep) there.
+    type: str
+  spool:
+    description: The archiver's directory on this host, which is pruned with the backups. I(to) takes its place.
+    type: path
   passphrase:
     description: Encrypt with this passphrase.
     type: str
@@ -53,9 +59,21 @@ def complete_backups(tools):
         time.sleep(1)
 
 
+def upload(tools: Tools, backup: int, secret: list[str]) -> bool:
+    """Returns whether the remote has changed."""
+    remote, keep, passphrase = (tools.module.params[name] for name in ("remote", "keep", "passphrase"))
+    where = "--remote=" + remote
+    changed = tools.run("ndb-mgm", "backup", "fetch", backup, where)["changed"]
+    tools.run("ndb-mgm", "backup", "verify", backup, where, *secret, stdin=passphrase)
+    if keep:
+        changed = tools.run("ndb-mgm", "backup", "prune", "--keep=%s" % keep, where)["changed"] or changed
+    return changed
+
+
 def main():
     module = AnsibleModule(
         argument_spec={"max_age": {"type": "int", "default": 3600}, "keep": {"type": "int"}, "to": {"type": "path"},
+                       "remote": {"type": "str"}, "spool": {"type": "path"},
                        "passphrase": {"type": "str", "no_log": True}, **OPTIONS}, supports_check_mode=True)
     max_age, keep, to, passphrase = (module.params[name] for name in ("max_age", "keep", "to", "passphrase"))
     tools = Tools(module)
@@ -65,6 +83,8 @@ def main():
     changed = recent is None
     where = ["--to=" + to] if to else []
     prune = ["ndb-mgm", "backup", "prune", "--keep=%s" % keep, *where]
+    if module.params["spool"] and not to:
+        prune.append("--to=" + module.params["spool"])
     if module.check_mode:
         module.exit_json(changed=changed or bool(keep and tools.run(*prune, "--dry-run")["backup"]), backup=recent)
 
@@ -76,6 +96,8 @@ def main():
         encrypt = ["--encrypt", *secret] if secret else []
         recent = tools.run("ndb-mgm", "backup", "start", "--wait", *where, *encrypt, stdin=passphrase)["backup"]
         tools.run("ndb-mgm", "backup", "verify", recent, *secret, stdin=passphrase)
+    if module.params["remote"]:
+        changed = upload(tools, recent, secret) or changed
     if keep:
         changed = tools.run(*prune)["changed"] or changed
     module.exit_json(changed=changed, backup=recent)

@@ -14,8 +14,8 @@ options:
     type: dict
     suboptions:
       name: {description: Its name., type: str, required: true}
-      role: {description: Its role., type: str, choices: [application, operator], default: application}
-      tables: {description: "What an application may read, write and define.", type: list, elements: str, default: ["*"]}
+      role: {description: Its role., type: str, choices: [reader, application, operator], default: application}
+      tables: {description: "What an application may read, write and define, or a reader read.", type: list, elements: str, default: ["*"]}
   renew_within: {description: Renew those that expire within so many days., type: int, default: 30}
   trusted: {description: "The hosts' NDB-Cluster-cert files; each must know the authority.", type: list, elements: str, default: []}
   lists: {description: "The hosts' ndb-revoked files; the authority must know their revocations.", type: list, elements: str, default: []}
@@ -44,7 +44,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
 
 CLIENT = {"name": {"type": "str", "required": True},
-          "role": {"type": "str", "choices": ["application", "operator"], "default": "application"},
+          "role": {"type": "str", "choices": ["reader", "application", "operator"], "default": "application"},
           "tables": {"type": "list", "elements": "str", "default": ["*"]}}
 
 
@@ -99,9 +99,9 @@ def clients(p):
     """The options of ndb-cert for each client."""
     found = {p["operator"]: ["--role=operator"]} if p["operator"] else {}
     if p["client"]:
-        tables = p["client"]["tables"] if p["client"]["role"] == "application" else []
+        rights = {"reader": ["read"], "application": ["write", "schema"], "operator": []}[p["client"]["role"]]
         found[p["client"]["name"]] = ["--role=" + p["client"]["role"],
-                                      *("--%s=%s" % (right, table) for right in ("write", "schema") for table in tables)]
+                                      *("--%s=%s" % (right, table) for right in rights for table in p["client"]["tables"])]
     return found
 
 

@@ -3,8 +3,11 @@
   vars:
     ids: "{{ ndb_data_ids + ([ndb_mgmd_id] if ndb_mgmd_id is defined else []) }}"
     operator: "root@{{ inventory_hostname }}"
+    archives: "{{ ndb_backup_remote is defined and inventory_hostname == ndb_backup_host }}"
+    archiver: {name: "archiver@{{ inventory_hostname }}", role: reader, tables: ["*", mysql.ndb_accounts]}
     places: >-
       {%- set found = {operator: [ndb_operator_tls_dir, 'root']} -%}
+      {%- set _ = found.update({archiver.name: [ndb_archiver_tls_dir, ndb_user]} if archives else {}) -%}
       {%- for id in ids -%}
       {%- set _ = found.update({'node-' ~ id: [ndb_tls_dir ~ '/node-' ~ id, ndb_user]}) -%}
       {%- endfor -%}
@@ -62,6 +65,7 @@
         nodes: "{{ ids }}"
         host: "{{ ndb_address }}"
         operator: "{{ operator }}"
+        client: "{{ archiver if archives else omit }}"
         renew_within: "{{ ndb_renew_within_days }}"
         trusted: >-
           {{ (groups['ndb'] | map('extract', hostvars, 'ndb_trusted') | select('defined') | list + elsewhere)

@@ -51,6 +51,14 @@ ndb_backup_max_age: 3600
 # ndb_backup_keep: 7
 # ndb_backup_dir: /mnt/backups
 # ndb_backup_passphrase: "{{ vault_ndb_backup_passphrase }}"
+# With a remote, ndb_backup_host uploads the backups and runs the archiver.
+# ndb_backup_remote: store:bucket/ndb
+# ndb_rclone_config: "{{ vault_ndb_rclone_config }}"  # the text of /etc/ndb/rclone.conf
+ndb_backup_host: "{{ ndb_admin_host }}"
+ndb_archive_dir: "{{ ndb_backup_dir | default(ndb_data_dir) }}"
+ndb_archiver_tls_dir: /etc/ndb/archiver-tls
+# With neither a remote nor ndb_backup_dir, these hosts keep the newest backup in ndb_data_dir/last-backup.tar.
+ndb_backup_copy_hosts: "{{ groups['ndb'][:2] }}"
 
 # The nodes that remove-nodes and replace-nodes remove.
 ndb_remove: []
