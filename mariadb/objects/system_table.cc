@@ -46,20 +46,6 @@ int put_into(TABLE& table, const SystemRow& row) {
 
 }  // namespace
 
-void put_row(const SystemRow& row, Writer& w) {
-  w.u32(static_cast<std::uint32_t>(row.size()));
-  for (const auto& [column, value] : row) w.bytes32(column), w.bytes32(value);
-}
-
-SystemRow take_row(Reader& r) {
-  SystemRow row;
-  for (std::uint32_t n = r.u32(); n > 0 && !r.bad(); n--) {
-    const Bytes column = r.bytes32();
-    row.emplace(column, r.bytes32());
-  }
-  return row;
-}
-
 Failure SystemTable::with_table(thr_lock_type lock, const std::function<int(TABLE&)>& work) {
   const LEX_CSTRING name{name_, std::strlen(name_)};
   TABLE_LIST list;

@@ -2,14 +2,13 @@
 #pragma once
 #include "server.h"
 
-#include "base/bytes.h"
+#include "compat/object_state.h"
 
 namespace ndb::mariadb {
 
 // The values that are not NULL, as text, by the names of their columns. Other versions of MariaDB have other columns.
-using SystemRow = std::map<std::string, std::string>;
-void put_row(const SystemRow& row, Writer& w);
-SystemRow take_row(Reader& r);
+using SystemRow = compat::NamedValues;
+using compat::put_row, compat::take_row;
 
 class SystemTable {
  public:

@@ -3,6 +3,7 @@
 #include <sp_cache.h>
 #include <sql_trigger.h>
 
+#include "compat/object_state.h"
 #include "discovery.h"
 #include "foreign_keys.h"
 #include "local_objects.h"
@@ -13,16 +14,6 @@ namespace ndb::mariadb {
 namespace {
 
 constexpr std::string_view kTriggerNameHead = "TYPE=TRIGGERNAME\ntrigger_table=";
-constexpr std::string_view kEscaped("\\\n\0\x1a'", 5), kEscapes = "\\n0z'";
-
-std::string escaped(std::string_view text) {
-  std::string result;
-  for (const char c : text) {
-    const std::size_t special = kEscaped.find(c);
-    result += special == kEscaped.npos ? std::string{c} : std::string{'\\', kEscapes[special]};
-  }
-  return result;
-}
 
 TriggerParts parts_of_trigger(const Trigger& trigger, const std::string& table) {
   const std::string_view text = view_of(trigger.definition), written = view_of(trigger.on_table_name);
@@ -53,7 +44,7 @@ std::string trigger_file(const TableTriggers& triggers) {
        {"triggers", "sql_modes", "definers", "client_cs_names", "connection_cl_names", "db_cl_names", "created"}) {
     const char* quote = part == "sql_modes" || part == "created" ? "" : "'";
     text += part + "=";
-    for (TriggerParts& t : ordered) text += fmt::format("{0}{1}{0} ", quote, escaped(t[part]));
+    for (TriggerParts& t : ordered) text += fmt::format("{0}{1}{0} ", quote, compat::file_escaped(t[part]));
     text.back() = '\n';
   }
   return text;
@@ -94,7 +85,7 @@ Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& be
   }
   for (const auto& [name, parts] : now) {
     if (table_of_trigger(table.database, name) == table.table) continue;
-    const std::string text = fmt::format("{}{}\n", kTriggerNameHead, escaped(table.table));
+    const std::string text = fmt::format("{}{}\n", kTriggerNameHead, compat::file_escaped(table.table));
     if (Failure f = os::write_file_atomically(path_of(table.database, name, TRN_EXT), text, 0660)) return f;
   }
   return {};
@@ -103,12 +94,8 @@ Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& be
 std::optional<std::string> table_of_trigger(const std::string& database, const std::string& trigger) {
   const auto text = os::read_file(path_of(database, trigger, TRN_EXT));
   if (!text || !text->starts_with(kTriggerNameHead)) return std::nullopt;
-  std::string table;
-  for (std::size_t i = kTriggerNameHead.size(); i + 1 < text->size(); i++) {
-    const std::size_t special = (*text)[i] == '\\' ? kEscapes.find((*text)[++i]) : kEscapes.npos;
-    table += special == kEscapes.npos ? (*text)[i] : kEscaped[special];
-  }
-  return table;
+  const std::string_view line = std::string_view(*text).substr(kTriggerNameHead.size());
+  return compat::file_unescaped(line.substr(0, line.find('\n')));
 }
 
 // As RENAME TABLE does.
