@@ -5,6 +5,7 @@
 #include "client/side_table.h"
 #include "key_names.h"
 #include "schema/key_order.h"
+#include "schema/server_image.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -24,6 +25,15 @@ bool is_in_ordered_index(const meta::Table& t, std::uint16_t column) {
   return std::ranges::any_of(t.ordered, [&](const meta::OrderedIndex& i) {
     return std::ranges::any_of(i.parts, [&](const meta::OrderedIndex::Part& p) { return p.column == column; });
   });
+}
+
+// One text has several compressed forms.
+bool differs(const Binding::BoundField& f, const uchar* before, const uchar* after) {
+  if (f.field->compression_method() == nullptr) return f.field->cmp_binary(before + f.offset, after + f.offset) != 0;
+  store::Value was, is;
+  std::string old_text, new_text;
+  if (!f.codec.read(before + f.offset, &was, &old_text) || !f.codec.read(after + f.offset, &is, &new_text)) return true;
+  return was.bytes != is.bytes;
 }
 
 }  // namespace
@@ -50,7 +60,27 @@ bool Binding::bind_fields() {
   encoded_.resize(fields_.size());
   key_parts_.resize(MAX_REF_PARTS);
   for (Decoded& d : decoded_) d.scratch.resize(fields_.size());
-  return fields_.size() + (t.hidden_key() >= 0 ? 1 : 0) == t.columns.size();
+  return true;
+}
+
+void Binding::bind_digests(uint key) {
+  const meta::Table& t = table().definition();
+  if (std::ranges::none_of(t.columns, schema::is_digest)) return;
+  BoundKey& bound = keys_[key];
+  const std::span<const KEY_PART_INFO> parts = declared_parts(form_, key);
+  for (std::size_t p = 0; p < parts.size(); p++) {
+    if (!Digest::is_possible(*form_.field[parts[p].fieldnr - 1])) continue;
+    const Digest digest(form_, parts[p]);
+    const int column = t.column(digest.column().name);
+    if (column < 0) continue;
+    digests_.try_emplace(static_cast<std::uint16_t>(column), BoundDigest{digest});
+    // Another key may hold the same part as it is.
+    int indexed = bound.order != nullptr ? bound.order->column(p) : -1;
+    if (bound.unique >= 0) indexed = t.unique[static_cast<std::size_t>(bound.unique)].columns.at(p);
+    if (indexed != column) continue;
+    bound.digests.resize(parts.size());
+    bound.digests[p] = digest;
+  }
 }
 
 bool Binding::bind_keys() {
@@ -73,7 +103,7 @@ bool Binding::bind_keys() {
       bound.unique = static_cast<int>(i);
       order = schema::key_order(t, t.unique[i]);
     }
-    if ((bound.primary || bound.unique >= 0) && key.algorithm == HA_KEY_ALG_HASH) continue;
+    if ((bound.primary || bound.unique >= 0) && (key.algorithm == HA_KEY_ALG_HASH || is_long_unique(key))) continue;
     for (const meta::OrderedIndex& index : t.ordered) {
       if (same_name(shown_name(index), name)) order = &index;
     }
@@ -82,6 +112,32 @@ bool Binding::bind_keys() {
     if (bound.is_being_built) continue;
     bound.order = table().orders()[static_cast<std::size_t>(order - t.ordered.data())].get();
   }
+  for (uint k = 0; k < form_.s->keys; k++) bind_digests(k);
+  return fields_.size() + digests_.size() + (t.hidden_key() >= 0 ? 1 : 0) == t.columns.size();
+}
+
+const Digest* Binding::digest(uint key, uint part) const {
+  if (part >= keys_[key].digests.size()) return nullptr;
+  const std::optional<Digest>& found = keys_[key].digests[part];
+  return found ? &*found : nullptr;
+}
+
+bool Binding::has_own_order(uint key, uint part) const {
+  return digest(key, part) != nullptr || typelib_of(*form_.s->key_info[key].key_part[part].field) != nullptr;
+}
+
+bool Binding::has_own_order(uint key) const {
+  for (uint p = 0; p < declared_parts(form_, key).size(); p++) {
+    if (has_own_order(key, p)) return true;
+  }
+  return false;
+}
+
+bool Binding::read_key(uint key, uint part, const uchar* at, store::Value* value, std::string* scratch) const {
+  const KEY_PART_INFO& info = form_.key_info[key].key_part[part];
+  const Digest* digested = digest(key, part);
+  if (digested == nullptr) return bound(*info.field)->codec.read_key(info, at, value, scratch);
+  *value = digested->of_key(info, at, scratch);
   return true;
 }
 
@@ -99,7 +155,7 @@ const Binding::BoundField* Binding::field_of(Item* item) const {
   item = item->real_item();
   if (item->type() != Item::FIELD_ITEM) return nullptr;
   const Field* field = static_cast<Item_field*>(item)->field;
-  if (field == nullptr || field->table != &form_) return nullptr;
+  if (field == nullptr || field->table != &form_ || field->compression_method() != nullptr) return nullptr;
   // MariaDB computes a virtual column anew for each read, and the result can depend on the session's settings.
   return field->stored_in_db() ? bound(*field) : nullptr;
 }
@@ -128,7 +184,7 @@ bool Binding::changes(Bytes old_image, const uchar* before, const uchar* after) 
     const bool is_null = f.field->is_null_in_record(after);
     if (f.field->is_null_in_record(before) != is_null) return true;
     if (is_null) return false;
-    if (f.field->cmp_binary(before + f.offset, after + f.offset) != 0) return true;
+    if (differs(f, before, after)) return true;
     // `before` is empty in place of a long value that decode() has not fetched.
     store::Value value;
     std::string scratch;
@@ -225,6 +281,7 @@ Failure Binding::encode(const uchar* record, Bytes old_image, handler::Transacti
           fmt::format("a date with a zero month or day in the indexed column '{}'", f.field->field_name.str));
     }
   }
+  encode_digests(record, old_image);
   image.clear();
   x.begin();
   return form_.found_next_number_field != nullptr
@@ -232,13 +289,36 @@ Failure Binding::encode(const uchar* record, Bytes old_image, handler::Transacti
              : x.client().encode(table(), values_, old_image.empty(), image);
 }
 
+void Binding::encode_digests(const uchar* record, Bytes old_image) {
+  for (auto& [column, d] : digests_) {
+    const Field& field = d.digest.field();
+    const bool may_be_unread = !old_image.empty() && is_long(bound(field)->codec.column().type);
+    const bool stays = may_be_unread && !bitmap_is_set(form_.write_set, field.field_index);
+    values_[column] = stays ? table().shape().get(old_image, column) : d.digest.of_record(record, &d.scratch);
+  }
+}
+
+void Binding::values_in_record(uint key, std::vector<store::Value>* values) {
+  const std::span<const KEY_PART_INFO> parts = declared_parts(form_, key);
+  values->resize(parts.size());
+  for (uint p = 0; p < parts.size(); p++) {
+    const Digest* digested = digest(key, p);
+    (*values)[p] = digested != nullptr ? digested->of_record(form_.record[0], &key_parts_[p])
+                                       : value_in_record(*bound(*parts[p].field), &key_parts_[p]);
+  }
+}
+
 bool Binding::values_of(uint key, const uchar* tuple, std::vector<store::Value>* values) {
   const KEY& info = form_.key_info[key];
+  if (is_long_unique(info)) {
+    values_in_record(key, values);
+    return std::ranges::none_of(*values, &store::Value::is_null);
+  }
   values->resize(info.user_defined_key_parts);
   for (uint p = 0; p < info.user_defined_key_parts; p++) {
     const KEY_PART_INFO& part = info.key_part[p];
     const uchar* at = tuple + (part.null_bit != 0 ? 1 : 0);
-    if (!bound(*part.field)->codec.read_key(part, at, &(*values)[p], &key_parts_[p])) return false;
+    if (!read_key(key, p, at, &(*values)[p], &key_parts_[p])) return false;
     tuple += part.store_length;
   }
   return true;

@@ -3,6 +3,7 @@
 #include "server.h"
 
 #include "dictionary.h"
+#include "digest.h"
 #include "field_codec.h"
 #include "handler/transaction.h"
 
@@ -22,7 +23,8 @@ class Binding {
     int unique = -1;              // its place among the table's unique indexes
     bool is_being_built = false;  // its order; MariaDB does not read through it then
     bool primary = false;
-    std::size_t fulltext = 0;  // its place among the indexes of that kind
+    std::size_t fulltext = 0;                    // its place among the indexes of that kind
+    std::vector<std::optional<Digest>> digests;  // by part; empty if it has none
   };
 
   // no_such_table: the two do not describe the same table.
@@ -33,10 +35,16 @@ class Binding {
   const client::Table& table() const { return known_->table; }
   const BoundField* bound(const Field& field) const;       // null: it is not stored
   const BoundField* field_of(Item* item) const;            // null: it is virtual, or no column of this table
-  const BoundField* field_at(std::uint16_t column) const;  // null: the hidden key
+  const BoundField* field_at(std::uint16_t column) const;  // null: the hidden key, or a digest
   store::Value value_in_record(const BoundField& f,
                                std::string* scratch) const;  // null if the cluster has no such value
   const BoundKey& key(uint number) const { return keys_[number]; }
+  const Digest* digest(uint key, uint part) const;  // null: the index holds the value itself
+  // Whether the cluster orders the values of this part in another way than MariaDB.
+  bool has_own_order(uint key, uint part) const;
+  bool has_own_order(uint key) const;  // in any part
+  // A part of a key, which is not NULL, as the index holds it. False: no row can have it.
+  bool read_key(uint key, uint part, const uchar* at, store::Value* value, std::string* scratch) const;
   uint key_of_unique(std::size_t index) const;
   const store::SortOrder* primary_order() const;  // or null
   std::size_t key_bytes_max() const;
@@ -60,18 +68,27 @@ class Binding {
   // Equal rows can have different images: a long value is stored anew, and an old row lacks the newer columns.
   bool changes(Bytes old_image, const uchar* before, const uchar* after) const;
   // A value for each part of a whole key; they last until the next call. False: no row can have them.
+  // Of a long unique key, the tuple has only a hash, so they come from record[0].
   bool values_of(uint key, const uchar* tuple, std::vector<store::Value>* values);
 
  private:
   Binding(TABLE& table, std::shared_ptr<const KnownTable> known) : form_(table), known_(std::move(known)) {}
   bool bind_fields();
   bool bind_keys();
+  void bind_digests(uint key);
+  void encode_digests(const uchar* record, Bytes old_image);
+  void values_in_record(uint key, std::vector<store::Value>* values);
 
   TABLE& form_;
   std::shared_ptr<const KnownTable> known_;
   std::vector<BoundField> fields_;
   std::vector<int> by_field_;  // places in fields_
   std::vector<BoundKey> keys_;
+  struct BoundDigest {
+    Digest digest;
+    std::string scratch{};
+  };
+  std::map<std::uint16_t, BoundDigest> digests_;  // by column
   std::vector<store::Value> values_;
   std::vector<std::string> encoded_, key_parts_;
   struct Decoded {

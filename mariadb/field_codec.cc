@@ -53,7 +53,7 @@ std::optional<std::vector<std::string>> members_of(const Field& field) {
 }
 
 std::optional<Form> form_of(const Field& field) {
-  if (field.compression_method() != nullptr) return std::nullopt;
+  if (field.compression_method() != nullptr) return (field.flags & BLOB_FLAG) != 0 ? Form::blob : Form::varying;
   switch (field.real_type()) {
     case MYSQL_TYPE_TINY:
     case MYSQL_TYPE_SHORT:
@@ -99,7 +99,9 @@ FieldCodec::FieldCodec(const Field& field, const meta::Column& column)
       form_(form_of(field).value_or(Form::raw)),
       unsigned_(field.is_unsigned()),
       bytes_(field.pack_length()),
-      decimals_(field.decimals()) {
+      decimals_(field.decimals()),
+      compression_(field.compression_method()),
+      capacity_(field.field_length) {
   if (form_ == Form::varying) length_bytes_ = static_cast<const Field_varstring&>(field).length_bytes;
   if (form_ == Form::blob) length_bytes_ = static_cast<const Field_blob&>(field).pack_length_no_ptr();
   if (has_own_order() && column.members.empty())
@@ -115,11 +117,11 @@ bool FieldCodec::read(const uchar* at, Value* value, std::string* scratch) const
     case Form::raw:
       return read_text(view_of(at, bytes_), value, scratch);
     case Form::varying:
-      return read_text(view_of(at + length_bytes_, little_endian(at, length_bytes_)), value, scratch);
+      return read_stored(view_of(at + length_bytes_, little_endian(at, length_bytes_)), value, scratch);
     case Form::blob: {
       const uchar* data = nullptr;
       std::memcpy(&data, at + length_bytes_, sizeof data);
-      return read_text(view_of(data, little_endian(at, length_bytes_)), value, scratch);
+      return read_stored(view_of(data, little_endian(at, length_bytes_)), value, scratch);
     }
     case Form::enumeration:
     case Form::set:
@@ -145,6 +147,19 @@ bool FieldCodec::read_text(Bytes text, Value* value, std::string* scratch) const
   const bool valid = text_.to_utf8(&text, scratch);
   *value = Value::of_bytes(text);
   return valid;
+}
+
+// A compressed value begins with a byte whose high half names its method; 0 = it is plain.
+bool FieldCodec::read_stored(Bytes stored, Value* value, std::string* scratch) const {
+  if (compression_ == nullptr || stored.empty()) return read_text(stored, value, scratch);
+  const auto* bytes = reinterpret_cast<const uchar*>(stored.data());
+  if (*bytes >> 4 == 0) return read_text(stored.substr(1), value, scratch);
+  String plain;
+  if (compression_->uncompress(&plain, bytes, static_cast<uint>(stored.size()), capacity_) != 0) return false;
+  std::string converted;
+  if (!read_text({plain.ptr(), plain.length()}, value, &converted)) return false;
+  *value = Value::of_bytes(scratch->assign(value->bytes));
+  return true;
 }
 
 bool FieldCodec::read_number(const uchar* at, Value* value, std::string* scratch) const {
@@ -265,8 +280,20 @@ bool FieldCodec::write(const Value& value, uchar* at, std::string* scratch) cons
   }
 }
 
+// Only a value that fills its BLOB has no room for the first byte, and really needs compression.
+bool FieldCodec::compress(Bytes* text, std::string* scratch) const {
+  std::string stored = std::string(1, '\0').append(*text);
+  if (stored.size() > capacity_) {
+    SCOPE_VALUE(current_thd->variables.column_compression_zlib_level, 9u);
+    stored.resize(compression_->compress(current_thd, stored.data(), text->data(), static_cast<uint>(text->size())));
+  }
+  *text = *scratch = std::move(stored);
+  return !text->empty();
+}
+
 bool FieldCodec::write_text(Bytes text, uchar* at, std::string* scratch) const {
   if (!text_.from_utf8(&text, scratch)) return false;
+  if (compression_ != nullptr && !text.empty() && !compress(&text, scratch)) return false;
   const std::uint64_t size = text.size();
   if (form_ == Form::blob) {
     if (size >> 8 * length_bytes_ != 0) return false;

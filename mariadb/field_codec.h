@@ -55,6 +55,8 @@ class FieldCodec {
 
  private:
   bool read_text(Bytes text, store::Value* value, std::string* scratch) const;
+  bool read_stored(Bytes stored, store::Value* value, std::string* scratch) const;
+  bool compress(Bytes* text, std::string* scratch) const;
   bool read_number(const uchar* at, store::Value* value, std::string* scratch) const;
   bool read_time(const uchar* at, store::Value* value) const;
   bool read_members(const uchar* at, store::Value* value, std::string* scratch) const;
@@ -73,6 +75,8 @@ class FieldCodec {
   uint bytes_;             // in the record
   uint length_bytes_ = 0;  // in front of a VARCHAR or a BLOB
   uint decimals_;
+  const Compression_method* compression_;  // in the record only; the cluster stores the plain value
+  uint capacity_;                          // in bytes
 };
 
 }  // namespace ndb::mariadb

@@ -42,6 +42,9 @@ class GuardedHandler final : public ha_ndb {
   void release_auto_increment() override {
     return guarded([&] { return ha_ndb::release_auto_increment(); });
   }
+  void get_dynamic_partition_info(PARTITION_STATS* figures, uint partition) override {
+    return guarded([&] { return ha_ndb::get_dynamic_partition_info(figures, partition); });
+  }
   int reset() override {
     return guarded([&] { return ha_ndb::reset(); }, kReported);
   }

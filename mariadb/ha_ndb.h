@@ -17,7 +17,7 @@ class ha_ndb : public CostedHandler {
   Table_flags table_flags() const override;
   ulong index_flags(uint key, uint part, bool all_parts) const override;
   const char* index_type(uint key) override;
-  uint max_supported_keys() const override { return limits::kOrderedIndexesMax; }
+  uint max_supported_keys() const override { return MAX_KEY; }
   uint max_supported_key_length() const override { return MAX_KEY_LENGTH; }
   uint max_supported_key_part_length() const override { return MAX_KEY_LENGTH; }
   uint8 table_cache_type() override { return HA_CACHE_TBL_NOCACHE; }  // other servers write, too
@@ -99,6 +99,8 @@ class ha_ndb : public CostedHandler {
   double scan_cost() override;
   double read_cost(uint key, uint ranges, ha_rows rows) override;
   double index_cost(uint key, uint ranges, ha_rows rows) override;
+  void get_dynamic_partition_info(PARTITION_STATS* figures, uint partition) override;
+  enum row_type get_row_type() const override;
   int analyze(THD* thd, HA_CHECK_OPT*) override;
   void update_create_info(HA_CREATE_INFO* info) override;
 
@@ -149,6 +151,9 @@ class ha_ndb : public CostedHandler {
   void hide_partitions_from_foreign_keys();
   bool show_partitions();  // false: they were not hidden
   Failure bind();
+  void take_estimates(std::shared_ptr<const Estimates> summary, bool for_people);
+  void describe_for_people(uint flags);
+  std::uint64_t next_number();
   void leave_statement();
   int fail(const Failure& failure);
 
@@ -168,6 +173,7 @@ class ha_ndb : public CostedHandler {
   // Of the statement
   std::optional<TableReader> reader_;
   std::optional<TableWriter> writer_;
+  std::vector<ha_rows> partition_rows_;
 };
 
 int drop_table(handlerton* engine, const char* path);

@@ -2,8 +2,11 @@
 #include "discovery.h"
 #include "early_lock.h"
 #include "errors.h"
+#include "guard.h"
 #include "ha_ndb.h"
+#include "key_abilities.h"
 #include "local_tables.h"
+#include "long_hash_keys.h"
 #include "partitions.h"
 #include "server_image.h"
 #include "shortcuts.h"
@@ -20,10 +23,13 @@ static bool creates_temporary_table() {
 }
 
 ::handler::Table_flags ha_ndb::table_flags() const {
+  bool has_hash_keys = true;  // only the handler that prepares a definition has no share
+  if (table_share == nullptr) contain([&] { has_hash_keys = !defines_long_hash_key(current_thd); });
   return HA_REC_NOT_IN_SEQ | HA_NULL_IN_KEY | HA_CAN_INDEX_BLOBS | HA_PARTIAL_COLUMN_READ | HA_HAS_RECORDS |
-         HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE | HA_CAN_HASH_KEYS |
-         HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED | HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY |
-         HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | kNoCopyBesideWriters | (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) |
+         HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE |
+         (has_hash_keys ? HA_CAN_HASH_KEYS : 0) | HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED |
+         HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY | HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | HA_PRIMARY_KEY_IN_READ_INDEX |
+         kNoCopyBesideWriters | (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) |
          (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
 }
 
@@ -33,6 +39,8 @@ ulong ha_ndb::index_flags(uint key, uint part, bool all_parts) const {
   if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
   const KEY& info = table_share->key_info[key];
   if (is_fulltext(info)) return 0;
+  // SHOW KEYS asks about single parts, and says of InnoDB's long unique keys that they ascend.
+  if (is_long_unique(info)) return HA_ONLY_WHOLE_INDEX | HA_KEY_SCAN_NOT_ROR | (all_parts ? 0 : HA_READ_ORDER);
   if (info.algorithm == HA_KEY_ALG_HASH && (info.flags & HA_NOSAME) != 0)
     return HA_ONLY_WHOLE_INDEX | HA_KEY_SCAN_NOT_ROR;
   const enum_sql_command command = all_parts || table == nullptr ? SQLCOM_END : ha_thd()->lex->sql_command;
@@ -41,6 +49,7 @@ ulong ha_ndb::index_flags(uint key, uint part, bool all_parts) const {
   for (uint p = 0; p <= part && p < info.user_defined_key_parts; p++) {
     const enum_field_types type = table_share->field[info.key_part[p].fieldnr - 1]->real_type();
     if (type == MYSQL_TYPE_ENUM || type == MYSQL_TYPE_SET) return kRanges;  // the cluster orders them by their texts
+    if (binding_ != nullptr && binding_->digest(key, p) != nullptr) return kRanges;
   }
   return kRanges | HA_READ_ORDER;
 }
@@ -71,6 +80,9 @@ Failure ha_ndb::bind() {
     if (!binding) return {Error::bad_definition, "MariaDB's definition of the table does not fit the cluster's"};
     leave_statement();
     binding_ = std::move(*binding);
+    tell_key_abilities(*binding_);
+    // The cluster tests these keys for all servers, so MariaDB need not search for duplicates itself.
+    if (table_share->long_unique_table) table_share->long_unique_table = false;
     for (uint k = 0; k < table_share->keys; k++) {
       if (binding_->key(k).is_being_built) table_share->keys_in_use.clear_bit(k);  // it gets another version afterwards
     }
@@ -94,7 +106,7 @@ int ha_ndb::open(const char*, int, uint) {
   }
   if (failure) return report(ha_thd(), failure);
   ref_length = static_cast<uint>(sizeof(std::uint16_t) + binding_->key_bytes_max());
-  info(HA_STATUS_CONST | HA_STATUS_VARIABLE);
+  take_estimates(binding_->known().statistics->known(), false);  // the optimiser asks for newer ones
   return 0;
 }
 

@@ -8,10 +8,12 @@
 #include "disk_data.h"
 #include "duty_thread.h"
 #include "errors.h"
+#include "file_list.h"
 #include "group_handler.h"
 #include "guarded_handler.h"
 #include "ha_ndb.h"
 #include "info_engine.h"
+#include "innodb_options.h"
 #include "logins.h"
 #include "mysql_collations.h"
 #include "named_locks.h"
@@ -70,7 +72,8 @@ void set_calls(handlerton* engine) {
     return HA_PARTITION_FUNCTION_SUPPORTED;
   };
   engine->field_options = column_options;
-  engine->flags = HTON_SUPPORTS_FOREIGN_KEYS;
+  engine->table_options = innodb_table_options;
+  engine->flags = HTON_SUPPORTS_FOREIGN_KEYS | HTON_SUPPORTS_EXTENDED_KEYS;
 }
 
 void join_cluster() {
@@ -111,6 +114,7 @@ int start_ndb(void* handle) {
   const auto start = [] {
     add_mysql_collations();
     report_partitioned_tables(true);
+    list_disk_files(true);
     replace_lock_functions();
     catch_up_before_logins(true);
     backlog().start();
@@ -126,6 +130,7 @@ int stop_ndb(void*) {
     connections().stop();
     catch_up_before_logins(false);
     restore_lock_functions();
+    list_disk_files(false);
     report_partitioned_tables(false);
     remove_mysql_collations();
   });

@@ -2,6 +2,8 @@
 #pragma once
 #include "server.h"
 
+#include <optional>
+
 #include <sql_sequence.h>
 
 namespace ndb::mariadb {

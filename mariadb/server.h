@@ -33,8 +33,12 @@ inline bool is_ours(const handlerton* engine) {
 }
 
 // The cluster also stores a virtual column that is in an index.
-inline bool is_stored(const Field& field) { return field.stored_in_db() || (field.flags & PART_KEY_FLAG) != 0; }
+inline bool is_stored(const Field& field) {
+  if ((field.flags & LONG_UNIQUE_HASH_FIELD) != 0) return false;  // digests take its place (digest.h)
+  return field.stored_in_db() || (field.flags & PART_KEY_FLAG) != 0;
+}
 
+inline bool is_long_unique(const KEY& key) { return key.algorithm == HA_KEY_ALG_LONG_HASH; }
 inline bool is_fulltext(const KEY& key) { return key.algorithm == HA_KEY_ALG_FULLTEXT; }
 
 // It stays a warning in a strict sql_mode.

@@ -41,6 +41,7 @@ inline const char* text_of(const char* name) { return name; }
 inline const char* partition_named(const char* name) { return name; }
 inline bool same_identifier(const char* a, const char* b) { return my_strcasecmp(system_charset_info, a, b) == 0; }
 inline const TYPELIB* typelib_of(const Field& field) { return field.get_typelib(); }
+inline std::size_t bytes_of_weights(std::size_t result) { return result; }  // of strnxfrm()
 inline bool has_vector_index(const TABLE_SHARE&) { return false; }
 inline bool only_counts_vector_indexes(const TABLE_SHARE&) { return false; }
 inline bool keep_writers_out(const TABLE&) { return true; }
@@ -103,6 +104,14 @@ inline bool same_identifier(const char* a, const char* b) { return partition_nam
 inline const TYPELIB* typelib_of(const Field& field) {
   const bool has_members = field.real_type() == MYSQL_TYPE_ENUM || field.real_type() == MYSQL_TYPE_SET;
   return has_members ? static_cast<const Field_enum&>(field).typelib() : nullptr;
+}
+template <class Transformed>
+std::size_t bytes_of_weights(const Transformed& result) {
+  if constexpr (std::is_integral_v<Transformed>) {
+    return result;
+  } else {
+    return result.m_result_length;
+  }
 }
 inline bool has_vector_index(const TABLE_SHARE& share) { return share.total_keys != share.keys; }
 // Around each rename and drop, the server discovers the table into a private share, even under an interim name.
@@ -181,9 +190,12 @@ class CostedHandler : public ::handler, protected Costs {
 
 #endif
 
-// 11.8 has MySQL's default collation as another name of one of its own.
+// 11.8 has MySQL's collations as other names of its own.
 inline std::string_view canonical_name(CHARSET_INFO& collation) {
   const std::string_view name(collation.coll_name.str, collation.coll_name.length);
+  if (name == "utf8mb4_0900_as_ci") return "utf8mb4_uca1400_nopad_as_ci";
+  if (name == "utf8mb4_0900_as_cs") return "utf8mb4_uca1400_nopad_as_cs";
+  if (name == "utf8mb4_0900_bin") return "utf8mb4_nopad_bin";
   return name == "utf8mb4_0900_ai_ci" ? "utf8mb4_uca1400_nopad_ai_ci" : name;
 }
 

@@ -64,7 +64,6 @@ void Session::will_lock() {
 }
 
 Failure Session::join(handlerton* engine) {
-  if (thd_->transaction->xid_state.is_explicit_XA()) return unsupported("XA transactions");
   if (!in_statement_) {
     save_state_for_repetition(*thd_);
     if (thd_->slave_thread) keep_position_in_cluster(thd_);
@@ -249,8 +248,19 @@ Failure Session::commit_writes(bool ends_transaction) {
   });
 }
 
+// The cluster cannot keep a transaction beyond its session. One that has only read needs no second phase.
+int Session::prepare_xa() {
+  bool has_written = x_.has_changes();
+  for (Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
+    if (is_ours(engine->ht()) && engine->is_trx_read_write()) has_written = true;
+  }
+  if (has_written) return report(thd_, unsupported("XA PREPARE after a write; use XA COMMIT .. ONE PHASE"));
+  return commit(true);
+}
+
 int Session::prepare(bool all) {
   NDB_CHECK(!late_error_.is_pending());
+  if (thd_->lex->sql_command == SQLCOM_XA_PREPARE) return all ? prepare_xa() : 0;
   Failure failure = buffer_.prepare();
   if (!failure) failure = check_bounds();
   if (!failure && all) failure = begin_commit();

@@ -75,6 +75,7 @@ class Session {
   void blame_culprit();
   Failure explain_fence(const Failure& failure);
   Failure begin_commit();
+  int prepare_xa();
   Failure commit_writes(bool ends_transaction);
   void end_statement();
   void end_transaction();

@@ -60,14 +60,19 @@ MYSQL_THDVAR_BOOL(aggregate_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes compute t
 MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
                  "Setting it runs a statement about a tablespace or a log file group", run_disk_statement, nullptr,
                  nullptr);
-const char* local_table_names[] = {"WARN", "ALLOW", "NDB", nullptr};
-TYPELIB local_table_choices = [] {
+TYPELIB choices_of(std::span<const char*> names) {
   TYPELIB choices{};
-  choices.count = std::size(local_table_names) - 1;
+  choices.count = static_cast<uint>(names.size() - 1);
   choices.name = "";
-  choices.type_names = local_table_names;
+  choices.type_names = names.data();
   return choices;
-}();
+}
+const char* reported_engine_names[] = {"NDB", "InnoDB", nullptr};
+TYPELIB reported_engine_choices = choices_of(reported_engine_names);
+MYSQL_THDVAR_ENUM(reported_engine, PLUGIN_VAR_RQCMDARG, "The engine that lists of tables name for NDB tables", nullptr,
+                  nullptr, 0, &reported_engine_choices);
+const char* local_table_names[] = {"WARN", "ALLOW", "NDB", nullptr};
+TYPELIB local_table_choices = choices_of(local_table_names);
 MYSQL_THDVAR_ENUM(
     local_tables, PLUGIN_VAR_RQCMDARG,
     "A table of another engine in a shared database: WARN, ALLOW, or NDB = InnoDB, MyISAM and Aria mean NDB", nullptr,
@@ -103,15 +108,17 @@ st_mysql_sys_var** variables() {
   static std::vector<st_mysql_sys_var*> all = ignored_variables();
   if (all.back() != nullptr) std::ranges::copy(durability::variables(), std::back_inserter(all));
   if (all.back() != nullptr)
-    all.insert(
-        all.end(),
-        {MYSQL_SYSVAR(connectstring),     MYSQL_SYSVAR(tls_search_path),  MYSQL_SYSVAR(connections),
-         MYSQL_SYSVAR(wait_connected),    MYSQL_SYSVAR(definition_lease), MYSQL_SYSVAR(autoincrement_prefetch_sz),
-         MYSQL_SYSVAR(lock_wait_timeout), MYSQL_SYSVAR(isolation_levels), MYSQL_SYSVAR(condition_pushdown),
-         MYSQL_SYSVAR(shortcuts),         MYSQL_SYSVAR(disk_data),        MYSQL_SYSVAR(aggregate_pushdown),
-         MYSQL_SYSVAR(local_tables),      MYSQL_SYSVAR(share_objects),    MYSQL_SYSVAR(share_accounts),
-         MYSQL_SYSVAR(share_locks),       MYSQL_SYSVAR(share_read_lock),  MYSQL_SYSVAR(allow_copying_alter_table),
-         MYSQL_SYSVAR(share_existing),    MYSQL_SYSVAR(nodeid),           nullptr});
+    all.insert(all.end(), {MYSQL_SYSVAR(connectstring),      MYSQL_SYSVAR(tls_search_path),
+                           MYSQL_SYSVAR(connections),        MYSQL_SYSVAR(wait_connected),
+                           MYSQL_SYSVAR(definition_lease),   MYSQL_SYSVAR(autoincrement_prefetch_sz),
+                           MYSQL_SYSVAR(lock_wait_timeout),  MYSQL_SYSVAR(isolation_levels),
+                           MYSQL_SYSVAR(condition_pushdown), MYSQL_SYSVAR(shortcuts),
+                           MYSQL_SYSVAR(disk_data),          MYSQL_SYSVAR(aggregate_pushdown),
+                           MYSQL_SYSVAR(local_tables),       MYSQL_SYSVAR(share_objects),
+                           MYSQL_SYSVAR(share_accounts),     MYSQL_SYSVAR(share_locks),
+                           MYSQL_SYSVAR(share_read_lock),    MYSQL_SYSVAR(allow_copying_alter_table),
+                           MYSQL_SYSVAR(share_existing),     MYSQL_SYSVAR(nodeid),
+                           MYSQL_SYSVAR(reported_engine),    nullptr});
   return all.data();
 }
 
@@ -147,6 +154,7 @@ Time lock_wait_timeout(THD* thd) {
 }
 
 LocalTables local_tables(THD* thd) { return static_cast<LocalTables>(THDVAR(thd, local_tables)); }
+bool reports_innodb(THD* thd) { return THDVAR(thd, reported_engine) != 0; }
 bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
 bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }
 bool allows_copying_alter(THD* thd) { return THDVAR(thd, allow_copying_alter_table) != 0; }

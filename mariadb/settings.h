@@ -21,6 +21,7 @@ Time lock_wait_timeout(THD* thd);
 bool has_isolation_levels(THD* thd);
 enum class LocalTables : std::uint8_t { warn, allow, ndb };
 LocalTables local_tables(THD* thd);
+bool reports_innodb(THD* thd);
 bool shares_objects(THD* thd);
 bool shares_accounts(THD* thd);
 bool shares_locks(THD* thd);

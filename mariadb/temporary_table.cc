@@ -27,6 +27,7 @@ Failure check_temporary_table(const TABLE_SHARE& share) {
 }
 
 ::handler* new_temporary_handler(TABLE_SHARE* share, MEM_ROOT* root) {
+  if ((local_engine()->flags & HTON_SUPPORTS_EXTENDED_KEYS) == 0) share->set_use_ext_keys_flag(false);
   return local_engine()->create(local_engine(), share, root);
 }
 

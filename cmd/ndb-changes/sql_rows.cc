@@ -21,6 +21,7 @@ using schema::is_sequence;
 std::vector<std::uint16_t> shown_columns(const meta::Table& t) {
   std::vector<std::uint16_t> shown;
   for (std::size_t n = 0; n < t.columns.size(); n++) {
+    if (schema::is_digest(t.columns[n])) continue;
     if (!t.columns[n].hidden && !(t.columns[n].name == schema::kSequenceStateColumn && is_sequence(t)))
       shown.push_back(static_cast<std::uint16_t>(n));
   }

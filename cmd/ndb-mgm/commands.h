@@ -22,6 +22,7 @@ std::unique_ptr<Command> make_rolling_restart();
 std::unique_ptr<Command> make_single_user();
 std::unique_ptr<Command> make_audit();
 std::unique_ptr<Command> make_upgrade();
+std::unique_ptr<Command> make_convert_indexes();
 std::unique_ptr<Command> make_enable();
 std::unique_ptr<Command> make_disable();
 std::unique_ptr<Command> make_events();

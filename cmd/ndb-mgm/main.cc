@@ -22,6 +22,7 @@ constexpr Subcommand kTable[] = {
     {"start", "start nodes that are waiting after --nostart", make_start},
     {"rolling-restart", "restart nodes one after the other, while the cluster serves", make_rolling_restart},
     {"upgrade", "raise the feature level once all servers run the new release", make_upgrade},
+    {"convert-indexes", "make the indexes of earlier releases end with the primary key", make_convert_indexes},
     {"shutdown", "stop all data nodes and management servers", make_shutdown},
     {"single-user", "enter or leave single user mode, which admits one API node", make_single_user},
     {"backup", "make backups while the cluster serves, list and remove them", make_backup},

@@ -1,6 +1,7 @@
 // The last step of a rolling upgrade: raises the cluster's feature level.
 #include "cli/tool.h"
 #include "commands.h"
+#include "convert_indexes.h"
 #include "meta/catalog.h"
 #include "text/json.h"
 
@@ -31,6 +32,8 @@ struct Upgrade final : Command {
     if (r->value("would_change") == "1") text = "would raise the cluster to " + r->value("text");
     if (changed)
       text = "raised the cluster to " + r->value("text") + "; servers of earlier releases can no longer join";
+    if (const auto tables = unconverted_tables(tool); tables && !tables->empty())
+      text += "; run 'ndb-mgm convert-indexes' once the clients are upgraded, too";
     text::Json j;
     j.object().member("format_version", 1).member("changed", changed).member("text", text);
     if (change.dry_run) j.member("would_change", r->value("would_change") == "1");

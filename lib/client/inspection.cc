@@ -1,6 +1,7 @@
 #include "client/inspection.h"
 
 #include "base/text.h"
+#include "meta/features.h"
 
 namespace ndb::client {
 
@@ -103,6 +104,11 @@ Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster) {
 
 Result<Inspected<wire::ReplicaCounters>> inspect_counters(Cluster& cluster) {
   return inspect_replicas<wire::ReplicaCounters>(cluster, wire::Inspection::counters);
+}
+
+Result<Inspected<wire::FragmentSize>> inspect_sizes(Cluster& cluster) {
+  if (cluster.catalog()->feature_level < meta::kLevelWithSizes) return Error::not_supported;
+  return inspect_replicas<wire::FragmentSize>(cluster, wire::Inspection::sizes);
 }
 
 Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster) {

@@ -25,6 +25,7 @@ struct Inspected {
 Result<Inspected<wire::WorkerFigures>> inspect_figures(Cluster& cluster);
 Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster);
 Result<Inspected<wire::ReplicaCounters>> inspect_counters(Cluster& cluster);
+Result<Inspected<wire::FragmentSize>> inspect_sizes(Cluster& cluster);
 Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster);  // on the tables that this client may read
 
 // Packs the rows and indexes of all tables into as few pages as possible, since tables share pages, and waits for the

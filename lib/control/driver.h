@@ -21,10 +21,9 @@
 // A job that is rolled back after it left copies in fragments that stay also goes through `settling` and `cleaning`
 // (meta/apply/apply_reorg.cc).
 //
-// A failed report (memory full, copies differ) rolls the job back. Above the line a change of leader does, too, unless
-// the job was started with resume_on_failure (see the log entry LeaderStarts), and so does the loss of the last member
+// A failed report (memory full, copies differ) rolls the job back. Above the line, so does the loss of the last member
 // of a group that only receives copies (NodeDown). For a job that is to be resumed, this loss counts after
-// limits::kTargetPatience.
+// limits::kTargetPatience. For a change of leader, see the log entry LeaderStarts.
 #pragma once
 #include <map>
 

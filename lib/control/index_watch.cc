@@ -27,7 +27,7 @@ void IndexWatch::step(Time now, Member& member, const Leader& leader) {
   const std::set<TableId>& tables = catalog->tables.with_new_indexes();
   if (tables.empty() || (!asked_.none() && member.proposing(asked_))) return;
   for (const TableId id : tables) {
-    Version created = 0;
+    Version created = catalog->table(id)->ties == meta::Ties::converting ? catalog->view : 0;
     for (const meta::OrderedIndex& i : catalog->table(id)->ordered) {
       if (!i.ready) created = std::max(created, i.created());
     }

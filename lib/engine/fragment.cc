@@ -100,9 +100,22 @@ void Fragment::range(const HashRange& hashes, std::vector<RowRef>& out) {
   append_committed(out);
 }
 
+// A snapshot may read an index in an order that is newer than itself, so that order needs the old versions, too.
+void Fragment::define_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
+  bool build = index_.entries() != 0;
+  for (const auto& order : orders) {
+    const bool is_second = !ordered_.has(order->id()) && ordered_.has(order->id() ^ meta::OrderedIndex::kByKey);
+    if (kept_ == nullptr || !is_second) continue;
+    kept_->versions.begin_sorting(order);
+    build = true;
+  }
+  ordered_.define(orders, build, dropped);
+}
+
 bool Fragment::build_some(std::size_t rows_max) {
   const std::uint64_t at = ordered_.building();
   if (at == kScanEnd) return false;
+  if (kept_ != nullptr && kept_->versions.sort_some(rows_max)) return true;
   std::vector<RowRef> rows;
   const std::uint64_t next = scan(at, rows, rows_max);
   ordered_.build(rows, next, shape_);
@@ -324,7 +337,7 @@ template <bool kCold>
   std::memmove(r->image(), stored.data(), stored.size());
   if (kCold) becomes_remnant ? cold_->mark(*r, at) : r->set_whole();
   if (committed) recount(*r, hash, (becomes_remnant ? at.hash : block_hash(r->view())) - old_sum);
-  if (changing != 0) ordered_.enter(*ref, hash, changing);
+  if (changing.any()) ordered_.enter(*ref, hash, changing);
   return Error::ok;
 }
 

@@ -94,9 +94,7 @@ class Fragment {
   // ---- ordered indexes
   const OrderedIndexes& ordered() const noexcept { return ordered_; }
   // These are the table's indexes from now on. Those that are new have to be built, if there are rows.
-  void define_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
-    ordered_.define(orders, index_.entries() != 0, dropped);
-  }
+  void define_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped);
   // The same, but all have to be built.
   void empty_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
     ordered_.define({}, true, dropped);

@@ -149,6 +149,25 @@ void OldVersions::add_entry(Index& index, std::string key, Version& version) {
   version.entries.emplace_back(&index, entry);
 }
 
+bool OldVersions::sort_some(std::size_t most) {
+  if (sortings_.empty()) return false;
+  Sorting& sorting = sortings_.back();
+  SortBuffer buffer;
+  auto at = by_hash_.entries.lower_bound(sorting.next);
+  for (; at != by_hash_.entries.end() && most > 0; ++at, most--) {
+    work::add(1);
+    const Bytes image = at->version->old.image;
+    if (at->number >= sorting.until || image.empty()) continue;
+    add_entry(index_of(sorting.order), std::string(sorting.order->sort_key(image, buffer)), *at->version);
+  }
+  if (at == by_hash_.entries.end()) {
+    sortings_.pop_back();
+  } else {
+    sorting.next = *at;
+  }
+  return true;
+}
+
 // ---- reading
 
 const OldVersions::Version* OldVersions::seen_at(const Index& index, const std::string& key,

@@ -102,6 +102,10 @@ class OldVersions {
   // A committed row is about to change. No row of the fragment has a higher sequence number than `highest`.
   void replace(const Replacement& change, Sequence highest, const OrderedIndexes& indexes);
 
+  // ---- a new order, which replace() finds among the indexes from now on
+  void begin_sorting(const std::shared_ptr<const SortOrder>& order) { sortings_.push_back({order, now()}); }
+  bool sort_some(std::size_t most);  // enters earlier versions into it. False: none was left
+
   // ---- reading
   Moment now() const { return next_; }
   bool any_after(const ReadPoint& point) const { return now() != point.moment && highest_epoch_ > point.epoch; }
@@ -133,7 +137,7 @@ class OldVersions {
     std::string key;
     Moment number;  // of the version
     Epoch epoch;    // the same
-    const Version* version;
+    Version* version;
   };
   struct Place {  // at the first version of the key that a reader may see
     Bytes key;
@@ -159,6 +163,11 @@ class OldVersions {
     std::vector<std::pair<Index*, Entries::const_iterator>> entries{};
   };
   using Versions = std::list<Version>;
+  struct Sorting {
+    std::shared_ptr<const SortOrder> order;
+    Moment until;
+    Entry next{};  // in by_hash_
+  };
 
   std::string hashed_key(std::uint64_t hash, Bytes key) const;
   Index& index_of(const std::shared_ptr<const SortOrder>& order);
@@ -181,6 +190,7 @@ class OldVersions {
   Epoch unsorted_before_ = 0;
   Index by_hash_;
   std::list<Index> ordered_;
+  std::vector<Sorting> sortings_;
   bool serves_snapshots_ = false;
   Epoch epoch_ = 1;          // of the changes that come now
   Epoch highest_epoch_ = 0;  // of all versions

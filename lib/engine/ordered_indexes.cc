@@ -35,6 +35,10 @@ const Tree* OrderedIndexes::find(std::uint64_t id) const {
   return nullptr;
 }
 
+bool OrderedIndexes::has(std::uint64_t id) const {
+  return std::ranges::any_of(all_, [&](const Index& i) { return i.tree->order().id() == id; });
+}
+
 bool OrderedIndexes::complete() const {
   return std::all_of(all_.begin(), all_.end(), [](const Index& i) { return i.built == kScanEnd; });
 }
@@ -52,7 +56,7 @@ void OrderedIndexes::insert(Index& i, RowRef row, std::uint64_t hash) {
 
 void OrderedIndexes::enter(RowRef row, std::uint64_t hash, Set where) {
   for (std::size_t n = 0; n < all_.size(); n++) {
-    if ((where >> n & 1) != 0 && all_[n].has(hash)) insert(all_[n], row, hash);
+    if (where[n] && all_[n].has(hash)) insert(all_[n], row, hash);
   }
 }
 
@@ -70,7 +74,7 @@ OrderedIndexes::Set OrderedIndexes::change(RowRef row, Bytes image, std::uint64_
     const Index& i = all_[n];
     if (!i.has(hash) || i.tree->order().same(image_of(row), image)) continue;
     i.tree->erase(key_of(i, row, hash, buffer), row);
-    changing |= Set{1} << n;
+    changing[n] = true;
   }
   return changing;
 }
@@ -78,8 +82,7 @@ OrderedIndexes::Set OrderedIndexes::change(RowRef row, Bytes image, std::uint64_
 void OrderedIndexes::move(RowRef row, RowRef to, std::uint64_t hash, Set changing) {
   SortBuffer buffer;
   for (std::size_t n = 0; n < all_.size(); n++) {
-    if ((changing >> n & 1) == 0 && all_[n].has(hash))
-      all_[n].tree->replace(key_of(all_[n], row, hash, buffer), row, to);
+    if (!changing[n] && all_[n].has(hash)) all_[n].tree->replace(key_of(all_[n], row, hash, buffer), row, to);
   }
 }
 

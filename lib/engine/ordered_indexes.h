@@ -7,6 +7,7 @@
 //
 // An index that finds no memory for a row is emptied, so that the write can succeed, and has to be built anew.
 #pragma once
+#include <bitset>
 #include <memory>
 #include <vector>
 
@@ -18,8 +19,7 @@ namespace ndb::store {
 class OrderedIndexes {
  public:
   using Orders = std::vector<std::shared_ptr<const SortOrder>>;
-  using Set = std::uint32_t;  // a bit for each index
-  static_assert(limits::kOrderedIndexesMax <= 32);
+  using Set = std::bitset<std::size_t{2} * limits::kOrderedIndexesMax>;  // an index can have two orders (meta/ties.h)
 
   explicit OrderedIndexes(Slab& slab) : slab_(slab) {}
 
@@ -29,6 +29,7 @@ class OrderedIndexes {
   bool empty() const noexcept { return all_.empty(); }
   // nullptr: it is not complete, or there is none.
   const Tree* find(std::uint64_t id) const;
+  bool has(std::uint64_t id) const;  // complete or not
   bool complete() const;
   template <class F>
   void each_complete(F f) const {

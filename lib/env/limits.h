@@ -19,8 +19,9 @@ inline constexpr std::uint32_t kVotersMax = 7;
 inline constexpr std::uint32_t kTablesMax = 20320;
 inline constexpr std::uint32_t kColumnsMax = 512;
 inline constexpr std::uint32_t kKeyColumnsMax = 32;
-inline constexpr std::uint32_t kUniqueIndexesMax = 16;   // of one table
-inline constexpr std::uint32_t kOrderedIndexesMax = 32;  // the same
+inline constexpr std::uint32_t kUniqueIndexesMax = 64;   // of one table
+inline constexpr std::uint32_t kOrderedIndexesMax = 96;  // the same: MariaDB's 64, and one for each foreign key
+inline constexpr std::uint32_t kFewUniqueIndexes = 16, kFewOrderedIndexes = 32;  // below meta::kLevelWithManyIndexes
 inline constexpr std::uint32_t kConstraintsMax = 32;     // foreign keys of one table, and checks
 inline constexpr std::uint32_t kFormerVersionsKept = 4;  // definitions of a rebuilt table, for readers of the feed
 inline constexpr std::uint64_t kLongValueBytesMax = std::uint64_t{1} << 30;
@@ -35,8 +36,8 @@ inline constexpr std::uint32_t kShortKeyBytesMax = 1024;  // of a stored key bel
 // Of a stored key: a character of latin1 takes up to three bytes, and a column two for its length.
 inline constexpr std::uint32_t kKeyBytesMax = 3 * kIndexBytesMax + 2 * kKeyColumnsMax;
 // What orders a row in an index (store/sort_order.h): its columns and its key. A character of three bytes may have
-// eight weights of three bytes each.
-inline constexpr std::uint32_t kSortKeyBytesMax = 2 * (8 * kIndexBytesMax + 8 * kKeyColumnsMax) + 8;
+// eight weights of three bytes each, and two more bytes for the accent and the case of each.
+inline constexpr std::uint32_t kSortKeyBytesMax = 2 * (10 * kIndexBytesMax + 8 * kKeyColumnsMax) + 8;
 // filters of scans
 inline constexpr std::size_t kFilterBytesMax = std::size_t{16} << 10;
 inline constexpr std::uint32_t kFilterItemsMax = 256;

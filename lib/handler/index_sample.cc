@@ -38,7 +38,7 @@ Result<IndexSample> IndexSample::draw(client::Cluster& cluster, const client::Ta
   for (const std::string& image : rows->images) {
     for (const auto& order : table.orders())
       sample.keys_[order->id()].emplace_back(
-          order->beginning(image, order->columns(), buffer).substr(0, kSampledKeyBytes));
+          order->beginning(image, order->all_columns(), buffer).substr(0, kSampledKeyBytes));
   }
   for (auto& [index, keys] : sample.keys_) std::ranges::sort(keys);
   return sample;

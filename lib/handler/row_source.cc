@@ -360,8 +360,10 @@ Failure RowSource::start_scan() {
   if (locks() && locking_.reads_all) options_.parallel = std::max(options_.parallel, kBatchesAhead);
   options_.allows_moved_rows = true;
   const bool is_repeatable = x_.locks_ranges() && !reads_newest();
-  const Result<client::ScanOptions> rest = skip_shadowed_prefix(is_repeatable);
+  Result<client::ScanOptions> rest = skip_shadowed_prefix(is_repeatable);
   if (!rest) return rest.failure();
+  unlocked_since_.reset();
+  if (locks() && locking_.wait == client::Wait::skip) skip_locked_rows(&*rest);
   auto s = committed_.scan(table_, *rest);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
@@ -469,6 +471,7 @@ std::vector<Bytes> RowSource::keys_of_next(std::size_t most, Writer& room) const
 // Moves the next rows that the scan saw to ready_, locked and as they are now.
 Failure RowSource::lock_some() {
   if (x_.interrupted()) return {Error::cancelled, "interrupted"};
+  if (locking_.wait == client::Wait::skip) return lock_free_rows();
   const auto ahead = std::exchange(ahead_, nullptr);
   const Result<bool> held = ahead != nullptr && ahead->locking.lock == locking_.lock ? x_.await_locks(*ahead) : false;
   if (!held) return held.failure();
@@ -498,7 +501,7 @@ Failure RowSource::lock_some() {
   const bool is_locked = !*held && has_locked(keys);
   for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
   Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking, take);
-  if (!f && moved && locking_.wait != client::Wait::skip) f = {Error::row_changed, {}};
+  if (!f && moved) f = {Error::row_changed, {}};
   if (!f) f = lock_ahead();
   if (f) ready_.clear();
   return f;
@@ -514,6 +517,50 @@ Failure RowSource::lock_ahead() {
   auto rows = x_.lock_ahead(table_, keys_of_next(lock_batch(), room), locking_);
   if (rows) ahead_ = std::move(*rows);
   return rows.failure();
+}
+
+// ---- SKIP LOCKED
+
+void RowSource::skip_locked_rows(client::ScanOptions* options) {
+  constexpr std::uint32_t kSpareRows = 16;  // others may take some of the free rows first
+  const wire::SkipLocked asker{x_.client().id(), locking_.lock == client::Lock::exclusive};
+  options->skip_locked = asker;
+  if (options->range && options->range->wanted != 0) options->range->wanted += kSpareRows;
+  if (asker.txn == TxnId{} && asker.exclusive != 0 && !x_.has_changes()) unlocked_since_ = RowClaims::now();
+}
+
+// As lock_some(), but it keeps no lock on a row that it does not return.
+Failure RowSource::lock_free_rows() {
+  RowClaims claims(unlocked_since_.value_or(0));
+  const std::uint64_t table_hash = x_.cluster().catalog()->cluster_id + table_.id();
+  const std::size_t most = next_lock_batch();
+  std::vector<Bytes> seen;
+  std::vector<std::string> keys;
+  store::KeyBuffer buffer;
+  while (!scanned_.empty() && seen.size() < most) {
+    const Bytes image = scanned_.pop(), key = table_.shape().key_of(image, buffer);
+    if (unlocked_since_ && !claims.claim(block_hash(key) + (table_hash << 32))) continue;
+    seen.push_back(image);
+    keys.emplace_back(key);
+  }
+  if (most >= kLockedTogether) locked_ += seen.size();
+  ready_.clear();
+  const bool is_provisional = locking_.provisional && x_.provisional_locks() != nullptr;
+  std::vector<Transaction::Key> unwanted;
+  const auto take = [&](std::size_t i, Bytes image) {
+    const bool is_displaced = sorted_ && !order_->same(seen[i], image);
+    if (!is_displaced && matches(image)) {
+      ready_.push(image);
+      granted_++;
+      unlocked_since_.reset();
+    } else if (!is_provisional && x_.own(table_.id(), keys[i]) == nullptr) {
+      unwanted.push_back({&table_, keys[i], locking_.lock});
+    }
+  };
+  Failure failure = x_.lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking_, take);
+  if (!failure) failure = x_.unlock(unwanted);
+  if (failure) ready_.clear();
+  return failure;
 }
 
 // Whether the data nodes would return this row.

@@ -4,12 +4,13 @@
 // At a level that locks ranges, a locking scan locks its range and then reads it. Otherwise, and with SKIP LOCKED, it
 // first reads rows without locks, and then locks them and looks at them again. So it returns a row as it is now, and
 // only if that still matches. A row that has stopped matching in between stays locked, unless its lock is
-// provisional.
+// provisional, or was taken with SKIP LOCKED.
 #pragma once
 #include <unordered_set>
 
 #include "handler/locking.h"
 #include "handler/range_pieces.h"
+#include "handler/row_claims.h"
 #include "handler/shadowed_prefix.h"
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
@@ -104,6 +105,8 @@ class RowSource {
   std::vector<Bytes> keys_of_next(std::size_t most, Writer& room) const;
   Failure lock_some();
   Failure lock_ahead();
+  void skip_locked_rows(client::ScanOptions* options);
+  Failure lock_free_rows();
   bool matches(Bytes image);
   void open_own_rows();
   bool sees_own_rows_as_locked() const;
@@ -133,6 +136,7 @@ class RowSource {
   Queue scanned_;
   Queue ready_;                                           // these come first, and need no lock any more
   std::shared_ptr<const Transaction::LockedRows> ahead_;  // the first rows of scanned_
+  std::optional<RowClaims::Tick> unlocked_since_;         // the start of the scan, while the transaction holds no lock
   std::size_t returned_ = 0;
   std::size_t piece_ = 0;      // so many bytes of rows at once
   std::size_t locked_ = 0;     // rows of the scan, in full batches

@@ -48,23 +48,31 @@ ClientTables::ClientTables(const Catalog& c, RecentTables recent)
   encode_client_tail(level_, c);
 }
 
+ClientTables::List& ClientTables::list_of(TableId id) {
+  const RecentTables* newest = recent_.newest();
+  const RecentTables* latest = newest != nullptr ? newest->newest() : nullptr;
+  if (latest != nullptr && latest->contains(id)) return fourth_;
+  if (newest != nullptr && newest->contains(id)) return third_;
+  return recent_.contains(id) ? second_ : first_;
+}
+
 void ClientTables::add(const Table& t) {
-  const bool is_newest = recent_.newest() != nullptr && recent_.newest()->contains(t.id);
-  List& list = is_newest ? third_ : recent_.contains(t.id) ? second_ : first_;
+  List& list = list_of(t.id);
   encode(list.tables, t, codec::in_front(list.last, t.id));
   list.last = &t;
   list.size++;
 }
 
 std::vector<Bytes> ClientTables::parts() {
-  for (List* list : {&first_, &second_, &third_}) {
+  for (List* list : {&first_, &second_, &third_, &fourth_}) {
     list->count.clear();
     codec::count(list->count, list->size);
   }
   if (second_.size == 0 && !any_database_ && level_.empty()) return {first_.count.view(), first_.tables.view()};
   std::vector<Bytes> all{first_.count.view(),  first_.tables.view(),  databases_.view(),
                          second_.count.view(), second_.tables.view(), level_.view()};
-  if (third_.size != 0) all.insert(all.end(), {third_.count.view(), third_.tables.view()});
+  if (third_.size + fourth_.size != 0) all.insert(all.end(), {third_.count.view(), third_.tables.view()});
+  if (fourth_.size != 0) all.insert(all.end(), {fourth_.count.view(), fourth_.tables.view()});
   return all;
 }
 
@@ -89,9 +97,11 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
   }
   if (r.left() > 0) decode(r, &rest->locks);
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
-  const auto two_lists = static_cast<std::ptrdiff_t>(ascending->size());
-  if (r.bad() || (r.left() > 0 && !append_client_tables(r, ascending))) return false;
-  std::ranges::inplace_merge(*ascending, ascending->begin() + two_lists, {}, &Table::id);
+  for (int list = 0; list < 2; list++) {  // the newest tables, and the latest
+    const auto before = static_cast<std::ptrdiff_t>(ascending->size());
+    if (r.bad() || (r.left() > 0 && !append_client_tables(r, ascending))) return false;
+    std::ranges::inplace_merge(*ascending, ascending->begin() + before, {}, &Table::id);
+  }
   return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
 }
 

@@ -46,11 +46,17 @@ constexpr CollationFacts kCollations[] = {
     {"utf8mb4_uca1400_ai_ci", Charset::utf8mb4, 0},
     {"utf8mb3_uca1400_ai_ci", Charset::utf8mb3, 0},
     {"utf8mb4_uca1400_nopad_ai_ci", Charset::utf8mb4, 0},
+    {"utf8mb4_uca1400_as_ci", Charset::utf8mb4, 0},
+    {"utf8mb4_uca1400_as_cs", Charset::utf8mb4, 0},
+    {"utf8mb4_uca1400_nopad_as_ci", Charset::utf8mb4, 0},
+    {"utf8mb4_uca1400_nopad_as_cs", Charset::utf8mb4, 0},
+    {"utf8mb4_nopad_bin", Charset::utf8mb4, 0},
 };
 static_assert(std::size(kCollations) == static_cast<std::size_t>(kLastCollation) + 1);
 
 // The defaults of MySQL 8 and of MariaDB 11, and their variants without rules of a language. One that is also listed
-// above is replaced only below its feature level.
+// above is replaced only below its feature level. The first match counts; NDB's backups, which give numbers, get
+// collations that every level has.
 struct Substitute {
   const char* name;
   std::uint32_t number;  // in MySQL; 0: it has none
@@ -60,6 +66,12 @@ struct Substitute {
 constexpr const char* kOlderAndPadded = "follows Unicode 5.2 and ignores trailing blanks";
 constexpr const char* kByCodePoints = "orders by code points and ignores trailing blanks";
 constexpr Substitute kSubstitutes[] = {
+    {"utf8mb4_0900_as_ci", 0, Collation::utf8mb4_uca1400_nopad_as_ci, "follows Unicode 14"},
+    {"utf8mb4_0900_as_cs", 0, Collation::utf8mb4_uca1400_nopad_as_cs, "follows Unicode 14"},
+    {"utf8mb4_0900_bin", 0, Collation::utf8mb4_nopad_bin, "differs only in its name"},
+    {"utf8mb4_uca1400_nopad_as_ci", 0, Collation::utf8mb4_unicode_520_ci, "ignores accents and trailing blanks"},
+    {"utf8mb4_uca1400_nopad_as_cs", 0, Collation::utf8mb4_bin, kByCodePoints},
+    {"utf8mb4_nopad_bin", 0, Collation::utf8mb4_bin, "ignores trailing blanks"},
     {"utf8mb4_0900_ai_ci", 255, Collation::utf8mb4_unicode_520_ci, kOlderAndPadded},
     {"utf8mb4_0900_as_ci", 305, Collation::utf8mb4_unicode_520_ci, "ignores accents and trailing blanks"},
     {"utf8mb4_0900_as_cs", 278, Collation::utf8mb4_bin, kByCodePoints},
@@ -131,8 +143,10 @@ Result<FoundCollation> collation_named(std::string_view name) {
 
 FoundCollation at_level(Collation c, std::uint8_t feature_level) {
   const std::string_view name = name_of(c);
-  return *find_collation([&](const auto& known) { return name == known.name; },
-                         feature_level < kLevelWithUnicode14 ? Collation::latin1_general_cs : kLastCollation);
+  Collation last = kLastCollation;
+  if (feature_level < kLevelWithSensitiveCollations) last = Collation::utf8mb4_uca1400_nopad_ai_ci;
+  if (feature_level < kLevelWithUnicode14) last = Collation::latin1_general_cs;
+  return *find_collation([&](const auto& known) { return name == known.name; }, last);
 }
 
 Result<FoundCollation> collation_numbered(std::uint32_t number) {

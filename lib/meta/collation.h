@@ -36,10 +36,19 @@ enum class Collation : std::uint8_t {
   utf8mb4_uca1400_ai_ci,  // from here on, they need kLevelWithUnicode14
   utf8mb3_uca1400_ai_ci,
   utf8mb4_uca1400_nopad_ai_ci,
+  utf8mb4_uca1400_as_ci,  // from here on, they need kLevelWithSensitiveCollations
+  utf8mb4_uca1400_as_cs,
+  utf8mb4_uca1400_nopad_as_ci,
+  utf8mb4_uca1400_nopad_as_cs,
+  utf8mb4_nopad_bin,
 };
-inline constexpr Collation kLastCollation = Collation::utf8mb4_uca1400_nopad_ai_ci;
+inline constexpr Collation kLastCollation = Collation::utf8mb4_nopad_bin;
 
-constexpr bool follows_unicode_14(Collation c) { return c >= Collation::utf8mb4_uca1400_ai_ci; }
+constexpr bool follows_unicode_14(Collation c) {
+  return c >= Collation::utf8mb4_uca1400_ai_ci && c != Collation::utf8mb4_nopad_bin;
+}
+constexpr bool is_sensitive(Collation c) { return c >= Collation::utf8mb4_uca1400_as_ci; }  // of feature level 11
+constexpr bool is_recent(Collation c) { return c >= Collation::utf8mb4_uca1400_ai_ci; }     // of level 10 or later
 
 const char* name_of(Charset s);
 const char* name_of(Collation c);  // none is "binary"

@@ -331,7 +331,7 @@ void put(Writer& w, const AlterTable& x) {
 }
 void take(Reader& r, AlterTable* x) {
   using Change = AlterTable::Change;
-  x->change = codec::number(r, Change::identify, Change::add_index);
+  x->change = codec::number(r, Change::convert, Change::add_index);
   x->table = text(r);
   x->name = text(r);
   x->new_name = text(r);

@@ -16,8 +16,8 @@
 
 namespace ndb::meta {
 
-// A member became leader of the log. Jobs before their commit point that were driven by an earlier leader and are not
-// marked resume_on_failure are rolled back by this entry; the new leader takes over the others.
+// A member became leader of the log. It takes over the running jobs. Below feature level 11, this entry rolls back
+// those before their commit point, unless they are marked resume_on_failure.
 struct LeaderStarts {
   std::uint64_t raft_id = 0;
 };
@@ -196,6 +196,7 @@ struct AlterTable {
     truncate,       // the table gets another id, and its rows go with the old one
     revise,         // only its revision changes
     identify,       // it takes the identity of the command's provenance
+    convert,        // its indexes get Ties::by_key. The replicas build that order, then IndexesReady follows
   } change = Change::add_index;
   std::string table;
   std::string name, new_name;

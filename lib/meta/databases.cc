@@ -25,8 +25,8 @@ std::string in_double_quotes(std::string_view name) {
 }  // namespace
 
 void set_default_collation(Database* d, Collation c) {
-  d->collation = follows_unicode_14(c) ? Collation::none : c;
-  if (follows_unicode_14(c)) d->details.server_collation = name_of(c);
+  d->collation = is_recent(c) ? Collation::none : c;
+  if (is_recent(c)) d->details.server_collation = name_of(c);
 }
 
 Collation default_collation(const Database& d) {

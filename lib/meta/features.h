@@ -71,6 +71,12 @@ inline constexpr std::uint8_t kLevelWithQuickEpochs = 11;  // the ids of their e
 inline constexpr std::uint8_t kLevelWithFlushedJoin = 11;  // NodeInSync::flushed
 inline constexpr std::uint8_t kLevelWithUnlock = 11;       // wire::kUnlock
 inline constexpr std::uint8_t kLevelWithLateCopies = 11;   // when memory is short, they follow the moves
+inline constexpr std::uint8_t kLevelWithKeyOrder = 11;     // meta::Ties
+inline constexpr std::uint8_t kLevelWithSkipping = 11;     // wire/skip_locked.h
+inline constexpr std::uint8_t kLevelWithManyIndexes = 11;
+inline constexpr std::uint8_t kLevelWithSensitiveCollations = 11;
+inline constexpr std::uint8_t kLevelWithRenamedKeys = 11;  // generated names of foreign keys follow their table
+inline constexpr std::uint8_t kLevelWithSizes = 11;        // wire::Inspection::sizes
 inline constexpr std::uint8_t kLevelWithStopWords = 11;    // a full-text index has its own list
 inline constexpr std::uint8_t kLevelWithEarlyLocks = 11;   // on a table that the owner is about to create and fill
 

@@ -110,4 +110,15 @@ bool same_place(const Table& a, const Table& b) {
   return a.name == b.name && a.database == b.database && a.local_name == b.local_name;
 }
 
+void rename_generated_keys(std::string_view old_name, Table* t) {
+  const std::string prefix = std::string(old_name) + "_ibfk_";
+  for (ForeignKey& key : t->foreign) {
+    if (!key.name.starts_with(prefix)) continue;
+    const std::string name = std::string(own_name(*t)) + key.name.substr(old_name.size());
+    const auto has_name = [&](const auto& other) { return same_name(other.name, name); };
+    if (std::ranges::any_of(t->foreign, has_name) || std::ranges::any_of(t->checks, has_name)) continue;
+    if (name.size() <= kNameCharactersMax) key.name = name;
+  }
+}
+
 }  // namespace ndb::meta

@@ -45,4 +45,8 @@ void place(Table* t, std::string_view database, std::string_view own_name);
 void take_name(Table* t, const Table& from);  // with its database
 bool same_place(const Table& a, const Table& b);
 
+// As in InnoDB, a foreign key called "<old name>_ibfk_.." takes the table's present name, unless the result is taken
+// or too long.
+void rename_generated_keys(std::string_view old_name, Table* t);
+
 }  // namespace ndb::meta

@@ -4,6 +4,7 @@
 
 #include "meta/keys.h"
 #include "meta/names.h"
+#include "meta/word_table.h"
 
 namespace ndb::meta {
 
@@ -28,7 +29,14 @@ bool uses_unicode_14(const Table& t) {
   return follows_unicode_14(t.collation) || std::ranges::any_of(t.columns, follows_unicode_14, &Column::collation);
 }
 
+bool has_latest_format(const Table& t) {
+  if (t.unique.size() > limits::kFewUniqueIndexes || t.ordered.size() > limits::kFewOrderedIndexes) return true;
+  if (stop_word_bytes(t) != 0) return true;
+  return is_sensitive(t.collation) || std::ranges::any_of(t.columns, is_sensitive, &Column::collation);
+}
+
 bool has_newest_format(const Table& t) {
+  if (has_latest_format(t)) return true;
   return uses_unicode_14(t) || !t.fulltext.empty() || t.has_global_index() ||
          std::ranges::any_of(t.foreign, &ForeignKey::to_index);
 }
@@ -38,12 +46,34 @@ bool is_newest(const Table& t) {
          (t.former && is_newest(*t.former));
 }
 
-RecentTables::RecentTables(Tables tables) : RecentTables(std::move(tables), false) {
-  if (tables_.any_newest()) newest_.reset(new RecentTables(tables_, true));
+bool is_latest(const Table& t) {
+  if (has_latest_format(t)) return true;
+  return (t.alteration.target && is_latest(*t.alteration.target)) || (t.former && is_latest(*t.former));
 }
 
-RecentTables::RecentTables(Tables tables, bool only_newest) : tables_(std::move(tables)), only_newest_(only_newest) {
+bool RecentTables::any() const {
+  if (tier_ == Tier::recent) return tables_.any_recent();
+  return tier_ == Tier::newest ? tables_.any_newest() : tables_.any_latest();
+}
+
+bool RecentTables::counts(const Tables::Outline& t) const {
+  if (tier_ == Tier::recent) return t.recent;
+  return tier_ == Tier::newest ? t.newest : t.latest;
+}
+
+RecentTables RecentTables::next_tier() const {
+  NDB_CHECK(tier_ != Tier::latest);
+  if (newest_ != nullptr) return *newest_;
+  return {tables_, tier_ == Tier::recent ? Tier::newest : Tier::latest};
+}
+
+RecentTables::RecentTables(Tables tables) : RecentTables(std::move(tables), Tier::recent) {}
+
+RecentTables::RecentTables(Tables tables, Tier tier) : tables_(std::move(tables)), tier_(tier) {
   if (!any()) return;
+  if (tier != Tier::latest) {
+    if (RecentTables next = next_tier(); next.any()) newest_ = std::make_shared<RecentTables>(std::move(next));
+  }
   std::set<TableId> seen;
   for (const auto& [id, outline] : tables_.outlines()) {  // a hidden table may be the last one to leave the disk
     if (!counts(outline) || outline.purpose == Purpose::user || outline.purpose == Purpose::retired) continue;
@@ -82,8 +112,8 @@ bool RecentTables::contains(TableId id) const {
 }
 
 bool RecentTables::agrees_with(const RecentTables& other) const {
-  const auto newest_of = [](const RecentTables& r) { return r.newest_ ? *r.newest_ : RecentTables(r.tables_, true); };
-  return same_tables(other) && ((!newest_ && !other.newest_) || newest_of(*this).same_tables(newest_of(other)));
+  if (!same_tables(other)) return false;
+  return (!newest_ && !other.newest_) || next_tier().agrees_with(other.next_tier());
 }
 
 bool RecentTables::same_tables(const RecentTables& other) const {

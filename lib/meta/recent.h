@@ -1,5 +1,6 @@
 // Tables that programs of release 1.0.1 cannot read, and among these the *newest*, which those of 1.1.0 cannot read
-// either. Their clients get a catalog without them, and keep working with the others.
+// either, and among those the *latest*, which those of 1.2.0 cannot. Their clients get a catalog without them, and keep
+// working with the others.
 #pragma once
 #include <set>
 
@@ -9,29 +10,33 @@ namespace ndb::meta {
 
 bool is_recent(const Table& t);  // its definition, or one within it, uses something of feature level 9
 bool is_newest(const Table& t);  // ... of feature level 10
+bool is_latest(const Table& t);  // ... of feature level 11
 bool uses_unicode_14(const Table& t);
 bool has_newest_format(const Table& t);
+bool has_latest_format(const Table& t);
 
 // Those tables, and all that a client cannot use without them: their hidden tables, and the tables that foreign keys
 // connect with them.
 class RecentTables {
  public:
   explicit RecentTables(Tables tables);
-  bool any() const { return only_newest_ ? tables_.any_newest() : tables_.any_recent(); }
+  bool any() const;
   bool contains(TableId id) const;
-  const RecentTables* newest() const { return newest_.get(); }  // null: there are none
+  const RecentTables* newest() const { return newest_.get(); }  // the next tier; null: it has no tables
   // Whether each table that the two have in common is recent in both, or in neither.
   bool agrees_with(const RecentTables& other) const;
 
  private:
-  RecentTables(Tables tables, bool only_newest);
-  bool counts(const Tables::Outline& t) const { return only_newest_ ? t.newest : t.recent; }
+  enum class Tier : std::uint8_t { recent, newest, latest };
+  RecentTables(Tables tables, Tier tier);
+  RecentTables next_tier() const;
+  bool counts(const Tables::Outline& t) const;
   bool same_tables(const RecentTables& other) const;
   bool contains_itself(TableId id) const;
   void look_around(TableId first, std::set<TableId>* seen);
 
   Tables tables_;
-  bool only_newest_;
+  Tier tier_;
   std::shared_ptr<const RecentTables> newest_;
   std::set<TableId> connected_;  // recent only through foreign keys, or through their hidden tables
 };

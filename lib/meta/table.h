@@ -211,11 +211,23 @@ struct OrderedIndex {
   TableId directory = 0;  // of a global one
   OrderedIndex as_defined() const { return {.name = name, .parts = parts, .global = global}; }
   static constexpr unsigned kPlaceBits = 6;
-  static std::uint64_t make_id(Version created, std::size_t place) { return created << kPlaceBits | place; }
-  Version created() const { return id >> kPlaceBits; }
+  static constexpr std::uint64_t kHighPlace = std::uint64_t{1} << 61;  // in an id: one more bit of the place
+  static constexpr std::uint64_t kByKey = std::uint64_t{1} << 62;      // in an id: the index ends with the primary key
+  static std::uint64_t make_id(Version created, std::size_t place) {
+    return created << kPlaceBits | place % (1u << kPlaceBits) | (place >> kPlaceBits) * kHighPlace;
+  }
+  static Version created(std::uint64_t index) { return index % kHighPlace >> kPlaceBits; }
+  Version created() const { return created(id); }
+  bool ends_with_key() const { return (id & kByKey) != 0; }
   friend bool operator==(const OrderedIndex&, const OrderedIndex&) = default;
 };
-static_assert(limits::kOrderedIndexesMax <= 1u << OrderedIndex::kPlaceBits);
+
+// How the ordered indexes of a table order rows with equal values (docs/decisions/0055-key-order.md).
+enum class Ties : std::uint8_t {
+  by_hash,
+  converting,  // still by hash, while the data nodes build the other order
+  by_key,
+};
 
 // What happens to a row when the row that it refers to is removed, or changes the referenced values.
 enum class Action : std::uint8_t { no_action, restrict, cascade, set_null };
@@ -328,6 +340,7 @@ struct Table {
   std::string tablespace{};  // for its disk columns; empty = the default one
   DiskPlacement disk{};
   std::vector<FullTextIndex> fulltext{};
+  Ties ties = Ties::by_hash;
 
   // Even an insert has consequences or conditions (client/constraints/write_plan.h).
   bool has_insert_rules() const {
@@ -342,10 +355,10 @@ struct Table {
   int hidden_key() const { return primary_key.size() == 1 && columns[primary_key[0]].hidden ? primary_key[0] : -1; }
   int column(std::string_view column_name) const;  // -1: there is none
   std::vector<std::string> names(const std::vector<std::uint16_t>& numbers) const;
-  std::vector<TableId> hidden() const;  // without those of an alteration
-  const OrderedIndex* ordered_index(std::uint64_t index) const {
+  std::vector<TableId> hidden() const;                            // without those of an alteration
+  const OrderedIndex* ordered_index(std::uint64_t index) const {  // with or without kByKey
     for (const OrderedIndex& i : ordered) {
-      if (i.id == index) return &i;
+      if ((i.id | OrderedIndex::kByKey) == (index | OrderedIndex::kByKey)) return &i;
     }
     return nullptr;
   }

@@ -6,6 +6,7 @@
 #include "meta/listed.h"
 #include "meta/names.h"
 #include "meta/recent.h"
+#include "meta/ties.h"
 #include "meta/word_table.h"
 #include "base/work.h"
 
@@ -74,6 +75,7 @@ Tables::Tables(std::vector<Table> ascending) {
     for (const std::uint32_t place : places_of(t)) places.emplace_back(place, t.id);
     recent_ += outlines.emplace_back(t.id, outline_of(t)).second.recent;
     newest_ += outlines.back().second.newest;
+    latest_ += outlines.back().second.latest;
     by_id.emplace_back(t.id, std::make_shared<const Table>(std::move(t)));
   }
   std::sort(places.begin(), places.end());
@@ -91,16 +93,21 @@ Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
   const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
-  return {last_groups_,       t.purpose,    t.balance,    d.phase != Phase::none,
-          t.fully_replicated, is_recent(t), is_newest(t), related};
+  return {last_groups_, t.purpose, t.balance,   d.phase != Phase::none, t.fully_replicated, is_recent(t),
+          is_newest(t), related,   is_latest(t)};
 }
 
 void Tables::set_outline(TableId id, const Table* t) {
-  if (const Outline* before = outlines_.find(id)) recent_ -= before->recent, newest_ -= before->newest;
+  if (const Outline* before = outlines_.find(id)) {
+    recent_ -= before->recent;
+    newest_ -= before->newest;
+    latest_ -= before->latest;
+  }
   if (t == nullptr) return void(outlines_.erase(id));
   Outline outline = outline_of(*t);
   recent_ += outline.recent;
   newest_ += outline.newest;
+  latest_ += outline.latest;
   outlines_.put(id, std::move(outline));
 }
 
@@ -117,6 +124,7 @@ void Tables::share_maps(Table* t) {
 }
 
 void Tables::put(Table t) {
+  settle_index_ids(&t);
   share_maps(&t);
   put(std::make_shared<const Table>(std::move(t)));
 }
@@ -162,7 +170,7 @@ void Tables::forget_name(const Table& t) {
 
 void Tables::count(const Table& t, bool more) {
   text_bytes_ += more ? text_bytes_of(t) : 0 - text_bytes_of(t);
-  if (std::any_of(t.ordered.begin(), t.ordered.end(), [](const OrderedIndex& i) { return !i.ready; })) {
+  if (t.ties == Ties::converting || !std::ranges::all_of(t.ordered, &OrderedIndex::ready)) {
     if (more)
       with_new_indexes_.insert(t.id);
     else

@@ -25,6 +25,7 @@ class Tables {
     Balance balance;
     bool moving, fully_replicated;
     bool recent, newest, related;  // meta/recent.h; foreign keys lead to it or from it
+    bool latest = false;
   };
 
   Tables() = default;
@@ -54,7 +55,7 @@ class Tables {
   bool on(GroupId group, bool counting = false) const {
     return (counting ? use(group).counting : use(group).fragments) != 0;
   }
-  // Those with ordered indexes that are being built.
+  // Those with ordered indexes that are being built or converted.
   const std::set<TableId>& with_new_indexes() const { return with_new_indexes_; }
   // Those with a foreign key whose parent does not exist, also in the target of an alteration.
   const std::set<TableId>& without_parents() const { return without_parents_; }
@@ -62,6 +63,7 @@ class Tables {
   const std::set<TableId>& with_storage_passes() const { return with_storage_passes_; }
   bool any_recent() const { return recent_ != 0; }
   bool any_newest() const { return newest_ != 0; }
+  bool any_latest() const { return latest_ != 0; }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
   // The number of tables that the two do not share.
   std::size_t differences(const Tables& other) const;
@@ -82,7 +84,7 @@ class Tables {
   std::shared_ptr<const std::vector<GroupId>> last_groups_;  // of the outline that was made last
   std::map<GroupId, Use> uses_;
   std::set<TableId> with_new_indexes_, without_parents_, with_storage_passes_;
-  std::size_t text_bytes_ = 0, recent_ = 0, newest_ = 0;
+  std::size_t text_bytes_ = 0, recent_ = 0, newest_ = 0, latest_ = 0;
   std::vector<BucketMap> maps_;  // of the last tables, each once
 };
 

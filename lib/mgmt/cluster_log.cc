@@ -145,6 +145,9 @@ Told tell(const meta::AlterTable& x, const meta::CommandResult&, const meta::Cat
     case Change::identify:
       text += "takes the identity that it has in another cluster";
       break;
+    case Change::convert:
+      text += "converts its indexes";
+      break;
     case Change::revise:
       text += fmt::format("has revision {}", x.revision);
       break;

@@ -138,6 +138,9 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
             has_details(x->column) || has_details(x->index))) {  // older servers cannot read it
     if (Failure f = level_needed(*context.seen, meta::kLevelWithDetails)) x = f;
   }
+  if (x && (x->change == meta::AlterTable::Change::convert || is_sensitive(x->column.collation))) {
+    if (Failure f = level_needed(*context.seen, meta::kLevelWithKeyOrder)) x = f;
+  }
   if (!x) {
     context.complain(s, r, x.failure());
     return;

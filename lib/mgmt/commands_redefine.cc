@@ -108,6 +108,7 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
   const meta::Table& t = parsed->table;
   Failure f = uses_rules(t) ? level_needed(*context.seen, meta::kLevelWithRules) : Failure{};
   if (!f && has_details(t)) f = level_needed(*context.seen, meta::kLevelWithDetails);  // older servers cannot read it
+  if (!f && has_latest_format(t)) f = level_needed(*context.seen, meta::kLevelWithManyIndexes);
   if (!f && has_newest_format(t)) f = level_needed(*context.seen, meta::kLevelWithGlobalIndexes);
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);

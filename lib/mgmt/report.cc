@@ -13,6 +13,7 @@
 #include "text/table.h"
 #include "view/figures.h"
 #include "view/json_records.h"
+#include "meta/ties.h"
 
 namespace ndb::mgmt {
 
@@ -314,9 +315,10 @@ bool write_some_tables(Json& j, const meta::Catalog& c, TableId* next) {
     write_list(j, "groups", groups_of(t->distribution));
     j.member("phase", meta::name_of(t->distribution.phase));
     if (const meta::Table* of = c.table(t->owner)) j.member("index_of", of->name);
+    if (needs_conversion(*t)) j.member("unconverted", true);
     j.end_object();
   }
-  j.end_array().end_object();
+  j.end_array().member("feature_level", unsigned{c.feature_level}).end_object();
   return true;
 }
 
@@ -326,6 +328,7 @@ std::string table_json(const meta::Catalog& c, const meta::Table& t, const Repli
   j.object().member("format_version", 1).member("version", c.version).member("view", c.view).member("id", t.id);
   j.member("name", t.name).member("created", t.created);
   if (const meta::Table* of = c.table(t.owner)) j.member("index_of", of->name);
+  if (needs_conversion(t)) j.member("unconverted", true);
   const bool identified = t.owner == 0 && c.feature_level >= meta::kLevelWithJournal;
   write_definition(j, t, identified ? c.journal.identity_of(t) : meta::TableIdentity{});
   j.name("distribution").object().member("view", d.view).member("phase", meta::name_of(d.phase));

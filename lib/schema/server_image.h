@@ -14,6 +14,8 @@ namespace ndb::schema {
 
 inline constexpr std::size_t kImageVersionBytes = 16;
 inline constexpr std::string_view kSequenceStateColumn = "$next";  // of a sequence; MariaDB does not see it
+inline constexpr std::string_view kDigestPrefix = "$digest ";      // of further such columns (mariadb/digest.h)
+inline bool is_digest(const meta::Column& c) { return c.name.starts_with(kDigestPrefix); }
 // Two results of server_knowledge() that a plain MariaDB can be told without the image.
 inline constexpr std::string_view kFullTextKnowledge = "how to keep its full-text index";
 inline constexpr std::string_view kSequenceKnowledge = "that it is a sequence";

@@ -10,6 +10,7 @@
 #include "sql/convert.h"
 #include "sql/exact.h"
 #include "sql/plan_estimates.h"
+#include "meta/ties.h"
 
 namespace ndb::sql {
 
@@ -69,7 +70,10 @@ Candidate estimate(const VirtualTable& t, std::size_t i, const Estimates& estima
   const meta::OrderedIndex& index = t.table.definition().ordered[i];
   Candidate c{i, match(index, usable.conditions)};
   c.rows = estimates.rows_in(index, c.match);
-  find_way(index, usable, info, &c);
+  meta::OrderedIndex whole = index;
+  if (index.ends_with_key())
+    std::ranges::copy(key_suffix(index, t.table.definition().primary_key), std::back_inserter(whole.parts));
+  find_way(whole, usable, info, &c);
   c.cost = kAsked + kIndexed * c.rows;
   if (info.nOrderBy > 0 && c.way == Direction::none) c.cost += cost_of_sorting(c.rows);
   return c;

@@ -28,7 +28,9 @@ Bytes pinned(Bytes table, std::uint64_t digest) {
   return table;
 }
 
-Bytes table_of(Collation c) {
+Bytes table_of(Collation c, unsigned level) {
+  if (level == 2) return pinned(kAccents1400, 0x21cfd8dbdc408b76);
+  if (level == 3) return pinned(kCases1400, 0xe0dc4b70ab9e5318);
   switch (c) {
     case Collation::latin1_swedish_ci:
       return pinned(kLatin1Swedish, 0x78ca5df77172afa6);
@@ -52,14 +54,31 @@ Bytes table_of(Collation c) {
     case Collation::utf8mb3_uca1400_ai_ci:
     case Collation::utf8mb4_uca1400_ai_ci:
     case Collation::utf8mb4_uca1400_nopad_ai_ci:
+    case Collation::utf8mb4_uca1400_as_ci:
+    case Collation::utf8mb4_uca1400_as_cs:
+    case Collation::utf8mb4_uca1400_nopad_as_ci:
+    case Collation::utf8mb4_uca1400_nopad_as_cs:
       return pinned(kUnicode1400, 0xa699a18c63df8927);
     case Collation::none:
     case Collation::ascii_bin:
     case Collation::utf8mb3_bin:
     case Collation::utf8mb4_bin:
+    case Collation::utf8mb4_nopad_bin:
       break;
   }
   return pinned(kCodePoints, 0xfb344813b35b6e24);
+}
+
+Bytes contractions_of(unsigned level) {
+  if (level == 2) return pinned(kContractedAccents1400, 0xcf0a54f8141cb7d7);
+  if (level == 3) return pinned(kContractedCases1400, 0x0cf8d5e6355af481);
+  return pinned(kContractions1400, 0x70a76966daf11152);
+}
+
+unsigned levels_of(Collation c) {
+  const Bytes name = name_of(c);
+  if (name.ends_with("_as_cs")) return 3;
+  return name.ends_with("_as_ci") ? 2 : 1;
 }
 
 bool follows_unicode(Collation c) {
@@ -105,15 +124,18 @@ const Collator& Collator::of(Collation collation) {
   std::atomic<const Collator*>& slot = loaded_collators[static_cast<std::size_t>(collation)];
   const Collator* known = slot.load(std::memory_order_acquire);
   if (known != nullptr) return *known;
-  std::unique_ptr<const Collator> made(new Collator(collation));
+  std::unique_ptr<const Collator> made(new Collator(collation, 1));
   return slot.compare_exchange_strong(known, made.get()) ? *made.release() : *known;
 }
 
-Collator::Collator(Collation collation)
-    : charset_(charset_of(collation)), one_weight_each_(!follows_unicode(collation)), table_(table_of(collation)) {
-  if (follows_unicode_14(collation)) contractions_ = Contractions(pinned(kContractions1400, 0x70a76966daf11152));
-  if (collation != Collation::utf8mb4_uca1400_nopad_ai_ci) blank_ = Reader(*this, " ").next();
-  rank_weights();
+Collator::Collator(Collation collation, unsigned level)
+    : charset_(charset_of(collation)),
+      one_weight_each_(!follows_unicode(collation)),
+      table_(table_of(collation, level)) {
+  if (follows_unicode_14(collation)) contractions_ = Contractions(contractions_of(level));
+  if (Bytes(name_of(collation)).find("_nopad_") == Bytes::npos) blank_ = Reader(*this, " ").next();
+  if (level < levels_of(collation)) next_level_.reset(new Collator(collation, level + 1));
+  rank_weights(level);
   quick_.fill(kSlow);
   for (unsigned byte = 0; byte < 0x80; byte++) {
     Weights w{};
@@ -122,8 +144,10 @@ Collator::Collator(Collation collation)
   }
 }
 
-void Collator::rank_weights() {
+void Collator::rank_weights(unsigned level) {
+  constexpr std::uint32_t kCommonWeights = 128;  // of accents and cases; each takes one byte
   std::set<std::uint32_t> ascii{blank_};
+  for (std::uint32_t weight = 1; level > 1 && weight < kCommonWeights; weight++) ascii.insert(weight);
   for (unsigned byte = 0; byte < 0x80; byte++) {
     Weights w;
     find(byte, &w);
@@ -158,8 +182,13 @@ void Collator::take(Bytes& text, Weights* weights) const {
     find(c, weights);
 }
 
-// Of a contraction, only the first character can be ASCII, and it keeps its weight.
 int Collator::compare(Bytes a, Bytes b) const {
+  const int order = compare_level(a, b);
+  return order == 0 && has_levels() ? next_level_->compare(a, b) : order;
+}
+
+// Of a contraction, only the first character can be ASCII, and it keeps its weight.
+int Collator::compare_level(Bytes a, Bytes b) const {
   std::size_t same = 0;  // ASCII characters
   for (const std::size_t n = std::min(a.size(), b.size()); same < n; same++) {
     const int x = quick_[static_cast<unsigned char>(a[same])], y = quick_[static_cast<unsigned char>(b[same])];
@@ -171,27 +200,41 @@ int Collator::compare(Bytes a, Bytes b) const {
   while (true) {
     std::uint32_t x = left.next(), y = right.next();
     if (x == kNoWeight && y == kNoWeight) return 0;
+    if (!pads() && (x == kNoWeight || y == kNoWeight)) return x == kNoWeight ? -1 : 1;
     if (x == kNoWeight) x = blank_;
     if (y == kNoWeight) y = blank_;
     if (x != y) return x < y ? -1 : 1;
   }
 }
 
+bool Collator::same_weights(char32_t a, char32_t b) const {
+  Weights x, y;
+  find(a, &x);
+  find(b, &y);
+  if (!std::equal(x.at, x.at + x.count, y.at, y.at + y.count)) return false;
+  if (!one_weight_each_ && (is_unlisted(a, x) || is_unlisted(b, y))) return false;
+  return !has_levels() || next_level_->same_weights(a, b);
+}
+
 bool Collator::begins_with(Bytes text, Bytes prefix) const {
   while (!prefix.empty()) {
     if (text.empty()) return false;
     const char32_t a = next_character(text), b = next_character(prefix);
-    if (a == b) continue;
-    Weights x, y;
-    find(a, &x);
-    find(b, &y);
-    if (!std::equal(x.at, x.at + x.count, y.at, y.at + y.count)) return false;
-    if (!one_weight_each_ && (is_unlisted(a, x) || is_unlisted(b, y))) return false;
+    if (a != b && !same_weights(a, b)) return false;
   }
   return true;
 }
 
 char* Collator::write_key(Bytes text, char* to, std::size_t weights) const {
+  to = write_level(text, to, weights);
+  if (weights != SIZE_MAX) return to;
+  // On further levels, letters may weigh as much as a blank, which the quick way does not expect.
+  for (const Collator* level = next_level_.get(); level != nullptr; level = level->next_level_.get())
+    to = level->write_any(text, to, weights);
+  return to;
+}
+
+char* Collator::write_level(Bytes text, char* to, std::size_t weights) const {
   const Bytes quick = !pads() ? text.substr(0, weights) : without_blanks(text.substr(0, weights));
   unsigned seen = 0;
 #pragma GCC unroll 4
@@ -210,7 +253,7 @@ char* Collator::write_any(Bytes text, char* to, std::size_t weights) const {
   for (std::size_t blanks = 0; weights > 0; weights--) {
     const std::uint32_t weight = reader.next();
     if (weight == kNoWeight) break;
-    if (weight == blank_) {
+    if (weight == blank_ && pads()) {
       blanks++;
       continue;
     }
@@ -242,7 +285,10 @@ void Collator::append_key(Bytes text, std::string* key) const {
 std::size_t Collator::key_bytes(Bytes keys) const {
   for (std::size_t at = 0; at < keys.size();) {
     const auto rank = static_cast<std::uint8_t>(keys[at++]);
-    if (rank == end_) return at;
+    if (rank == end_) {
+      const std::size_t rest = has_levels() ? next_level_->key_bytes(keys.substr(at)) : 0;
+      return rest == Bytes::npos ? rest : at + rest;
+    }
     at += rank == wide_ ? 3u : is_gap_[rank] ? 2u : 0u;
   }
   return Bytes::npos;

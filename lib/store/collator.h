@@ -11,10 +11,14 @@
 //   a blank                            one of two ranks, by whether the next other weight is lower or higher
 //   the end, without blanks before it  the rank between these two
 //
+// A collation that tells accents or cases apart has further *levels*, each with weights of its own. A level decides
+// between texts that are equal on those before it, and the key is that of all levels, one after the other.
+//
 // Collation keys are frozen, like key_hash: their hash decides where a row is stored. ASCII text takes one table
 // look-up a character.
 #pragma once
 #include <array>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -36,9 +40,9 @@ class Collator {
     return x != y && (x | y) < kSlow;
   }
 
-  static constexpr std::size_t key_bytes_max(std::size_t text_bytes) { return 12 * text_bytes + 1; }
+  static constexpr std::size_t key_bytes_max(std::size_t text_bytes) { return 16 * text_bytes + 3; }
   // Returns the end of the key. Only the first `weights` count: unlike a number of characters, that keeps equal texts
-  // equal where one character stands for two.
+  // equal where one character stands for two. A key that is cut in this way has only the first level.
   char* write_key(Bytes text, char* to, std::size_t weights = SIZE_MAX) const;
   void append_key(Bytes text, std::string* key) const;
   std::size_t key_bytes(Bytes keys) const;  // of the key that `keys` begins with; npos if it is incomplete
@@ -46,12 +50,16 @@ class Collator {
   std::size_t bytes_for(Bytes text, std::size_t n) const;
   // Whether each character has one weight, so that equal texts have equal prefixes.
   bool one_weight_each() const noexcept { return one_weight_each_; }
+  bool has_levels() const noexcept { return next_level_ != nullptr; }
   bool pads() const noexcept { return blank_ != 0; }
 
  private:
   class Reader;
-  explicit Collator(meta::Collation collation);
-  void rank_weights();
+  Collator(meta::Collation collation, unsigned level);
+  int compare_level(Bytes a, Bytes b) const;
+  char* write_level(Bytes text, char* to, std::size_t weights) const;
+  bool same_weights(char32_t a, char32_t b) const;  // on all levels
+  void rank_weights(unsigned level);
   void find(char32_t c, Weights* weights) const;
   void take(Bytes& text, Weights* weights) const;  // its first character or contraction
   char* write_weight(std::uint32_t weight, char* to) const;
@@ -62,6 +70,7 @@ class Collator {
   bool one_weight_each_;
   WeightTable table_;
   Contractions contractions_;
+  std::unique_ptr<const Collator> next_level_;
   std::uint32_t blank_ = 0;                 // its weight; 0 with NO PAD
   std::uint8_t end_ = 0, wide_ = 0;         // ranks: of the end, and of weights beyond 16 bits
   std::vector<std::uint8_t> ranks_;         // by weight

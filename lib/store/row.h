@@ -121,6 +121,7 @@ class RowShape {
   bool key_is_collated() const noexcept { return key_is_collated_; }
   // The part of the key that decides where the row is stored; the whole key unless the table says otherwise.
   Bytes distribution_key(Bytes key, KeyBuffer& buffer) const;
+  const std::vector<std::uint16_t>& key_columns() const noexcept { return key_; }
   std::vector<std::uint16_t> distribution_columns() const;  // in key order
   // low half: of key_hash(distribution key), gives the bucket (meta::bucket_of); high half: of key_hash(key), for
   // the fragment's index (meta::index_hash). So rows that share a distribution key share a bucket, not a place in

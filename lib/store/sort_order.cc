@@ -1,7 +1,9 @@
 #include "store/sort_order.h"
 
+#include <bit>
 #include <cstring>
 
+#include "meta/ties.h"
 #include "store/collator.h"
 #include "store/long_value.h"
 
@@ -18,6 +20,20 @@ char* write_number(Bytes stored, std::uint64_t turned, char* to) {
   v = __builtin_bswap64((v ^ turned) << (64 - 8 * stored.size()));
   std::memcpy(to, &v, stored.size());
   return to + stored.size();
+}
+
+char* write_compact(Bytes stored, bool is_signed, char* to) {
+  const auto v = load<std::uint64_t>(stored.data());
+  const bool negative = is_signed && v >> 63 != 0;
+  const auto bytes = static_cast<unsigned>(std::bit_width(negative ? ~v : v) + 7) / 8;
+  *to++ = static_cast<char>(negative ? 0x7f - bytes : 0x80 + bytes);
+  return bytes == 0 ? to : write_number(stored.substr(0, bytes), 0, to);
+}
+
+std::vector<meta::OrderedIndex::Part> all_parts(const meta::OrderedIndex& index, const RowShape& shape) {
+  std::vector<meta::OrderedIndex::Part> parts = index.parts;
+  if (index.ends_with_key()) std::ranges::copy(key_suffix(index, shape.key_columns()), std::back_inserter(parts));
+  return parts;
 }
 
 char* write_text(Bytes text, char* to) {
@@ -38,13 +54,14 @@ Bytes cut_for_index(const meta::Column& c, Bytes value, std::size_t prefix) {
 
 }  // namespace
 
-SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape) : shape_(shape), id_(index.id) {
+SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape)
+    : shape_(shape), id_(index.id), columns_(index.parts.size()) {
   std::size_t longest = sizeof(std::uint64_t);
   for (std::uint16_t c = 0; c < shape.columns(); c++) {
     const ColumnShape& s = shape.column(c);
     if (s.in_key) longest += s.bytes + (s.variable ? 2u : 0u);
   }
-  for (const meta::OrderedIndex::Part& part : index.parts) {
+  for (const meta::OrderedIndex::Part& part : all_parts(index, shape)) {
     const ColumnShape& c = shape.column(part.column);
     Part p;
     p.column = part.column;
@@ -82,6 +99,7 @@ SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape) : s
       default:
         p.form = Form::unsigned_integer;
     }
+    p.compact = parts_.size() >= columns_ && is_integer(c.column.type) && c.bytes == sizeof(std::uint64_t);
     p.prefix = part.prefix;
     p.collator = c.collator;
     if (p.collator != nullptr) p.form = Form::collated;
@@ -99,6 +117,7 @@ std::size_t SortOrder::bytes_max(const Part& p, std::size_t stored_bytes) {
 }
 
 char* SortOrder::write(const Part& p, bool null, Bytes stored, char* to) {
+  if (p.compact) return write_compact(stored, p.form == Form::signed_integer, to);
   char* const begin = to;
   if (p.nullable) *to++ = null ? 0 : 1;
   if (!null) {
@@ -169,6 +188,7 @@ Bytes SortOrder::beginning(Bytes image, std::size_t columns, SortBuffer& buffer)
 }
 
 Bytes SortOrder::sort_key(Bytes image, std::uint64_t hash, SortBuffer& buffer) const {
+  if (ends_with_key()) return beginning(image, parts_.size(), buffer);
   if (!plain_) return any_key(image, parts_.size(), &hash, buffer);
   char* to = buffer.bytes + beginning(image, parts_.size(), buffer).size();
   save(to, __builtin_bswap64(hash));
@@ -215,7 +235,7 @@ bool SortOrder::same_otherwise(const Part& p, Bytes a, Bytes b) const {
 
 std::size_t SortOrder::equal_columns(Bytes a, Bytes b) const {
   std::size_t n = 0;
-  for (; n < parts_.size(); n++) {
+  for (; n < columns_; n++) {
     const Part& p = parts_[n];
     const bool null = p.nullable && shape_.is_null(a, p.column);
     if (p.nullable && null != shape_.is_null(b, p.column)) break;

@@ -9,11 +9,12 @@
 //     .. with a collation          the collation key (collator.h)
 //     a prefix of n                the same of the first n bytes, or of the first n weights
 //     DESC                         every bit of all that is turned over
-//   then the hash of the row's primary key, 8 bytes, big-endian, and the identity of that key (row.h)
+//   then, in an index that ends with the key (meta/ties.h), the remaining columns of the primary key in the same way,
+//     but a BIGINT has a byte for its sign and length, and only its significant bytes, so that it shows in the head
+//   or else the hash of the row's primary key, 8 bytes, big-endian, and the identity of that key (row.h)
 //
-// So nulls come first, or last with DESC, and rows with equal values are in the order of their hashes: no two rows have
-// the same sort key, and equal values are spread evenly over the index. A prefix gives no order to the values that
-// share it, and a range over it holds all of them: its reader has to test the rows again.
+// So nulls come first, or last with DESC, and no two rows have the same sort key. A prefix gives no order to the values
+// that share it, and a range over it holds all of them: its reader has to test the rows again.
 //
 // Nodes keep their indexes by it (tree.h), clients merge the rows of several fragments by it, and the place of a scan
 // is a sort key, which means the same at every replica. 20 ns for an integer column.
@@ -49,14 +50,19 @@ class SortOrder {
   SortOrder(const meta::OrderedIndex& index, const RowShape& shape);
 
   std::uint64_t id() const noexcept { return id_; }
-  std::size_t columns() const noexcept { return parts_.size(); }
+  std::size_t columns() const noexcept { return columns_; }
+  // With those of the primary key that end the index. Each `n` below may name one of them.
+  std::size_t all_columns() const noexcept { return parts_.size(); }
+  std::uint16_t column(std::size_t n) const { return parts_[n].column; }
   bool descending(std::size_t n) const { return parts_[n].descending; }
   bool nullable(std::size_t n) const { return parts_[n].nullable; }
   bool is_prefix(std::size_t n) const { return parts_[n].prefix != 0; }
 
   // `hash` = RowShape::hash of its key. The result is a view of the buffer.
   Bytes sort_key(Bytes image, std::uint64_t hash, SortBuffer& buffer) const;
-  Bytes sort_key(Bytes image, SortBuffer& buffer) const { return sort_key(image, shape_.hash_of_image(image), buffer); }
+  Bytes sort_key(Bytes image, SortBuffer& buffer) const {
+    return sort_key(image, ends_with_key() ? 0 : shape_.hash_of_image(image), buffer);
+  }
   // As much of the sort key as its first columns take.
   Bytes beginning(Bytes image, std::size_t columns, SortBuffer& buffer) const;
   // Appends what sort keys have for this value in the n-th column of the index: the places of a range are made of such
@@ -65,7 +71,7 @@ class SortOrder {
   Error append(std::size_t n, const Value& v, std::string* key) const;
   // How many columns of the index, from the first on, have the same value in both rows.
   std::size_t equal_columns(Bytes a, Bytes b) const;
-  bool same(Bytes a, Bytes b) const { return equal_columns(a, b) == parts_.size(); }
+  bool same(Bytes a, Bytes b) const { return equal_columns(a, b) == columns_; }
   // If all rows between two places have one distribution key: a hash with their bucket (meta::bucket_of).
   std::optional<std::uint64_t> home(Bytes first, Bytes last) const;
   // The first columns in which all rows between two places are equal, each as its piece of `first`.
@@ -87,7 +93,7 @@ class SortOrder {
     std::uint16_t column = 0;
     Form form = Form::fixed;
     std::uint8_t bytes = 0;  // of a number
-    bool nullable = false, descending = false, blanks = false;
+    bool nullable = false, descending = false, blanks = false, compact = false;
     std::uint16_t prefix = 0;
     const Collator* collator = nullptr;
   };
@@ -96,6 +102,7 @@ class SortOrder {
     if (!parts_[0].nullable) return first(key);
     return std::uint64_t{static_cast<unsigned char>(*key) & 1u} << 63 | first(key + 1) >> 1;
   }
+  bool ends_with_key() const noexcept { return parts_.size() > columns_; }
   static char* write(const Part& p, bool null, Bytes stored, char* to);
   static std::size_t bytes_max(const Part& p, std::size_t stored_bytes);
   Bytes indexed(const Part& p, Bytes image) const;
@@ -105,6 +112,7 @@ class SortOrder {
 
   const RowShape& shape_;
   std::uint64_t id_;
+  std::size_t columns_;
   std::vector<Part> parts_;
   bool plain_ = true;  // no collation, no prefix, and every sort key fits into SortBuffer::bytes
 };

@@ -67,8 +67,8 @@ std::optional<std::uint64_t> SortOrder::home(Bytes first, Bytes last) const {
   for (const std::uint16_t column : columns) {
     const auto part = std::ranges::find_if(
         parts_, [&](const Part& p) { return p.column == column && p.prefix == 0 && p.form != Form::real; });
-    if (part == parts_.end()) return {};
     const auto n = static_cast<std::size_t>(part - parts_.begin());
+    if (n >= columns_) return {};
     while (identities.size() <= n) {
       const Part& next = parts_[identities.size()];
       if (!take(next, &shared, &identities.emplace_back())) return {};
@@ -81,7 +81,7 @@ std::optional<std::uint64_t> SortOrder::home(Bytes first, Bytes last) const {
 std::vector<Bytes> SortOrder::shared_values(Bytes first, Bytes last) const {
   std::vector<Bytes> values;
   Bytes rest = common_beginning(first, last);
-  for (const Part& p : parts_) {
+  for (const Part& p : std::span(parts_).first(columns_)) {
     const Bytes before = rest;
     if (std::string identity; !take(p, &rest, &identity)) break;
     values.push_back(before.substr(0, before.size() - rest.size()));

@@ -71,9 +71,21 @@ bool WordRules::next_word(Bytes* text, Word* word) const {
   return word->characters != 0;
 }
 
+// The key of a word has to begin with those of its prefixes, so the levels take turns.
+static std::string key_by_characters(const Collator& collator, Bytes word) {
+  std::string key;
+  while (!word.empty()) {
+    const Bytes before = word;
+    next_character(word);
+    collator.append_key(before.substr(0, before.size() - word.size()), &key);
+  }
+  return key.substr(0, meta::kWordKeyBytesMax);
+}
+
 std::string WordRules::key_of(Bytes word) const {
   word = word.substr(0, 4 * std::size_t{meta::kWordKeyBytesMax});
   if (collator_ == nullptr) return std::string(word.substr(0, meta::kWordKeyBytesMax));
+  if (collator_->has_levels()) return key_by_characters(*collator_, word);
   char key[Collator::key_bytes_max(4 * std::size_t{meta::kWordKeyBytesMax})];
   const auto bytes = static_cast<std::size_t>(collator_->write_key(word, key) - key) - 1;  // without its end
   return {key, std::min<std::size_t>(bytes, meta::kWordKeyBytesMax)};

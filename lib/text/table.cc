@@ -364,7 +364,8 @@ bool parse_old_rows(const Value& column, meta::Column* c, Failure* why) {
 }
 
 constexpr const char* kChanges[] = {
-    "", "add index", "drop index", "add column", "rename column", "rename table", "truncate", "revise", "identify"};
+    "",         "add index", "drop index", "add column",     "rename column", "rename table",
+    "truncate", "revise",    "identify",   "convert indexes"};
 
 bool parse_hex(std::string_view text, std::uint64_t* n) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *n, 16);

@@ -18,10 +18,13 @@ enum class Inspection : std::uint8_t {
   // From kLevelWithActivity on:
   all_locks,  // u64: the `argument` of the next call, or 0 at the end; then RowLock
   counters,   // as `memory`, with ReplicaCounters
+  // From meta::kLevelWithSizes on:
+  sizes,  // as `memory`, with a FragmentSize for each primary replica
 };
 
 inline constexpr std::size_t kLocksListedMax = 4096;    // by one worker
 inline constexpr std::size_t kReplicasListedMax = 512;  // in one answer
+inline constexpr std::size_t kSizesListedMax = 2048;    // replicas that one answer covers
 inline constexpr std::size_t kLocksInPage = 2048;
 inline constexpr std::size_t kOperationKinds = static_cast<std::size_t>(Op::remove) + 1;
 
@@ -73,6 +76,17 @@ struct ReplicaMemory {
   bool is_index = false;
   std::uint64_t index = 0;  // meta::OrderedIndex::id
   std::uint64_t rows = 0, bytes = 0, hash_index_bytes = 0;
+};
+
+struct FragmentSize {
+  static constexpr std::uint64_t kUnknown = UINT64_MAX;
+  TableId table = 0;
+  FragmentId fragment = 0;
+  std::uint64_t rows = 0;
+  std::uint64_t row_bytes = 0;    // in memory and on disk, with the hash index
+  std::uint64_t index_bytes = 0;  // of ordered indexes
+  std::uint64_t next_number = 0;  // of AUTO_INCREMENT; 0 = the counter's row is not here; or kUnknown
+  std::uint64_t written_s = 0;    // since 1970; 0 = no client has written to this replica
 };
 
 // A transaction's hold on a row, or its wait for one.

@@ -6,6 +6,7 @@
 #include "membership.h"
 #include "meta/features.h"
 #include "meta/names.h"
+#include "mysql_collations.h"
 #include "os/files.h"
 #include "server_image.h"
 #include "settings.h"
@@ -129,6 +130,7 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   }
   const bool databases = !old || !((*old)->databases == catalog->databases);
   if (databases) match_database_folders(*catalog);
+  fit_mysql_collations(catalog->feature_level);
   find_hidden_tables(old ? old->get() : nullptr, *catalog);
   SCOPE_EXIT([&] {
     catalog_version_ = catalog->version;

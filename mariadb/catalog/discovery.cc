@@ -8,6 +8,7 @@
 #include "errors.h"
 #include "guard.h"
 #include "local_tables.h"
+#include "long_hash_keys.h"
 #include "membership.h"
 #include "meta/databases.h"
 #include "meta/names.h"
@@ -41,6 +42,7 @@ int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, b
   take_version(share, known);
   const std::string statement = create_statement(known.table.definition());
   // The session's settings must not change what the statement means.
+  SCOPE_VALUE(is_discovering_by_statement, true);
   const system_variables saved = thd->variables;
   thd->variables.time_zone = my_tz_OFFSET0;
   thd->variables.option_bits |= OPTION_EXPLICIT_DEF_TIMESTAMP;

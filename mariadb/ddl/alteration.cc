@@ -6,6 +6,7 @@
 #include "key_names.h"
 #include "meta/names.h"
 #include "meta/word_table.h"
+#include "schema/server_image.h"
 #include "server_image.h"
 #include "store/row.h"
 #include "table_copy.h"
@@ -13,9 +14,15 @@
 namespace ndb::mariadb {
 
 void Alteration::find_origins(const Alter_info& statement) {
+  bool has_new_source = false;  // another column takes the name of an old one
   for (const Create_field& field : items_of(statement.create_list)) {
     const int old = field.field == nullptr ? -1 : old_.column(view_of(field.field->field_name));
     if (old >= 0) origins_[std::string(view_of(field.field_name))] = old_.columns[static_cast<std::size_t>(old)].name;
+    const int namesake = old_.column(view_of(field.field_name));
+    if (namesake >= 0 && namesake != old) has_new_source = true;
+  }
+  for (const meta::Column& c : target_.columns) {
+    if (schema::is_digest(c) && !has_new_source && old_.column(c.name) >= 0) origins_[c.name] = c.name;
   }
 }
 
@@ -124,6 +131,7 @@ Failure Alteration::needs_copy_of_rows(std::string why) {
 }
 
 Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
+  if (schema::is_digest(*c)) return {Error::not_supported, "only a copy can build a key on such a text"};
   for (Field** f = altered.field; *f != nullptr; f++) {
     if (view_of((*f)->field_name) != c->name) continue;
     const auto value = (*f)->vcol_info == nullptr && !c->auto_increment ? value_for_old_rows(**f, *c) : unsupported("");

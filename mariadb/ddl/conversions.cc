@@ -86,8 +86,9 @@ Conversion between_members(const Field& from, Form form, const Field& to) {
 
 Conversion conversion_of(const Field& from, const Field& to, sql_mode_t mode) {
   const std::optional<Form> form = form_of(from), new_form = form_of(to);
-  if (!form || !new_form) return needs_copy;
+  if (!form || !new_form || from.compression_method() != to.compression_method()) return needs_copy;
   if (*form == *new_form && is_same_type(from, to, *form)) return none;
+  if (from.compression_method() != nullptr) return needs_copy;
   if (from.type() == MYSQL_TYPE_GEOMETRY || to.type() == MYSQL_TYPE_GEOMETRY) return needs_copy;
   const bool takes_any_date = (mode & (MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE)) == 0;
   switch (*form) {

@@ -2,11 +2,13 @@
 
 #include "base/utf8.h"
 #include "binding.h"
+#include "digest.h"
 #include "disk_data.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "schema/index_comment.h"
 #include "schema/key_order.h"
+#include "schema/server_image.h"
 #include "sequence.h"
 #include "settings.h"
 #include "sql/ddl/table_options.h"
@@ -84,7 +86,7 @@ void set_string_type(const Field& field, Form form, meta::Column* c) {
     make_long(c, (std::uint64_t{1} << 8 * static_cast<const Field_blob&>(field).pack_length_no_ptr()) - 1);
     if (field.has_charset() && !collation_of(field.charset())) c->size_limit = 0;
   } else if (collation == meta::Collation::none) {
-    const uint bytes = form == Form::raw ? field.pack_length() : field.field_length;
+    const uint bytes = form == Form::raw ? field.pack_length() : field.char_length();
     c->type = form == Form::raw && bytes != 0 ? Type::binary : Type::varbinary;
     c->length = std::max(bytes, 1u);
   } else {
@@ -179,6 +181,11 @@ std::optional<OriginalColumn> original_of(const Field& field, const Original& or
   return std::nullopt;
 }
 
+// MariaDB shows a column without a collation in this way.
+bool compares_bytes(const Field& field, const meta::Column& stored) {
+  return stored.collation == meta::Collation::none && field.charset() == &my_charset_utf8mb4_nopad_bin;
+}
+
 // False: the type changes, or fit_row() has chosen it.
 bool keep_stored_type(const Field& field, const OriginalColumn& was, meta::Column* c) {
   const auto shown = bare_column_of(was.field);
@@ -186,9 +193,9 @@ bool keep_stored_type(const Field& field, const OriginalColumn& was, meta::Colum
       was.field.pack_length() != field.pack_length() || is_long(was.stored.type) != is_long(c->type))
     return false;
   // An index needs the true collation, which the cluster may have lacked when it got the column.
-  if (follows_unicode_14(c->collation) && was.stored.collation != c->collation && (field.flags & PART_KEY_FLAG) != 0 &&
-      typelib_of(field) == nullptr)
-    return false;
+  const bool is_indexed_text = (field.flags & PART_KEY_FLAG) != 0 && typelib_of(field) == nullptr;
+  const bool has_stand_in = is_recent(c->collation) && was.stored.collation != c->collation;
+  if (is_indexed_text && has_stand_in && !compares_bytes(field, was.stored)) return false;
   const auto type = [](auto& x) {
     return std::tie(x.type, x.length, x.collation, x.characters, x.size_limit, x.domain, x.members);
   };
@@ -246,18 +253,33 @@ void fit_row(const TABLE& form, meta::Table* t) {
   }
 }
 
-Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const KEY& key, const meta::Table& t) {
+bool cluster_can_compare(const Field& field, const meta::Column& stored) {
+  if (!field.has_charset() || typelib_of(field) != nullptr) return true;
+  return compares_bytes(field, stored) || collation_of(field.charset());
+}
+
+std::uint16_t add_digest(const Digest& digest, meta::Table* t) {
+  const meta::Column column = digest.column();
+  if (t->column(column.name) < 0) t->columns.push_back(column);
+  t->server_rule = fmt::format("the key on column \"{}\"", digest.field().field_name.str);
+  return static_cast<std::uint16_t>(t->column(column.name));
+}
+
+// It adds the digests that they need.
+Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const KEY& key, meta::Table* t) {
   std::vector<meta::OrderedIndex::Part> parts;
-  for (uint p = 0; p < key.user_defined_key_parts; p++) {
-    const KEY_PART_INFO& part = key.key_part[p];
+  for (const KEY_PART_INFO& part : std::span(key.key_part, key.user_defined_key_parts)) {
     const Field& field = *form.field[part.fieldnr - 1];
-    const int column = t.column(view_of(field.field_name));
+    const int column = t->column(view_of(field.field_name));
     NDB_CHECK(column >= 0);
-    const bool compares_bytes = t.columns[static_cast<std::size_t>(column)].collation == meta::Collation::none &&
-                                field.charset() == &my_charset_utf8mb4_nopad_bin;
-    if (field.has_charset() && !collation_of(field.charset()) && !compares_bytes && typelib_of(field) == nullptr) {
-      return unsupported(fmt::format("the collation {} in an index (column '{}')", field.charset()->coll_name.str,
-                                     field.field_name.str));
+    const bool is_comparable = cluster_can_compare(field, t->columns[static_cast<std::size_t>(column)]);
+    if (!is_comparable && is_fulltext(key)) {
+      return unsupported(fmt::format("the collation {} in a full-text index (column '{}')",
+                                     field.charset()->coll_name.str, field.field_name.str));
+    }
+    if (!is_comparable || (is_long_unique(key) && Digest::is_possible(field))) {
+      parts.push_back({add_digest(Digest(form, part), t)});
+      continue;
     }
     const bool cut = (field.flags & BLOB_FLAG) != 0 || part.length < field.key_length();
     const uint prefix = cut ? part.length / (field.has_charset() ? field.charset()->mbmaxlen : 1) : 0;
@@ -299,10 +321,8 @@ Failure add_fulltext(const std::string& name, const std::vector<meta::OrderedInd
 
 Failure add_key(const TABLE& form, const KEY& key, const Original* original, meta::Table* t) {
   const std::string name(view_of(key.name));
-  if (key.algorithm == HA_KEY_ALG_LONG_HASH)  // each server would check it alone
-    return unsupported(fmt::format("the unique key '{}': it has more than {} bytes", name, MAX_KEY_LENGTH));
   if (key.without_overlaps) return unsupported("WITHOUT OVERLAPS");
-  const auto parts = parts_of(form, key, *t);
+  const auto parts = parts_of(form, key, t);
   if (!parts) return parts.failure();
   if (is_fulltext(key)) return add_fulltext(name, *parts, original, t);
   const Result<bool> global = (key.flags & HA_USES_COMMENT) != 0 ? schema::says_global(view_of(key.comment)) : false;
@@ -317,12 +337,13 @@ Failure add_key(const TABLE& form, const KEY& key, const Original* original, met
     unique.prefixes.push_back(p.prefix);
   }
   if (std::ranges::count(unique.prefixes, 0) == std::ssize(unique.prefixes)) unique.prefixes.clear();
-  if (key.algorithm != HA_KEY_ALG_HASH)
+  if (key.algorithm != HA_KEY_ALG_HASH && !is_long_unique(key))
     t->ordered.push_back({.name = schema::internal_order_name(name), .parts = *parts, .global = *global});
-  if (name == schema::kPrimaryKey && unique.prefixes.empty()) {
+  const bool has_digest = std::ranges::any_of(unique.columns, [&](auto c) { return schema::is_digest(t->columns[c]); });
+  if (name == schema::kPrimaryKey && unique.prefixes.empty() && !has_digest) {
     t->primary_key = unique.columns;
   } else {
-    t->unique.push_back(std::move(unique));  // also a primary key with a prefix; the table then has a hidden key
+    t->unique.push_back(std::move(unique));  // in place of such a primary key, the table gets a hidden one
   }
   return {};
 }
@@ -395,7 +416,8 @@ std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {
 namespace {
 bool feeds_indexed_virtual_column(const Field& field) {
   for (Field** f = field.table->vfield; f != nullptr && *f != nullptr; f++) {
-    if (!(*f)->stored_in_db() && is_stored(**f) &&
+    const bool is_digested = ((*f)->flags & LONG_UNIQUE_HASH_FIELD) != 0 && Digest::is_possible(field);
+    if (!(*f)->stored_in_db() && (is_stored(**f) || is_digested) &&
         std::ranges::count(fields_in(*field.table, *(*f)->vcol_info), field.field_index) != 0)
       return true;
   }
@@ -409,6 +431,8 @@ Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t)
     for (Field** f = form.field; *f != nullptr; f++) {
       if (std::ranges::count(key.columns, t.column(view_of((*f)->field_name))) == 0) continue;
       if (!(*f)->stored_in_db()) return unsupported("foreign keys on virtual columns");
+      if (!cluster_can_compare(**f, t.columns[static_cast<std::size_t>(t.column(view_of((*f)->field_name)))]))
+        return unsupported(fmt::format("the collation {} in a foreign key", (*f)->charset()->coll_name.str));
       if (changes_it && feeds_indexed_virtual_column(**f))
         return unsupported("foreign keys that change a column from which an indexed virtual column is computed");
     }
@@ -419,7 +443,8 @@ Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t)
 void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
   const bool unordered = original != nullptr && original->hidden_key() >= 0 &&
                          std::ranges::count(original->ordered, schema::kInsertionOrder, &meta::OrderedIndex::name) == 0;
-  if (t->hidden_key() >= 0 && !unordered && t->ordered.size() < limits::kOrderedIndexesMax)
+  const bool is_full = t->ordered.size() == limits::kFewOrderedIndexes;  // one more would need a higher feature level
+  if (t->hidden_key() >= 0 && !unordered && !is_full)
     t->ordered.push_back({std::string(schema::kInsertionOrder), {{t->primary_key.front()}}});
   for (const meta::ForeignKey& key : t->foreign) {
     if (supporting_index(*t, key) != nullptr) continue;
@@ -437,9 +462,6 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   place(&t, name.cluster_database(), name.table);
   t.comment = view_of(form.s->comment);
   t.collation = collation_of(form.s->table_charset).value_or(meta::Collation::none);
-  for (uint k = 0; k < form.s->keys; k++) {
-    if (form.key_info[k].algorithm == HA_KEY_ALG_LONG_HASH) return add_key(form, form.key_info[k], original, &t);
-  }
   for (Field** f = form.field; *f != nullptr; f++) {
     if (!is_stored(**f)) continue;
     auto column = column_of(**f, original != nullptr ? original_of(**f, *original) : std::nullopt);
@@ -449,7 +471,7 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   // Other programs allow slightly longer rows.
   if (original == nullptr || surely_fits(original->table) || !original->table.server_rule.empty()) fit_row(form, &t);
   for (uint k = 0; k < form.s->keys; k++) {
-    if (Failure f = add_key(form, form.key_info[k], original, &t)) return f;
+    if (Failure f = add_key(form, form.s->key_info[k], original, &t)) return f;
   }
   if (form.s->sequence != nullptr) add_sequence_state(&t);
   if (partitions != nullptr) apply_partitions(*partitions, &t);

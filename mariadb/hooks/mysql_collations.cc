@@ -1,6 +1,7 @@
 #include "mysql_collations.h"
 
 #include "meta/collation.h"
+#include "meta/features.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -12,19 +13,39 @@ constexpr std::size_t kFirstAliasSlot = MY_ALL_CHARSETS_SIZE - kMysqlCollations.
 // MariaDB looks a name up in its list, and then takes the collation with the number of that entry.
 std::array<charset_info_st, kMysqlCollations.size()> collation_aliases{};
 
+std::atomic<std::uint8_t> level_of_aliases{meta::kNewestLevel};
+
+meta::FoundCollation nearest_collation(const char* name) {
+  meta::FoundCollation nearest = *meta::collation_named(name);
+  const meta::FoundCollation stored = at_level(nearest.collation, level_of_aliases);
+  if (stored.collation == nearest.collation) return nearest;
+  return {stored.collation, nearest.warning + "; " + stored.warning};
+}
+
+const CHARSET_INFO* target_of_alias(const char* name) {
+  return get_charset_by_name(name_of(nearest_collation(name).collation), MYF(0));
+}
+
 }  // namespace
 
 void add_mysql_collations() {
   for (std::size_t i = 0; i < kMysqlCollations.size(); i++) {
     const char* name = kMysqlCollations.at(i);
-    const auto nearest = meta::collation_named(name);
-    const CHARSET_INFO* target = nearest ? get_charset_by_name(name_of(nearest->collation), MYF(0)) : nullptr;
+    const CHARSET_INFO* target = target_of_alias(name);
     if (target == nullptr || get_collation_number(name, MYF(0)) != 0 || all_charsets[kFirstAliasSlot + i] != nullptr)
       continue;
     charset_info_st& alias = collation_aliases.at(i) = *target;
     alias.coll_name = {name, std::strlen(name)};
     alias.state = 0;  // no list shows it
     all_charsets[kFirstAliasSlot + i] = &alias;
+  }
+}
+
+void fit_mysql_collations(std::uint8_t feature_level) {
+  if (level_of_aliases.exchange(feature_level) == feature_level) return;
+  for (charset_info_st& alias : collation_aliases) {
+    if (alias.coll_name.str == nullptr) continue;
+    if (const CHARSET_INFO* target = target_of_alias(alias.coll_name.str)) alias.number = target->number;
   }
 }
 
@@ -43,8 +64,7 @@ void note_replaced_collation(THD* thd) {
   for (const charset_info_st& alias : collation_aliases) {
     const char* name = alias.coll_name.str;
     if (name == nullptr) continue;  // the server has the collation itself
-    const auto nearest = query.find(name) != query.npos ? meta::collation_named(name) : Error::not_supported;
-    if (nearest && !nearest->warning.empty()) warn(thd, nearest->warning);
+    if (query.find(name) != query.npos) warn(thd, nearest_collation(name).warning);
   }
 }
 

@@ -4,32 +4,40 @@
 
 #include <sql_i_s.h>
 
+#include "settings.h"
+
 namespace ndb::mariadb {
 namespace {
 
 decltype(ST_SCHEMA_TABLE::process_table) describe_in_server = nullptr;
 
-bool has_own_partitions(const TABLE_LIST& listed) {
-  if (listed.view != nullptr || listed.table == nullptr || partition_hton == nullptr) return false;
-  return is_ours(listed.table->s->db_type()) && listed.table->s->partition_info_str_len != 0;
-}
+thread_local bool is_describing_table = false;
 
-// Other sessions use the share, so MariaDB gets a shallow copy that names the partition engine. It only reads that.
+plugin_ref plugin_of(const handlerton* engine) { return plugin_int_to_ref(hton2plugin[engine->slot]); }
+
+// Other sessions use the share, so MariaDB gets a shallow copy that names another engine. It only reads that.
 int describe_table(THD* thd, TABLE_LIST* listed, TABLE* result, bool has_failed, const LEX_CSTRING* database,
                    const LEX_CSTRING* name) {
-  if (has_failed || !has_own_partitions(*listed))
+  const bool is_table = !has_failed && listed->view == nullptr && listed->table != nullptr;
+  if (!is_table || !is_ours(listed->table->s->db_type()))
     return describe_in_server(thd, listed, result, has_failed, database, name);
+  SCOPE_VALUE(is_describing_table, true);
   TABLE_SHARE* const share = listed->table->s;
-  auto* copy = static_cast<TABLE_SHARE*>(thd->memdup(share, sizeof *share));
-  if (copy == nullptr) return 1;
-  copy->default_part_plugin = share->db_plugin;
-  copy->db_plugin = plugin_int_to_ref(hton2plugin[partition_hton->slot]);
+  alignas(TABLE_SHARE) std::array<char, sizeof(TABLE_SHARE)> room{};
+  auto* copy = static_cast<TABLE_SHARE*>(std::memcpy(room.data(), static_cast<const void*>(share), room.size()));
+  if (settings::reports_innodb(thd)) {
+    if (const handlerton* innodb = ha_resolve_by_legacy_type(thd, DB_TYPE_INNODB)) copy->db_plugin = plugin_of(innodb);
+  }
+  if (share->partition_info_str_len != 0 && partition_hton != nullptr)
+    copy->default_part_plugin = std::exchange(copy->db_plugin, plugin_of(partition_hton));
   listed->table->s = copy;
   SCOPE_EXIT([&] { listed->table->s = share; });
   return describe_in_server(thd, listed, result, has_failed, database, name);
 }
 
 }  // namespace
+
+bool is_listing_tables() { return is_describing_table; }
 
 void report_partitioned_tables(bool reports) {
   auto& describe = get_schema_table(SCH_TABLES)->process_table;

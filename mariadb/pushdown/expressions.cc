@@ -181,6 +181,7 @@ class Translator {
 
   Term of_like(Item_func_like& f) {
     if (f.escape != '\\' || (current_thd->variables.sql_mode & MODE_PAD_CHAR_TO_FULL_LENGTH) != 0) return {};
+    if (view_of(f.compare_collation()->coll_name).ends_with("_as_ci")) return {};  // its LIKE disagrees with its =
     Term test = of_text(Operator::like, f.arguments()[0], f.arguments()[1], f.compare_collation());
     return f.negated ? negation(test) : test;
   }

@@ -3,6 +3,8 @@
 #include "partitions.h"
 #include "plan.h"
 #include "statement_hooks.h"
+#include "table_facts.h"
+#include "table_status.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -17,6 +19,10 @@ constexpr double kLargeGroupRows = 1000;  // from here on, a loose index scan pa
 double rows_per_value(const client::TableSummary& summary, const KEY& info, const Binding::BoundKey& key, uint parts) {
   if (parts == 0) return summary.rows;
   if (parts == info.user_defined_key_parts && (key.primary || key.unique >= 0)) return 1;
+  if (parts > info.user_defined_key_parts) {  // with columns of the primary key
+    if (parts == info.ext_key_parts && (info.ext_key_flags & HA_EXT_NOSAME) != 0) return 1;
+    parts = info.user_defined_key_parts;
+  }
   const auto known = key.order == nullptr ? summary.rows_per_value.end() : summary.rows_per_value.find(key.order->id());
   return known == summary.rows_per_value.end() || known->second.size() < parts ? summary.rows
                                                                                : known->second[parts - 1];
@@ -90,6 +96,7 @@ double rows_by_averages(const Binding& binding, const Estimates& summary, uint k
     if (std::memcmp(first->key + at, last->key + at, info.key_part[equal].store_length) != 0) break;
   }
   double rows = rows_per_value(summary, info, binding.key(key), equal);
+  if (binding.digest(key, equal) != nullptr) return rows;  // a range of digests reads them all
   if (has(first) || has(last)) {
     const KEY_PART_INFO& part = info.key_part[equal];
     const FieldCodec& codec = binding.bound(*part.field)->codec;
@@ -109,30 +116,82 @@ double rows_by_averages(const Binding& binding, const Estimates& summary, uint k
 
 }  // namespace
 
+void ha_ndb::take_estimates(std::shared_ptr<const Estimates> summary, bool for_people) {
+  stats.records = std::max<ha_rows>(static_cast<ha_rows>(summary->rows), for_people ? 0 : 2);
+  const store::RowShape& shape = cluster_table().shape();
+  stats.mean_rec_length = std::min<ulong>(table->s->reclength, (shape.image_bytes_min() + shape.image_bytes_max()) / 2);
+  stats.data_file_length = stats.records * stats.mean_rec_length;
+  stats.index_file_length = 0;
+  stats.block_size = kBlockBytesToScan;
+  for (uint k = 0; summary != summary_ && k < table->s->keys; k++) {
+    const KEY& key = table->s->key_info[k];
+    for (uint p = 0; p < key.ext_key_parts; p++)
+      key.rec_per_key[p] = static_cast<ulong>(std::max(1.0, rows_per_value(*summary, key, binding_->key(k), p + 1)));
+  }
+  summary_ = std::move(summary);
+}
+
+// A list of tables shares one question about their sizes. It asks about a table's indexes only if it shows them, and
+// the number of rows has changed.
+void ha_ndb::describe_for_people(uint flags) {
+  const bool shows_sizes = (flags & HA_STATUS_VARIABLE_EXTRA) != 0;
+  const bool is_list = shows_sizes || ha_thd()->lex->sql_command == SQLCOM_SELECT;
+  const std::optional<TableSize> size = is_list ? size_of(ha_thd(), definition()) : std::nullopt;
+  Statistics& statistics = *binding_->known().statistics;
+  const bool knows_enough = size && (shows_sizes || statistics.known()->rows == static_cast<double>(size->rows));
+  take_estimates(knows_enough ? statistics.known() : statistics.get(cluster_table(), true), true);
+  stats.create_time = creation_time(binding_->known());
+  if (!size) return;
+  stats.records = size->rows;
+  stats.data_file_length = size->data_bytes;
+  stats.index_file_length = size->index_bytes;
+  stats.mean_rec_length = size->rows == 0 ? 0 : size->data_bytes / size->rows;
+  stats.update_time = static_cast<time_t>(size->written_s);
+}
+
+std::uint64_t ha_ndb::next_number() {
+  const NumberSource source(ha_thd(), nullptr, cluster_table());
+  if (is_listing_tables() && !source.has_blocks()) {
+    const std::optional<TableSize> size = size_of(ha_thd(), definition());
+    if (size && size->next_number != 0) return size->next_number;
+  }
+  const auto next = source.peek();
+  return next ? *next : 0;
+}
+
 int ha_ndb::info(uint flags) {
   if ((flags & HA_STATUS_ERRKEY) != 0) errkey = writer_ ? writer_->last_refusal().duplicate_key() : MAX_KEY;
-  if ((flags & (HA_STATUS_VARIABLE | HA_STATUS_CONST)) != 0) {
-    const bool for_people = (flags & HA_STATUS_TIME) != 0;
-    auto summary = binding_->known().statistics->get(cluster_table(), for_people);
-    stats.records = std::max<ha_rows>(static_cast<ha_rows>(summary->rows), for_people ? 0 : 2);
-    const store::RowShape& shape = cluster_table().shape();
-    stats.mean_rec_length =
-        std::min<ulong>(table->s->reclength, (shape.image_bytes_min() + shape.image_bytes_max()) / 2);
-    stats.data_file_length = stats.records * stats.mean_rec_length;
-    stats.block_size = kBlockBytesToScan;
-    for (uint k = 0; summary != summary_ && k < table->s->keys; k++) {
-      KEY& key = table->key_info[k];
-      for (uint p = 0; p < key.user_defined_key_parts; p++)
-        key.rec_per_key[p] = static_cast<ulong>(std::max(1.0, rows_per_value(*summary, key, binding_->key(k), p + 1)));
-    }
-    summary_ = std::move(summary);
-    if (!for_people) restrict_plans(*binding_, *summary_, reader_ ? &*reader_ : nullptr);
+  const bool wants_figures = (flags & (HA_STATUS_VARIABLE | HA_STATUS_CONST)) != 0;
+  if (wants_figures && (flags & HA_STATUS_TIME) != 0) {
+    describe_for_people(flags);
+  } else if (wants_figures) {
+    take_estimates(binding_->known().statistics->get(cluster_table()), false);
+    restrict_plans(*binding_, *summary_, reader_ ? &*reader_ : nullptr);
   }
-  if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr) {
-    const auto next = NumberSource(ha_thd(), nullptr, cluster_table()).peek();
-    stats.auto_increment_value = next ? *next : 0;
-  }
+  if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr)
+    stats.auto_increment_value = next_number();
   return 0;
+}
+
+// MariaDB asks for the partitions in their order.
+void ha_ndb::get_dynamic_partition_info(PARTITION_STATS* figures, uint partition) {
+  *figures = {};
+  describe_for_people(HA_STATUS_VARIABLE_EXTRA);
+  if (partition == 0) partition_rows_ = rows_of_partitions(*binding_, stats.records);
+  figures->records = partition_rows_.at(partition);
+  const double share = stats.records == 0 ? 1.0 / static_cast<double>(partition_rows_.size())
+                                          : static_cast<double>(figures->records) / static_cast<double>(stats.records);
+  figures->mean_rec_length = figures->records == 0 ? 0 : stats.mean_rec_length;
+  figures->data_file_length = static_cast<ulonglong>(share * static_cast<double>(stats.data_file_length));
+  figures->index_file_length = static_cast<ulonglong>(share * static_cast<double>(stats.index_file_length));
+  figures->create_time = stats.create_time;
+  figures->update_time = stats.update_time;
+  figures->check_sum_null = true;
+}
+
+// The cluster has one format. Installers test for the one that they have asked for.
+enum row_type ha_ndb::get_row_type() const {
+  return table_share->row_type == ROW_TYPE_DEFAULT ? ROW_TYPE_DYNAMIC : table_share->row_type;
 }
 
 ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_range* last, page_range*) {

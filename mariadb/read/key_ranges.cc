@@ -1,6 +1,7 @@
 #include "key_ranges.h"
 
 #include "store/calendar.h"
+#include "store/collator.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -25,9 +26,16 @@ bool append_part(const Binding& binding, uint key, uint part, Bytes* tuple, std:
   store::Value value;
   std::string scratch;
   const bool null = info.null_bit != 0 && *at++ != 0;
-  if (!null && (!codec.read_key(info, at, &value, &scratch) || codec.is_zero_timestamp(value))) return false;
-  *ordered = null || codec.orders_alike(value);
+  if (!null && (!binding.read_key(key, part, at, &value, &scratch) || codec.is_zero_timestamp(value))) return false;
+  *ordered = binding.digest(key, part) == nullptr && (null || codec.orders_alike(value));
   return binding.key(key).order->append(part, value, place) == Error::ok;
+}
+
+// A prefix has only the first level of such a collation, so the index does not tell 'a' from 'A'.
+bool is_coarse(const Binding& binding, uint key, uint part) {
+  const store::SortOrder& order = *binding.key(key).order;
+  const store::Collator* collator = binding.table().shape().column(order.column(part)).collator;
+  return order.is_prefix(part) && collator != nullptr && collator->has_levels();
 }
 
 }  // namespace
@@ -77,6 +85,10 @@ bool set_places(const Binding& binding, uint key, const KeyRange& range, client:
         *ends[i].behind = ends[i].outer;
         is_exact = false;
       }
+    }
+    if (is_coarse(binding, key, part)) {
+      for (const End& end : ends) *end.behind = end.outer;
+      return false;
     }
   }
   return is_exact;

@@ -46,6 +46,7 @@ store::Value ReadAhead::Source::value(std::string* scratch) const {
 // None: a part changes in a way that cannot be foreseen.
 std::vector<ReadAhead::Source> ReadAhead::sources_of(const TABLE_REF& ref) const {
   std::vector<Source> sources;
+  if (!binding_.key(static_cast<uint>(ref.key)).digests.empty()) return sources;
   for (uint p = 0; p < ref.key_parts; p++) {
     sources.push_back(Source::of(ref.items[p], *binding_.bound(*binding_.form().key_info[ref.key].key_part[p].field)));
     if (sources.back().table == nullptr && !ref.items[p]->const_item()) return {};

@@ -19,6 +19,10 @@ class Statistics {
  public:
   // Asks the data nodes if the figures are old, or if this server has changed many rows since. Never null.
   std::shared_ptr<const Estimates> get(const client::Table& table, bool fresh = false);
+  std::shared_ptr<const Estimates> known() {  // without asking
+    const std::lock_guard lock(mutex_);
+    return summary_;
+  }
   void count_change() { changes_.fetch_add(1, std::memory_order_relaxed); }
 
  private:

@@ -86,7 +86,8 @@ client::Wait TableReader::lock_wait() const {
 // No other read has to agree with this one, so it needs no snapshot.
 bool TableReader::is_only_read() const {
   if (caller_ != Caller::constant) return false;
-  if (!binding_.key(owner_.active_index).primary && !ahead_) return false;
+  const Binding::BoundKey& key = binding_.key(owner_.active_index);
+  if (!key.primary && (key.unique < 0 || !ahead_)) return false;
   if (session_.in_transaction() && form_.in_use->tx_isolation > ISO_READ_COMMITTED) return false;
   return has_one_source(*form_.in_use);
 }
@@ -224,12 +225,29 @@ int TableReader::first(uchar* record) {
   return caller_ == Caller::range ? begin_range(record, {}) : read_range(record, {}, {}, false);
 }
 
+int TableReader::last(uchar* record) {
+  if (auto range = std::exchange(list_.whole, {})) {
+    // MariaDB would take the end for that of all its ranges. A row outside this one makes it go on with the next.
+    if (const int status = read_whole_backwards(record, std::move(*range)); status != HA_ERR_END_OF_FILE) return status;
+  }
+  return read_range(record, {}, {}, true);
+}
+
+int TableReader::read_whole_backwards(uchar* record, KeyRange range) {
+  const int status = read_range(record, std::move(range.first), std::move(range.last), true);
+  reads_announced_ = true;
+  return status;
+}
+
 int TableReader::seek(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) {
   const std::string tuple(view_of(key, calculate_key_len(&form_, owner_.active_index, key, parts)));
   if (caller_ == Caller::range) return begin_range(record, {tuple, how == HA_READ_AFTER_KEY});
   if (ahead_) ahead_->will_look_up(owner_.active_index, key);
   const bool is_announced = !tuple.empty() && tuple == list_.announced;
   list_.announced.clear();
+  if (auto range = std::exchange(list_.whole, {}); range && how != HA_READ_KEY_EXACT)
+    return read_whole_backwards(record, std::move(*range));
+  if (form_.open_by_handler && is_long_unique(form_.key_info[owner_.active_index])) return HA_ERR_WRONG_COMMAND;
   if (is_announced && how == HA_READ_PREFIX_LAST_OR_PREV) how = HA_READ_PREFIX_LAST;
   int status = HA_ERR_WRONG_COMMAND;
   switch (how) {
@@ -359,6 +377,7 @@ Failure TableReader::fetch_descending_batch() {
 }
 
 int TableReader::announce_descending(const KeyRange& range) {
+  if (binding_.has_own_order(owner_.active_index)) list_.whole = range;
   if (!ahead_) return 0;
   std::list<ReadAhead::Listed>& listed = ahead_->listed();
   if (listed.empty()) {

@@ -63,7 +63,7 @@ class TableReader {
   // ---- the active index
   int seek(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how);
   int first(uchar* record);
-  int last(uchar* record) { return read_range(record, {}, {}, true); }
+  int last(uchar* record);
   int next(uchar* record);
   int previous(uchar* record) { return step(record, true); }
   bool ends_with_its_key() const { return cursor_ && cursor_->bounded() && !cursor_->backwards(); }
@@ -85,6 +85,7 @@ class TableReader {
     range_id_t range = nullptr;
     std::vector<KeyRange> descending;  // those that are not fetched yet; the next one is at the back
     std::string announced;             // the value that the next seek() reads
+    std::optional<KeyRange> whole;     // the same for a key whose order cannot show MariaDB where a range ends
   };
 
   bool is_source_of_copy() const;
@@ -93,6 +94,7 @@ class TableReader {
   Cursor& cursor() { return cursor_ ? *cursor_ : cursor_.emplace(binding_, session_); }
   int deliver(Failure failure, uchar* record);
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
+  int read_whole_backwards(uchar* record, KeyRange range);
   int begin_range(uchar* record, KeyBound first);
   int step(uchar* record, bool backwards);
   int resume(uchar* record, const store::SortOrder* order, bool backwards);

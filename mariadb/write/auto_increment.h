@@ -20,6 +20,7 @@ class NumberSource {
   bool has_passed(std::uint64_t least) const { return cluster_ && numbers().has_passed(least); }
   Result<std::uint64_t> peek() const { return cluster_ ? numbers().peek(has_blocks_) : cluster_.failure(); }
   Failure recover() const { return cluster_ ? numbers().recover() : cluster_.failure(); }
+  bool has_blocks() const { return has_blocks_; }
   meta::Numbering numbering() const { return numbering_; }
 
  private:

@@ -1,12 +1,18 @@
 #include "refusal_report.h"
 
+#include <numeric>
+
 #include "errors.h"
 
 namespace ndb::mariadb {
 
+// MariaDB would test long unique keys before it asks the engine, and REPLACE relies on that order.
 std::vector<handler::KeyId> keys_in_blame_order(const Binding& binding) {
   std::vector<handler::KeyId> keys;
-  for (uint k = 0; k < binding.form().s->keys; k++) {
+  std::vector<uint> numbers(binding.form().s->keys);
+  std::iota(numbers.begin(), numbers.end(), 0);
+  std::ranges::stable_partition(numbers, [&](uint k) { return is_long_unique(binding.form().key_info[k]); });
+  for (const uint k : numbers) {
     const Binding::BoundKey& key = binding.key(k);
     if (key.primary) keys.push_back(handler::kPrimaryKeyId);
     if (key.unique >= 0) keys.push_back(handler::unique_key_id(static_cast<std::size_t>(key.unique)));

@@ -145,7 +145,7 @@ int TableWriter::encode_new_row(const uchar* record) {
 int TableWriter::insert(const uchar* record) {
   // MariaDB opens the children of a table as it does the tables of a trigger, and then announces no bulk insert.
   const bool may_be_unannounced = bulk_ == Bulk::none && thd_->locked_tables_mode > LTM_LOCK_TABLES;
-  if (may_be_unannounced && !form_.s->long_unique_table) {
+  if (may_be_unannounced) {
     if (StatementTraits::of(thd_).inserts_many && may_report_late()) begin_bulk(Bulk::assumed);
   }
   if (const Failure failure = prepare_row()) return session_.fail(failure);

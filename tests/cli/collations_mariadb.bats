@@ -21,7 +21,8 @@ setup() { load mariadb; }
   export MARIADB_ANSWERS=$BATS_TEST_TMPDIR/answers
   /usr/bin/python3 "$BATS_TEST_DIRNAME/collation_pairs.py" "${SEED:-1}" 5000 \
     latin1_{swedish_ci,bin,general_ci,general_cs} ascii_{general_ci,bin} \
-    utf8mb{3,4}_{general_ci,bin,unicode_ci,unicode_520_ci,uca1400_ai_ci} utf8mb4_uca1400_nopad_ai_ci | maria >"$MARIADB_ANSWERS"
-  [ "$(wc -l <"$MARIADB_ANSWERS")" -eq 85000 ]
+    utf8mb{3,4}_{general_ci,bin,unicode_ci,unicode_520_ci,uca1400_ai_ci} utf8mb4_uca1400_nopad_ai_ci \
+    utf8mb4_uca1400_{,nopad_}as_{ci,cs} utf8mb4_nopad_bin | maria >"$MARIADB_ANSWERS"
+  [ "$(wc -l <"$MARIADB_ANSWERS")" -eq 110000 ]
   "$NDB_BIN/tests/unit_store" --abortx 10 '[mariadb]'
 }

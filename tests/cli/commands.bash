@@ -50,6 +50,7 @@ cluster_rows() {
   changes 'ndb-mgm single-user enter 50' '! rows_are t 1000'
   changes 'ndb-mgm single-user exit' 'rows_are t 1000'
   changes 'ndb-mgm -e "CLUSTERLOG OFF INFO"' '! ndb-mgm -e "CLUSTERLOG INFO" | grep -w INFO'
+  reads 'ndb-mgm convert-indexes' # tests/process/releases.bats has tables that need it
   reads 'ndb-mgm upgrade' # a new cluster has the highest level; tests/release raises it
 
   changes 'ndb-mgm backup archive start --to="$DIR/shared"' 'archiver_runs'

@@ -171,6 +171,7 @@ ndb-mgm backup status
 ndb-mgm backup abort
 ndb-mgm backup list
 ndb-mgm upgrade
+ndb-mgm convert-indexes
 ndb-mgm check
 ndb-mgm why
 ndb-mgm audit

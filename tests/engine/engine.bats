@@ -127,9 +127,8 @@ teardown() { close_session; }
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, body TEXT)"
   fails 1 "CREATE TABLE u (p POINT NOT NULL, SPATIAL KEY (p))" 1464 SPATIAL
   fails 1 "CREATE TABLE u (a INT) DATA DIRECTORY='$DIR'" 1235 "DATA DIRECTORY"
-  fails 1 "XA START 'x'; INSERT INTO t VALUES (1, '')" 1235 XA
-  fails 1 "ALTER TABLE t ADD UNIQUE (body)" 1235 "unique key"
-  fails 1 "CREATE TABLE u (a CHAR(3) COLLATE latin2_czech_cs PRIMARY KEY)" 1235 latin2_czech_cs
+  fails 1 "CREATE TABLE u (a INT) ENCRYPTED=YES" 1912 ENCRYPTED
+  fails 1 "CREATE TABLE u (a CHAR(3) PRIMARY KEY, b CHAR(3) REFERENCES u (a)) COLLATE latin2_czech_cs" 1235 latin2_czech_cs
   fails 1 "CREATE TABLE u (a INT) PARTITION BY HASH (a); SELECT * FROM u PARTITION (p0)" 1235 "selection of partitions"
   on 1 "DROP TABLE u"
   gives 2 "SHOW TABLES" t

@@ -79,7 +79,7 @@ sweep_all() {
 @test "the guard covers each call of the handler that has a body of its own" {
   # These only compute from what they are given, or free memory.
   harmless='table_flags|index_flags|index_type|store_lock|is_fatal_error|get_error_message|[a-z_]*_cost'
-  harmless+='|restore_auto_increment|takes_batches'
+  harmless+='|restore_auto_increment|takes_batches|get_row_type'
   harmless+='|referenced_by_foreign_key' # noexcept
   calls() { tr '\n' ' ' <"$BATS_TEST_DIRNAME/../../mariadb/$1" | grep -oP "\\w+(?=\\([^;{}]*\\)[a-z ]* override$2)" | sort; }
   [ "$(calls ha_ndb.h ';' | wc -l)" -gt 40 ]

@@ -76,3 +76,5 @@ same_joins() {
   with_binary_log
   same_joins "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-140}" 500
 }
+
+@test "equal values of an index come in InnoDB's order" { same_answers 1 4 400 random_ties; }

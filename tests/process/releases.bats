@@ -9,7 +9,10 @@ has() { ndb-sql --format=csv -e 'SELECT * FROM parent p JOIN child c ON c.parent
 # Every row is there, in both replicas, and still after the upgrade is completed and all rows have moved.
 has_its_history() {
   ndb-sql --format=csv history.sql | cmp - history.csv
-  ndb-mgm upgrade
+  [[ $(ndb-mgm upgrade) == *"'ndb-mgm convert-indexes'"* ]]
+  [[ $(ndb-mgm convert-indexes --dry-run) == 'would convert'* ]]
+  [[ $(ndb-mgm convert-indexes) == converted* ]]
+  [[ $(ndb-mgm convert-indexes) == 'nothing to do'* ]]
   ndb-reorg start --all --wait
   ndb-reorg verify --all
   ndb-sql --format=csv history.sql | cmp - history.csv

@@ -140,7 +140,9 @@ class SlowReader : public RangeReader {
     if (scan_ == client::kNoScan) {
       std::vector<meta::OrderedIndex> ready;
       for (const meta::OrderedIndex& i : m.catalog()->table(run_.table.id())->ordered) {
-        if (i.ready) ready.push_back(i);
+        if (!i.ready) continue;
+        ready.push_back(i);
+        if (ranges % 3 == 2) ready.back().id &= ~meta::OrderedIndex::kByKey;  // as a client of release 1.2 asks
       }
       if (!ready.empty() && begin(m, ready[prng_.below(ready.size())], all_.next_value + 1)) before_ = steady_;
     } else if (read(m)) {

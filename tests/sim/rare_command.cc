@@ -305,6 +305,9 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
   if (prng.chance(0.02)) {
     meta::AlterTable x;
     x.change = meta::AlterTable::Change::identify;
+#if __has_include("meta/ties.h")
+    if (c.feature_level >= meta::kLevelWithKeyOrder && c.version % 2 == 0) x.change = meta::AlterTable::Change::convert;
+#endif
     x.table = some_table(prng);
     return x;
   }

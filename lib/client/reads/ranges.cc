@@ -18,6 +18,7 @@
 #include "base/probe.h"
 #include "client/constraints/directory.h"
 #include "client/reads/scans.h"
+#include "meta/features.h"
 #include "store/scan_cursor.h"
 #include "wire/aggregation.h"
 #include "wire/columns.h"
@@ -50,7 +51,9 @@ std::shared_ptr<const Scans::Ordering> Scans::ordering(TableId table, std::uint6
   const meta::OrderedIndex* i = t.ordered_index(index);
   auto shape = store::RowShape::make(t);
   if (i == nullptr || !i->ready || !shape) return nullptr;
-  const auto made = std::make_shared<Ordering>(*i, std::move(*shape));
+  meta::OrderedIndex asked = *i;
+  asked.id = index;  // an owner from before a conversion keeps its order
+  const auto made = std::make_shared<Ordering>(asked, std::move(*shape));
   made->directory = i->directory;
   if (i->global) made->directory_shape = *store::RowShape::make(*context_.catalog->table(i->directory));
   return known = made;
@@ -139,6 +142,10 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   if (&last != &t.place && o.behind_last) flags |= wire::kRangeBehindLast;
   if (s.projection) flags |= wire::kWithColumns;
   if (s.options.groups) flags |= wire::kWithAggregates;
+  std::optional<wire::SkipLocked> skips = s.options.skip_locked;
+  if (context_.catalog->feature_level < meta::kLevelWithSkipping) skips.reset();
+  if (skips && skips->txn == TxnId{} && !s.merged.empty()) skips.reset();  // the owner may hold locks by now
+  if (skips) flags |= wire::kSkipsLocked;
   r.flags = static_cast<std::uint8_t>(flags);
   r.cursor_use = use_of(s, c);
   wire::set_scan_number(r, s.handle);
@@ -150,6 +157,7 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   w.raw(last);
   if (s.projection) wire::put_columns(w, s.column_bits);
   put_aggregation(s, w);
+  if (skips) w.put(*skips);
   put_snapshot(s, w);
   wire::end_message(w, at);
 }

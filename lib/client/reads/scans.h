@@ -22,6 +22,7 @@
 #include "store/projection.h"
 #include "store/sort_order.h"
 #include "wire/messages.h"
+#include "wire/skip_locked.h"
 
 namespace ndb::store {
 class Groups;
@@ -66,6 +67,8 @@ struct ScanOptions {
   // In an SQL server: an interrupted range goes on behind its last row, even if rows have moved across that place.
   // InnoDB's reads outside a snapshot miss or repeat such rows, too.
   bool allows_moved_rows = false;
+  // Of a range: data nodes may leave out the rows that other transactions have locked.
+  std::optional<wire::SkipLocked> skip_locked{};
 };
 
 class Scans {

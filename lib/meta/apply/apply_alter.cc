@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/directory_table.h"
+#include "meta/ties.h"
 #include "meta/word_table.h"
 
 namespace ndb::meta::rules {
@@ -169,6 +170,16 @@ CommandResult rename_column(Change& change, Table t, const AlterTable& x) {
   return store_with_hidden(change, t);
 }
 
+CommandResult convert_indexes(Change& change, Table t) {
+  if (auto f = level_needed(change.c, kLevelWithKeyOrder)) return refuse(std::move(f));
+  if (t.ties != Ties::by_hash) return nothing_to_do("the conversion of its indexes has begun already");
+  const auto changes = [&](const OrderedIndex& i) { return id_by_key(t, i) != i.id; };
+  t.ties = std::ranges::any_of(t.ordered, changes) ? Ties::converting : Ties::by_key;
+  const TableId id = t.id;
+  change.definition(std::move(t));
+  return done({id});
+}
+
 }  // namespace
 
 CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
@@ -180,6 +191,7 @@ CommandResult rename_table(Change& change, Table t, const AlterTable& x) {
   if (same_place(t, before)) return nothing_to_do("the table has this name already");
   if (auto f = check_at_level(change.c, t)) return refuse(std::move(f));
   if (auto f = check_name_is_free(change.c, t)) return refuse(std::move(f));
+  if (change.c.feature_level >= kLevelWithRenamedKeys) rename_generated_keys(own_name(before), &t);
   return store_with_hidden(change, t);
 }
 
@@ -197,6 +209,8 @@ CommandResult alter(Change& change, Table t, const AlterTable& x) {
       return rename_column(change, t, x);
     case Alter::rename_table:
       return rename_table(change, t, x);
+    case Alter::convert:
+      return convert_indexes(change, t);
     case Alter::revise:
       if (x.revision <= std::exchange(t.revision, x.revision)) return nothing_to_do("its revision is no lower");
       return store_with_hidden(change, t);
@@ -237,6 +251,11 @@ CommandResult run(Change& change, const IndexesReady& x) {
   for (OrderedIndex& i : t.ordered) {
     if (i.ready || i.created() > x.created) continue;
     i.ready = any = true;
+  }
+  // An entry that completes new indexes may have been proposed before the conversion began.
+  if (!any && t.ties == Ties::converting) {
+    t.ties = Ties::by_key;
+    any = true;
   }
   if (!any) return nothing_to_do("its indexes are ready");
   change.view();  // so that clients look at it

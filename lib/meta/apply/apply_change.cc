@@ -49,7 +49,7 @@ Failure give_final_definition(Change& change, const Table& old, const TableChang
   if (Failure f = t.foreign != without_keys.foreign ? alteration_lock_of_parents(c, t) : Failure{}) return f;
   if (Failure f = resolve_foreign_keys(c, &t)) return f;
   for (std::size_t i = without_keys.ordered.size(); i < t.ordered.size(); i++)
-    t.ordered[i].id = OrderedIndex::make_id(change.index, i);
+    t.ordered[i].id = new_index_id(change, t, i);
   if (t != without_keys) {
     t.rules_view = change.index;
     change.definition(t);

@@ -36,6 +36,7 @@ Table completed(const Change& change, const Table& old) {
   const Table& place = *change.c.table(t.id);
   t.distribution = place.distribution;
   t.created = place.created;
+  t.ties = place.ties;
   t.children = old.children;
   t.rules_view = change.index;
   t.former = t.id == old.id ? old.former : as_former(old, limits::kFormerVersionsKept);
@@ -43,7 +44,7 @@ Table completed(const Change& change, const Table& old) {
   t.since = t.id == old.id ? old.since : change.c.durable_epoch;
   for (std::size_t i = 0; i < t.ordered.size(); i++) {
     OrderedIndex& index = t.ordered[i];
-    index.id = OrderedIndex::make_id(change.index, i);
+    index.id = new_index_id(change, t, i);
     for (const OrderedIndex& built : place.ordered) {
       if (built.name != index.name || built.parts != index.parts) continue;
       index.id = built.id;

@@ -104,6 +104,7 @@ std::string hidden_name(std::string_view owner, TableId id);  // of a table that
 inline std::uint32_t next_revision(const Table& t) {
   return t.revision + (t.revision != 0 && t.revision != UINT32_MAX);
 }
+std::uint64_t new_index_id(const Change& change, const Table& t, std::size_t number);  // for t.ordered[number]
 // check_definition(), with the limits of names and keys that the cluster's feature level has.
 Failure check_at_level(const Catalog& c, const Table& t);
 void erase_table(Change& change, TableId id);  // with its hidden tables

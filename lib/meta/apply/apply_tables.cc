@@ -46,14 +46,22 @@ std::uint64_t tables_max(const Catalog& c) {
   return most == kDefaultOfNdb && !limits_tables(c, *image) ? limits::kTablesMax : most;
 }
 
-// One entry makes a table, its tables of words and its directories. Those of one kind have consecutive ids.
-std::size_t first_index_place(const Table& t) {
-  static_assert(limits::kOrderedIndexesMax + kFullTextIndexesMax + kGlobalIndexesMax <= 1u << OrderedIndex::kPlaceBits);
-  if (is_word_table(t)) return limits::kOrderedIndexesMax + t.id % kFullTextIndexesMax;
-  return is_directory(t) ? limits::kOrderedIndexesMax + kFullTextIndexesMax + t.id % kGlobalIndexesMax : 0;
-}
-
 }  // namespace
+
+// One entry makes a table, its tables of words and its directories. Those of one kind have consecutive ids. Their
+// places lie between those of the table's first indexes and those of its further ones.
+std::uint64_t new_index_id(const Change& change, const Table& t, std::size_t number) {
+  constexpr std::size_t kFirst = limits::kFewOrderedIndexes, kHidden = 32;
+  static_assert(kFullTextIndexesMax + kGlobalIndexesMax <= kHidden);
+  static_assert(limits::kOrderedIndexesMax + kHidden <= 2u << OrderedIndex::kPlaceBits);
+  std::size_t place = number < kFirst ? number : number + kHidden;
+  if (is_word_table(t)) {
+    place += kFirst + t.id % kFullTextIndexesMax;
+  } else if (is_directory(t)) {
+    place += kFirst + kFullTextIndexesMax + t.id % kGlobalIndexesMax;
+  }
+  return OrderedIndex::make_id(change.index, place);
+}
 
 Result<const Table*> user_table(const Catalog& c, const std::string& name) {
   const Table* t = c.table(name);
@@ -98,7 +106,7 @@ Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
   if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
   if (auto f = check_definition(t)) return f;
-  if (stop_word_bytes(t) != 0) return level_needed(c, kLevelWithStopWords);
+  if (has_latest_format(t)) return level_needed(c, kLevelWithManyIndexes);
   if (uses_unicode_14(t)) return level_needed(c, kLevelWithUnicode14);
   if (t.has_global_index()) return level_needed(c, kLevelWithGlobalIndexes);
   return level_needed(c, !t.fulltext.empty() ? kLevelWithFullText : has_long_keys(t) ? kLevelWithLongKeys : 0);
@@ -148,9 +156,11 @@ Result<TableId> add_table(Change& change, Table t, GroupId only) {
   if (!distribution) return distribution.failure();
   t.id = c.next_table;
   t.created = change.index;
+  const bool holds_rows = t.purpose == Purpose::user || t.purpose == Purpose::next_version;
+  t.ties = holds_rows && c.feature_level >= kLevelWithKeyOrder ? Ties::by_key : Ties::by_hash;
   t.distribution = std::move(*distribution);
   for (std::size_t i = 0; i < t.ordered.size(); i++) {  // there are no rows yet: all replicas have these indexes
-    t.ordered[i].id = OrderedIndex::make_id(change.index, first_index_place(t) + i);
+    t.ordered[i].id = new_index_id(change, t, i);
     t.ordered[i].ready = true;
   }
   change.table(std::move(t));

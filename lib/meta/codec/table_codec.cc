@@ -4,6 +4,7 @@
 #include "meta/codec/catalog_codec.h"
 #include "meta/codec/codec.h"
 #include "meta/recent.h"
+#include "meta/ties.h"
 #include "meta/word_table.h"
 
 namespace ndb::meta {
@@ -103,6 +104,16 @@ constexpr std::uint8_t kFormatOfRules = 4;    // constraints, more kinds of hidd
 constexpr std::uint8_t kFormatOfRevisions = 5;
 constexpr std::uint8_t kFormatOfDetails = 6;
 constexpr std::uint8_t kFormatOfFullText = 7;  // also of global indexes, and of foreign keys to ordered ones
+
+// Table::ties shares a number with Table::created, where older clients pass over it.
+constexpr unsigned kTiesShift = 62;
+
+void decode_creation(Reader& r, Table* t) {
+  const std::uint64_t number = r.u64();
+  t->created = number % (std::uint64_t{1} << kTiesShift);
+  t->ties = static_cast<Ties>(number >> kTiesShift);
+  if (t->ties > Ties::by_key) r.fail();
+}
 
 // A flag of a column or of a part of an index shares its byte with this bit, which says that details follow.
 constexpr std::uint8_t kDetailsFollow = 2;
@@ -385,7 +396,7 @@ bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth)
   v.primary_key = decode_numbers(r);
   v.distribution_key = decode_numbers(r);
   decode(r, &v.distribution, before == nullptr ? nullptr : &before->distribution);
-  v.created = r.u64();
+  decode_creation(r, &v);
   if (format >= kFormatOfIndexes) decode_indexes(r, &v);
   if (format >= kFormatOfChanges) decode_changes(r, &v);
   if (format >= kFormatOfRules) decode_rules(r, &v, depth);
@@ -394,6 +405,7 @@ bool decode_table(Reader& r, Table* t, const Table* before, std::uint32_t depth)
   if (format >= kFormatOfFullText) decode_fulltext(r, &v);
   if (!r.bad() && format != format_of(v)) r.fail();  // one form only
   if (r.bad()) return false;
+  settle_index_ids(&v);
   *t = std::move(v);
   return true;
 }
@@ -431,7 +443,7 @@ void encode(Writer& w, const OrderedIndex& i) {
     encode_flags(w, p.descending, p.prefix != 0);
     if (p.prefix != 0) w.u16(p.prefix);
   }
-  w.u64(i.id);
+  w.u64(i.id & ~OrderedIndex::kByKey);
   encode_flags(w, i.ready, i.global);
   if (i.global) w.u32(i.directory);
 }
@@ -446,6 +458,7 @@ void decode(Reader& r, OrderedIndex* i) {
     if (p.prefix == 0) r.fail();
   }
   i->id = r.u64();
+  if (i->ends_with_key()) r.fail();  // one form only
   i->global = decode_flags(r, &i->ready);
   i->directory = i->global ? r.u32() : 0;
 }
@@ -462,7 +475,7 @@ void encode(Writer& w, const Table& t, const Table* before) {
   encode(w, t.primary_key);
   encode(w, t.distribution_key);
   encode(w, t.distribution, before == nullptr ? nullptr : &before->distribution);
-  w.u64(t.created);
+  w.u64(t.created | static_cast<std::uint64_t>(t.ties) << kTiesShift);
   if (format == codec::kFormat) return;
   codec::count(w, t.unique.size());
   for (const UniqueIndex& i : t.unique) {

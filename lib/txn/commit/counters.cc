@@ -15,6 +15,10 @@ std::uint64_t Counters::Counter::headroom(const wire::CounterChange& change) con
   return std::min(std::clamp(taken, kLeast, kMost) * change.step + skipped / kShareOfSkipped, rest / kShareOfRest);
 }
 
+std::uint64_t Counters::Counter::next_under(const store::CounterRow& row) const {
+  return std::max({next, row.holder == holder ? row.from : row.ceiling, std::uint64_t{1}});
+}
+
 void Counters::on_call(const wire::Message& m, env::LinkId link) {
   const Clients::Client* client = clients_.find(link);
   if (client == nullptr) return;
@@ -47,6 +51,15 @@ void Counters::on_call(const wire::Message& m, env::LinkId link) {
   reply(link, request, Error::ok, result, waits ? c.epoch : 0);
 }
 
+std::uint64_t Counters::peek(const Replica& side) const {
+  const store::RowRef ref = side.rows.find_committed(key_, side.table.shape.hash(key_));
+  if (ref == 0) return 0;
+  if (side.rows.row(ref)->remnant()) return wire::FragmentSize::kUnknown;
+  const auto row = store::CounterRow::of(side.table.shape, side.rows.row(ref)->view());
+  const auto known = counters_.find(side.ref.table);
+  return known == counters_.end() ? row.ceiling : known->second.next_under(row);
+}
+
 Error Counters::find_primary(const Clients::Client& client, TableId table, env::Right right,
                              const Replica** primary) const {
   const meta::Catalog& catalog = *context_.catalog;
@@ -77,7 +90,7 @@ Counters::Counter& Counters::follow(TableId table, const store::CounterRow& row)
     c.holder = block_hash(name.view()) | 1u;
   }
   if (row.holder != c.holder) c.taken = c.skipped = 0;
-  c.next = std::max({c.next, row.holder == c.holder ? row.from : row.ceiling, std::uint64_t{1}});
+  c.next = c.next_under(row);
   if (c.epoch <= catalog.durable_epoch) c.durable_ceiling = c.ceiling;
   if (row.ceiling != c.ceiling) {
     c.ceiling = row.ceiling;

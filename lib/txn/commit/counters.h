@@ -23,6 +23,7 @@ class Counters {
   // the row, and then stores given numbers below the ceiling without a word. Its request therefore ends the grant.
   void watch(Bytes operations);
   void view_changed();
+  std::uint64_t peek(const Replica& side) const;  // as wire::FragmentSize::next_number
 
  private:
   struct Counter {
@@ -31,6 +32,7 @@ class Counters {
     std::uint64_t ceiling = 0, durable_ceiling = 0;
     Epoch epoch = 0;     // `ceiling` is durable with it
     bool asked = false;  // a caller is raising `ceiling`
+    std::uint64_t next_under(const store::CounterRow& row) const;
     std::uint64_t headroom(const wire::CounterChange& change) const;
   };
   Error find_primary(const Clients::Client& client, TableId table, env::Right right, const Replica** primary) const;

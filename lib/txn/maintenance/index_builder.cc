@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "base/work.h"
+#include "meta/ties.h"
 
 namespace ndb::txn {
 
@@ -14,14 +15,60 @@ constexpr Time kClientsRemembered = 100 * kMillisecond;  // their requests are o
 constexpr Time kPauseForColumns = 10 * kMillisecond;
 constexpr Time kPauseWithoutMemory = kSecond;
 constexpr Time kTellNoMemory = 60 * kSecond;
+constexpr Time kHashOrderAfterUse = 3600 * kSecond;
+constexpr Time kHashOrderAfterConversion = 10 * kSecond;  // until all clients know of it
+constexpr Time kExpiryPeriod = kSecond;
 }  // namespace
+
+std::vector<std::uint64_t> IndexBuilder::orders_of(const meta::Table& table, const meta::OrderedIndex& index) {
+  const std::uint64_t by_hash = index.id & ~meta::OrderedIndex::kByKey, by_key = id_by_key(table, index);
+  if (table.ties == meta::Ties::by_hash || by_hash == by_key) return {by_hash};
+  if (table.ties == meta::Ties::converting) {
+    hash_orders_.try_emplace({table.id, by_hash}, context_.now + kHashOrderAfterConversion);
+    next_expiry_ = std::min(next_expiry_, context_.now + kExpiryPeriod);
+  }
+  if (!hash_orders_.contains({table.id, by_hash})) return {by_key};
+  return {by_key, by_hash};
+}
+
+const store::Tree* IndexBuilder::use(Replica& r, std::uint64_t id) {
+  const meta::OrderedIndex* index = r.table.table->ordered_index(id);
+  if (index != nullptr && index->ends_with_key() && index->id != id) {
+    const auto [kept, is_new] = hash_orders_.try_emplace({r.ref.table, id}, 0);
+    // Right after a conversion, any client may still ask for it. Only one that goes on asking keeps it for long.
+    const Time left = kept->second - context_.now;
+    const bool is_just_converted = left > kHashOrderAfterConversion / 2 && left <= kHashOrderAfterConversion;
+    if (!is_just_converted) kept->second = context_.now + kHashOrderAfterUse;
+    next_expiry_ = std::min(next_expiry_, context_.now + kExpiryPeriod);
+    if (is_new) table_changed(r.table);
+  }
+  return r.rows.ordered().find(id);
+}
+
+void IndexBuilder::expire_hash_orders() {
+  for (auto kept = hash_orders_.begin(); kept != hash_orders_.end();) {
+    work::add(1);
+    TableState* t = replicas_.table(kept->first.first);
+    if (t != nullptr && t->table->ties == meta::Ties::converting)
+      kept->second = context_.now + kHashOrderAfterConversion;
+    if (t != nullptr && context_.now < kept->second) {
+      ++kept;
+      continue;
+    }
+    kept = hash_orders_.erase(kept);
+    if (t != nullptr) table_changed(*t);
+  }
+  next_expiry_ = hash_orders_.empty() ? kNever : context_.now + kExpiryPeriod;
+}
 
 void IndexBuilder::table_changed(TableState& t) {
   store::OrderedIndexes::Orders orders;
-  for (const meta::OrderedIndex& index : t.table->ordered) {
-    const auto known =
-        std::find_if(t.orders.begin(), t.orders.end(), [&](const auto& o) { return o->id() == index.id; });
-    orders.push_back(known != t.orders.end() ? *known : std::make_shared<store::SortOrder>(index, t.shape));
+  for (meta::OrderedIndex index : t.table->ordered) {
+    for (const std::uint64_t id : orders_of(*t.table, index)) {
+      index.id = id;
+      const auto known = std::ranges::find(t.orders, id, &store::SortOrder::id);
+      orders.push_back(known != t.orders.end() ? *known : std::make_shared<store::SortOrder>(index, t.shape));
+    }
   }
   if (orders == t.orders) return;
   t.orders = std::move(orders);
@@ -48,6 +95,7 @@ void IndexBuilder::list_unfinished() {
 }
 
 void IndexBuilder::step() {
+  if (context_.now >= next_expiry_) expire_hash_orders();
   if (context_.now < next_piece_) return;
   next_piece_ = kNever;
   if (building_.empty()) return;

@@ -14,6 +14,7 @@ struct FragmentCounters {
   bool is_active = false;  // in the present period
   wire::ReplicaCounters totals;
   wire::Traffic reported;
+  Time written_at = 0;  // the end of the last period with writes
 
   // The majority vote of Boyer and Moore among the sampled keys of the period.
   struct Vote {

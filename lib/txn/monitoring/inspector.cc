@@ -35,6 +35,9 @@ Error Inspector::answer(const Clients::Client& client, const wire::InspectionCal
     case wire::Inspection::counters:
       list_counters({call.table, static_cast<FragmentId>(call.argument)}, w);
       return Error::ok;
+    case wire::Inspection::sizes:
+      list_sizes(client, {call.table, static_cast<FragmentId>(call.argument)}, w);
+      return Error::ok;
     case wire::Inspection::locks:
     case wire::Inspection::all_locks:
       list_locks(client, call, w);
@@ -100,6 +103,35 @@ void Inspector::list_counters(FragmentRef from, Writer& w) const {
     w.put(counters);
   }
   w.patch<std::uint8_t>(0, 1);
+}
+
+void Inspector::list_sizes(const Clients::Client& client, FragmentRef from, Writer& w) const {
+  w.u8(0);
+  for (std::size_t left = wire::kSizesListedMax; left > 0; left--) {
+    const Replica* r = replicas_.next(&from);
+    if (r == nullptr) return;
+    work::add(1);
+    if (r->is_primary()) {
+      w.put(size_of(client, *r));
+    } else if (left == 1) {  // the next call goes on behind it
+      w.put(wire::FragmentSize{r->ref.table, r->ref.fragment});
+    }
+  }
+  w.patch<std::uint8_t>(0, 1);
+}
+
+wire::FragmentSize Inspector::size_of(const Clients::Client& client, const Replica& r) const {
+  const std::uint64_t ordered = r.rows.ordered().bytes();
+  wire::FragmentSize size{r.ref.table, r.ref.fragment, r.rows.rows(), r.rows.bytes() - ordered + r.rows.disk_bytes(),
+                          ordered};
+  if (r.table.table->purpose == meta::Purpose::side) {
+    const bool may_read = clients_.allows(client, env::Right::read, r.ref.table);
+    size.next_number = may_read ? numbers_.peek(r) : wire::FragmentSize::kUnknown;
+  }
+  if (const std::uint64_t writes = r.counters.exact().writes(); writes != 0)
+    size.written_s =
+        context_.out->unix_ms(writes == r.counters.reported.writes ? r.counters.written_at : context_.now) / 1000;
+  return size;
 }
 
 void Inspector::list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const {

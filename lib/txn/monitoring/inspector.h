@@ -1,6 +1,7 @@
 // Answers wire::kInspect: this worker's figures, memory and row locks, and requests to compact.
 #pragma once
 #include "txn/commit/clients.h"
+#include "txn/commit/counters.h"
 #include "txn/maintenance/compactor.h"
 #include "txn/context.h"
 #include "txn/locks/lock_table.h"
@@ -13,14 +14,15 @@ namespace ndb::txn {
 class Inspector {
  public:
   Inspector(Context& context, const wire::Process& process, const Replicas& replicas, const Clients& clients,
-            const LockTable& locks, const Persistence& persistence, Compactor& compactor)
+            const LockTable& locks, const Persistence& persistence, Compactor& compactor, const Counters& numbers)
       : context_(context),
         process_(process),
         replicas_(replicas),
         clients_(clients),
         locks_(locks),
         persistence_(persistence),
-        compactor_(compactor) {}
+        compactor_(compactor),
+        numbers_(numbers) {}
 
   void on_call(const wire::Message& m, env::LinkId link);
   void on_time() { started_ = std::min(started_, context_.now); }
@@ -30,6 +32,8 @@ class Inspector {
   wire::WorkerFigures figures() const;
   void list_memory(FragmentRef from, Writer& w) const;
   void list_counters(FragmentRef from, Writer& w) const;
+  void list_sizes(const Clients::Client& client, FragmentRef from, Writer& w) const;
+  wire::FragmentSize size_of(const Clients::Client& client, const Replica& r) const;
   void list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const;
 
   Context& context_;
@@ -39,6 +43,7 @@ class Inspector {
   const LockTable& locks_;
   const Persistence& persistence_;
   Compactor& compactor_;
+  const Counters& numbers_;
   Time started_ = kNever;
 };
 

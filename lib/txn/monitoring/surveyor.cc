@@ -28,7 +28,7 @@ void Surveyor::on_time() {
   period_began_ = std::min(period_began_, context_.now);
   if (context_.now / limits::kStatisticsEvery == period_began_ / limits::kStatisticsEvery) return;
   const std::size_t most = std::clamp<std::size_t>(kFragmentsReported / (context_.members().size() + 1), 16, 256);
-  if (!context_.traffic.end_period(replicas_, most, &report_)) return context_.continue_soon();
+  if (!context_.traffic.end_period(replicas_, context_.now, most, &report_)) return context_.continue_soon();
   report_.meters = meters();
   report_.period_ms = ms_since(std::exchange(period_began_, context_.now));
   report_message_.clear();

@@ -110,7 +110,7 @@ std::vector<wire::IndexLookups> TrafficMeter::lookups() const {
   return all;
 }
 
-bool TrafficMeter::end_period(const Replicas& replicas, std::size_t most, wire::LoadReport* report) {
+bool TrafficMeter::end_period(const Replicas& replicas, Time now, std::size_t most, wire::LoadReport* report) {
   std::vector<wire::FragmentTraffic>& busiest = report->fragments;
   const auto is_busier = [](const auto& a, const auto& b) { return a.traffic.load() > b.traffic.load(); };
   if (ending_.empty()) ending_.swap(active_);
@@ -119,6 +119,7 @@ bool TrafficMeter::end_period(const Replicas& replicas, std::size_t most, wire::
     if (r == nullptr || !r->counters.is_active) continue;
     work::add(2);
     busiest.push_back(take_period(*r));
+    if (busiest.back().traffic.writes != 0) r->counters.written_at = now;
     std::push_heap(busiest.begin(), busiest.end(), is_busier);
     if (busiest.size() <= most) continue;
     std::pop_heap(busiest.begin(), busiest.end(), is_busier);

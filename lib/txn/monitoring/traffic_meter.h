@@ -30,7 +30,7 @@ class TrafficMeter {
   void count_lookups(const Replica& r, const store::SortOrder& order, Bytes first, Bytes last, std::uint64_t ranges);
 
   // Adds to a report of at most so many fragments. False: call it again in a later step.
-  bool end_period(const Replicas& replicas, std::size_t most, wire::LoadReport* report);
+  bool end_period(const Replicas& replicas, Time now, std::size_t most, wire::LoadReport* report);
   std::vector<wire::IndexLookups> lookups() const;
 
  private:

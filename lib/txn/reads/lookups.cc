@@ -51,7 +51,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   const Wanted wanted{{q.table, q.fragment}, q.view, q.index, (q.flags & wire::kLookupInSnapshot) != 0};
   if (const Error e = admit(wanted, link, &request, &source); e != Error::ok) return e;
   Replica& r = *source.replica;
-  const store::Tree* tree = r.rows.ordered().find(q.index);
+  const store::Tree* tree = index_builder_.use(r, q.index);
   if (tree == nullptr) return Error::not_ready;  // a range finds out why
   std::optional<store::Projection> projection;
   Bytes bits;

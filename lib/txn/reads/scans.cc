@@ -11,6 +11,7 @@
 #include "wire/columns.h"
 #include "txn/locks/table_gate.h"
 #include "wire/scan_number.h"
+#include "wire/skip_locked.h"
 
 namespace ndb::txn {
 
@@ -27,6 +28,21 @@ template <class Request>
 DeferredReads::Origin origin_of(const Request& q, env::LinkId link) {
   const bool named = keeps_cursor(q.cursor_use) || ends_cursor(q.cursor_use);
   return {link, 0, named ? 1u << 31 | std::uint32_t{wire::scan_number_of(q)} << 16 | q.fragment : 0};
+}
+
+// It may miss a lock; the transaction then meets that when it asks for the row.
+bool is_locked_against(const wire::SkipLocked& asker, const Participant& participant, const Replica& r, Bytes image) {
+  work::add(2);
+  store::KeyBuffer buffer;
+  const Bytes key = r.table.shape.key_of(image, buffer);
+  const store::RowRef row = r.rows.find(key, r.table.shape.hash(key));
+  const std::uint32_t lock = row == 0 ? 0 : r.rows.row(row)->lock;
+  if (lock == 0) return false;
+  const LockTable& locks = participant.locks();
+  const std::uint32_t holder = asker.exclusive != 0 ? locks.first_holder(lock, 0).first : locks.owner(lock);
+  if (holder == 0) return false;
+  const Branch& branch = participant.branches()[holder];
+  return !branch.moves_rows() && branch.txn != asker.txn;
 }
 }  // namespace
 
@@ -313,20 +329,25 @@ struct Scans::Range {
   Selection selection;
   store::SortPlace first, last;
   bool descending = false;
+  std::optional<wire::SkipLocked> skips;
 };
 
 Error Scans::find_range(const RangeRequest& q, Bytes rest, Range* range) {
   if (std::max(q.first_bytes, q.last_bytes) > limits::kSortKeyBytesMax) return Error::bad_message;
-  const Replica& r = *range->source.replica;
+  Replica& r = *range->source.replica;
+  if ((q.flags & wire::kSkipsLocked) != 0) {
+    if (rest.size() < sizeof(wire::SkipLocked)) return Error::bad_message;
+    rest.remove_suffix(sizeof(wire::SkipLocked));
+    range->skips = load<wire::SkipLocked>(rest.end());
+  }
   const std::size_t places = std::size_t{q.first_bytes} + q.last_bytes;
   if (const Error e = range->selection.parse(q, places, r.table.shape, &rest); e != Error::ok) return e;
-  range->tree = r.rows.ordered().find(q.index);
+  range->tree = index_builder_.use(r, q.index);
   if (range->tree == nullptr) {
     // Its client may be ahead, or behind; else it is built as soon as possible.
     const meta::OrderedIndex* index = r.table.table->ordered_index(q.index);
     if (index == nullptr)
-      return q.index >> meta::OrderedIndex::kPlaceBits > context_.catalog->version ? Error::not_ready
-                                                                                   : Error::no_such_index;
+      return meta::OrderedIndex::created(q.index) > context_.catalog->version ? Error::not_ready : Error::no_such_index;
     index_builder_.wanted(r.ref);
     return Error::not_ready;
   }
@@ -390,6 +411,10 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
     if (!cursor->next(*range.tree, rows, part_)) break;
     stalled_ = false;
     h->scanned += static_cast<std::uint32_t>(part_.found.size());
+    if (range.skips) {
+      std::erase_if(part_.found,
+                    [&](const auto& row) { return is_locked_against(*range.skips, participant_, r, row.image); });
+    }
     h->rows += selection.take(range.source, part_.found, rows_);
   } while (!cursor->at_end() && h->rows < rows_max && !selection.is_full(rows_.size()) && !context_.step_full());
   if (stalled_) {

@@ -96,7 +96,32 @@ TEST_CASE("what cannot be an ordered index") {
   CHECK(s.refused(Error::bad_definition, long_values) ==
         "index \"i\": its columns could take 3100 bytes, more than 3072");
   for (int i = 0; i < 32; i++) s.ok(add_index("i" + std::to_string(i), {{0, false}}));
-  CHECK(s.refused(Error::bad_definition, add_index("j", {{0, false}})) == "a table takes at most 32 ordered indexes");
+  s.refused(Error::illegal_change, add_index("j", {{0, false}}));
+  s.ok(RaiseLevel{kLevelWithManyIndexes});
+  for (int i = 32; i < 96; i++) s.ok(add_index("i" + std::to_string(i), {{0, false}}));
+  CHECK(s.refused(Error::bad_definition, add_index("j", {{0, false}})) == "a table takes at most 96 ordered indexes");
+  s.ok(alter(Alter::truncate));  // one entry makes them all anew
+  std::set<std::uint64_t> ids;
+  for (const OrderedIndex& i : s.c.table("t")->ordered) {
+    CHECK(i.created() == s.c.version);
+    CHECK(ids.insert(i.id).second);
+  }
+}
+
+TEST_CASE("a converted index ends with the key, and is still found by its old id") {
+  Story s = with_table();
+  s.ok(add_index("by_v", {{1}}));
+  const IndexesReady ready{s.c.table("t")->id, s.c.version};
+  const std::uint64_t id = s.c.table("t")->ordered[0].id;
+  s.refused(Error::illegal_change, alter(Alter::convert));
+  s.ok(RaiseLevel{kLevelWithKeyOrder});
+  s.ok(alter(Alter::convert));
+  s.ok(ready);  // of the index itself
+  CHECK(s.c.table("t")->ordered[0].id == id);
+  CHECK(s.c.tables.with_new_indexes().contains(ready.table));
+  s.ok(ready);
+  CHECK(s.c.tables.with_new_indexes().empty());
+  CHECK(s.c.table("t")->ordered_index(id)->ends_with_key());
 }
 
 TEST_CASE("an index of a new table is ready at once, and a program that knows none cannot read the table") {

@@ -122,7 +122,7 @@ TEST_CASE("what cannot be a unique index") {
   CHECK(refused(t) == "unique index \"email\": the name of its table is longer than 128 bytes");
   t = good;
   t.unique.resize(limits::kUniqueIndexesMax + 1);
-  CHECK(refused(t) == "a table takes at most 16 unique indexes");
+  CHECK(refused(t) == "a table takes at most 64 unique indexes");
 }
 
 TEST_CASE("a table with unique indexes has a format of its own, one without has the old one") {

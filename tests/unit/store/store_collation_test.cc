@@ -120,6 +120,11 @@ TEST_CASE("collations know case, accents, expansions and trailing blanks") {
       {Collation::utf8mb3_uca1400_ai_ci, "เก", "ข", -1},
       {Collation::utf8mb4_uca1400_nopad_ai_ci, "a", "A ", -1},
       {Collation::utf8mb4_uca1400_nopad_ai_ci, "a", "a\t", -1},
+      {Collation::utf8mb4_uca1400_as_cs, "A", "á", -1},
+      {Collation::utf8mb4_uca1400_as_cs, "a\u0301 ", "á", 0},
+      {Collation::utf8mb4_uca1400_as_cs, "Áa", "ab", -1},
+      {Collation::utf8mb4_uca1400_as_ci, "Á", "á", 0},
+      {Collation::utf8mb4_nopad_bin, "a", Bytes("a\0", 2), -1},
       {Collation::utf8mb4_bin, "a", "a  ", 0},
       {Collation::utf8mb4_bin, "a\t", "a", -1},
       {Collation::utf8mb4_bin, "B", "a", -1},
@@ -160,7 +165,8 @@ TEST_CASE("the hashes of collated keys are frozen") {
         "01848ca675d7eb08 3109041c1281055c 459af0aebc05e234 e83d92ea885de04b 0775f3c659b8191a "
         "6a02166e5a3f8d76 ce411482c6723e08 feb43c53b7dd8aba 2701b8fa19790e3e b96f6198e50ac546 "
         "48f0a66ebe9eb202 a330eb045b2d87ef 71d4459ee683d348 d99e6dc0838ce10a 4cf9cb4f038e5b63 "
-        "76bc84832b5f4d1c d50f3dd96cfeb234 ");
+        "76bc84832b5f4d1c d50f3dd96cfeb234 f5709a1ebb0d49b9 46f251ed38b4ee7e b7970f090041f9b8 "
+        "797aac8ad2f77ac9 6930e20f4bb37fdb ");
 }
 
 TEST_CASE("a column takes so many characters of its character set") {
@@ -188,6 +194,7 @@ TEST_CASE("a column takes so many characters of its character set") {
 
 TEST_CASE("the longest keys fit their buffers") {
   const std::tuple<Collation, std::uint32_t, Bytes> cases[] = {{Collation::utf8mb3_unicode_520_ci, 1024, "\ufdfa"},
+                                                               {Collation::utf8mb4_uca1400_as_cs, 768, "\ufdfa"},
                                                                {Collation::latin1_bin, 3072, "€"},
                                                                {Collation::utf8mb4_bin, 768, "😀"},
                                                                {Collation::none, 3072, Bytes("\0", 1)}};
@@ -278,6 +285,7 @@ TEST_CASE("hash, equality, order and LIKE are those of MariaDB", "[.mariadb]") {
     REQUIRE((store::bytes_from_hex(first, &a) && store::bytes_from_hex(second, &b)));
     REQUIRE(t.takes(a) == Error::ok);
     CHECK(disagreement(t, a, b, order) == "");
+    if (name.ends_with("_as_ci")) continue;  // MariaDB's LIKE tells some equal characters apart, and is not pushed down
     CHECK(t.passes(a, store::FilterWriter().like_prefix(0, b)) == (like != 0));
   }
   CHECK(answers.eof());

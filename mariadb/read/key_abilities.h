@@ -1,0 +1,14 @@
+// What the optimiser may expect of each index of an open table.
+//
+// MariaDB derives that from the definition alone, and appends the primary key to every plain index. Only the catalog
+// knows whether an index ends with the key (meta/ties.h), and which parts are digests.
+#pragma once
+#include "server.h"
+
+#include "binding.h"
+
+namespace ndb::mariadb {
+
+void tell_key_abilities(const Binding& binding);  // changes its TABLE, but not the share
+
+}  // namespace ndb::mariadb
