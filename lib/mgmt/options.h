@@ -99,6 +99,7 @@ struct ServerOptions {
     alone = gives_way = false;
     insists = !r.had_served;
   }
+  std::uint8_t first_level = 0;  // of a new cluster, for simulated upgrades; 0 = the newest
 };
 
 inline constexpr int kExitRestart = 2;  // exit status of the machine: this server was told to restart itself

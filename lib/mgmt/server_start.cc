@@ -219,7 +219,8 @@ void Server::propose_file() {
   meta::ChangeConfig change;
   change.expect_generation = now_is->generation;
   change.cluster_id = now_is->generation == 0 ? (prng_.next() | 1) : 0;
-  if (now_is->generation == 0) change.feature_level = meta::kNewestLevel;
+  if (now_is->generation == 0)
+    change.feature_level = options_.first_level != 0 ? options_.first_level : meta::kNewestLevel;
   std::string name = now_is->name;
   if (now_is->generation == 0 && options_.default_logic) name = config::default_cluster_name(now_s());
   auto image = std::make_shared<meta::StoredConfig>(config::to_image(*file_, options_.config_text, name));

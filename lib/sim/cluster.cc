@@ -91,6 +91,7 @@ void Cluster::add_management(std::uint32_t i) {
     o.config_text = config_text();
     o.config_source = "config.ini";
     o.who = "sim@sim";
+    o.first_level = settings_.first_level;
     o.snapshot_entries = settings_.snapshot_entries;
     o.gives_way = processes_[p].forgotten != 0;
     o.initial = o.gives_way;

@@ -51,6 +51,7 @@ struct ClusterSettings {
   std::uint32_t client_interval_ms = 0;  // HeartbeatIntervalDbApi; 0 = the default
   const char* parameters = "";           // further lines of [ndbd default]
   std::vector<std::uint32_t> zones{};    // LocationDomainId by process: the management servers, then the data nodes
+  std::uint8_t first_level = 0;          // the feature level; 0 = the newest
   std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
   bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
   static ClusterSettings draw(Prng& prng);

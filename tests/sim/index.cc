@@ -275,7 +275,9 @@ void check_ranges(ClusterRun& run, const Rows& rows) {
 }  // namespace
 
 Verdict run_index(std::uint64_t seed) {
-  ClusterRun run(seed, growing_cluster(seed));
+  sim::ClusterSettings settings = growing_cluster(seed);
+  if (seed % 3 == 0) settings.first_level = meta::kLevelWithKeyOrder - 1;  // it is upgraded and converted under faults
+  ClusterRun run(seed, settings);
   Rows rows(run);
   rows.detours = true;
   Management management(run, Management::Kind::index);
@@ -283,6 +285,7 @@ Verdict run_index(std::uint64_t seed) {
   std::vector<std::unique_ptr<Keeper>> keepers;
   SlowReader reader(rows, seed);
   const auto all_ready = [&run] {
+    if (run.cluster.newest()->table("t")->ties == meta::Ties::converting) return false;
     const std::vector<meta::OrderedIndex>& indexes = run.cluster.newest()->table("t")->ordered;
     return std::all_of(indexes.begin(), indexes.end(), [](const meta::OrderedIndex& i) { return i.ready; });
   };

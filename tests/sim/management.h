@@ -99,7 +99,11 @@ class Management {
     };
     const std::string index = "i" + std::to_string(prng_.below(4));
     const auto c = run_.cluster.newest();
-    if (const meta::Table* now = c->table(table()); now != nullptr && !now->ordered.empty() && prng_.chance(0.4)) {
+    const meta::Table* now = c->table(table());
+    const bool has_index = now != nullptr && !now->ordered.empty();
+    if (c->feature_level < meta::kNewestLevel) return order("ndb upgrade", {});
+    if (has_index && now->ties == meta::Ties::by_hash) return alter("\"convert indexes\"");
+    if (has_index && prng_.chance(0.4)) {
       meta::Table t = *now;
       t.ordered[prng_.below(t.ordered.size())].global ^= true;
       return order("ndb redefine table", {{"based_on", hex(fingerprint(*now))}}, definition_json(t));

@@ -34,10 +34,11 @@ Failure check_key(const Catalog& c, const Table& t, const ForeignKey& key, const
   for (std::size_t i = 0; i < key.columns.size(); i++) {
     const Column &own = t.columns[key.columns[i]],
                  &other = parent.columns[static_cast<std::size_t>(parent.column(key.parent_columns[i]))];
-    if (!comparable(c, own, other))
-      return bad_key(t, key,
-                     fmt::format("columns \"{}\" and \"{}\" have different {}", own.name, other.name,
-                                 own.type == other.type && own.collation != other.collation ? "collations" : "types"));
+    if (comparable(c, own, other)) continue;
+    std::string what = own.type == other.type && own.collation != other.collation ? "collations" : "types";
+    if (is_sensitive(own.collation) && other.collation != Collation::none)  // the parent may have a substitute for it
+      what = fmt::format("collations; give \"{}\" COLLATE {}", own.name, name_of(other.collation));
+    return bad_key(t, key, fmt::format("columns \"{}\" and \"{}\" have different {}", own.name, other.name, what));
   }
   return {};
 }
