@@ -167,6 +167,7 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   p.state = Peer::State::up;
   p.lost = false;
   p.view = hello.view;
+  p.incarnation = std::max(p.incarnation, hello.incarnation);  // the catalog may not know of its restart yet
   p.feature_level = hello.feature_level();
   if (p.worker_link == 0) {
     const wire::ClientName& name = context_.options.name;
@@ -224,6 +225,7 @@ void Links::catalog_changed(Time now, env::Outbox& out) {
   auto leave_if_gone = [&](Peer& p) {
     p.lost = false;
     const meta::Node* n = context_.catalog->node(p.node);
+    if (n != nullptr && p.link != 0 && n->incarnation < p.incarnation) return;
     const bool gone = n == nullptr || n->state == meta::NodeState::down || n->port != p.port || n->address != p.host ||
                       n->incarnation != p.incarnation;
     if (!gone) return;
