@@ -21,6 +21,8 @@ bool changes_definitions(const meta::CommandBody& command, const meta::Catalog& 
 // The statements that wait for a client's table lock hold their metadata locks, so that client cannot wait for them.
 std::shared_ptr<const GuestClaim> GuestClaims::lock_for(const meta::Command& command, const meta::Catalog& catalog) {
   if (command.lock != 0 || catalog.outcome_of(command.request) != nullptr) return nullptr;
+  const auto* alter = std::get_if<meta::AlterTable>(&command.body);
+  if (alter != nullptr && alter->change == meta::AlterTable::Change::convert) return nullptr;  // both orders serve
   servers::Claim claim{.resources = {servers::Resource::right_to_change()}};
   if (std::holds_alternative<meta::CreateTable>(command.body)) return add(std::move(claim), catalog);
   for (const std::string& name : meta::rules::tables_changed_by(catalog, command.body)) {

@@ -21,6 +21,13 @@ bool take_indexed_text(Bytes* key, std::string* text) {
   return false;
 }
 
+// The key of a prefix has only the first level, which is all that the insensitive collation has.
+const Collator& reader_of_keys(const Collator& collator, std::size_t prefix) {
+  using enum meta::Collation;
+  if (prefix == 0 || !collator.has_levels()) return collator;
+  return Collator::of(collator.pads() ? utf8mb4_uca1400_ai_ci : utf8mb4_uca1400_nopad_ai_ci);
+}
+
 Bytes common_beginning(Bytes a, Bytes b) {
   return a.substr(0, static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin()));
 }
@@ -45,7 +52,7 @@ bool SortOrder::take(const Part& p, Bytes* place, std::string* identity) const {
     else
       identity->resize(column.bytes, ' ');
   } else if (!null) {
-    const std::size_t bytes = p.form == Form::collated ? p.collator->key_bytes(rest)
+    const std::size_t bytes = p.form == Form::collated ? reader_of_keys(*p.collator, p.prefix).key_bytes(rest)
                               : p.prefix != 0          ? std::min(p.prefix, column.bytes)
                                                        : column.bytes;
     if (bytes > rest.size()) return false;

@@ -434,7 +434,9 @@ Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t)
       if (!cluster_can_compare(**f, t.columns[static_cast<std::size_t>(t.column(view_of((*f)->field_name)))]))
         return unsupported(fmt::format("the collation {} in a foreign key", (*f)->charset()->coll_name.str));
       if (changes_it && feeds_indexed_virtual_column(**f))
-        return unsupported("foreign keys that change a column from which an indexed virtual column is computed");
+        return unsupported(
+            "foreign keys that change a column from which an indexed virtual column is computed, or in a long unique "
+            "key");
     }
   }
   return {};

@@ -31,6 +31,7 @@ const char* special_in(const Field& field) {
 
 std::string knowledge_in(const TABLE& form) {
   for (Field** f = form.field; *f != nullptr; f++) {
+    if (((*f)->flags & LONG_UNIQUE_HASH_FIELD) != 0) return "its long unique key";
     if (const char* what = special_in(**f)) return fmt::format("the {} of column \"{}\"", what, (*f)->field_name.str);
   }
   for (uint k = 0; k < form.s->keys; k++) {

@@ -31,6 +31,26 @@ bool append_part(const Binding& binding, uint key, uint part, Bytes* tuple, std:
   return binding.key(key).order->append(part, value, place) == Error::ok;
 }
 
+// MariaDB pads a CHAR in an index with blanks, and the cluster does not. Under NO PAD, they therefore disagree about
+// the characters below the blank, with which MariaDB also fills the lower bound of a LIKE. Returns a place that is
+// wide enough for both orders, if the part is of that kind.
+std::optional<std::string> unpadded_place(const Binding& binding, uint key, uint part, Bytes tuple, bool is_last) {
+  const KEY_PART_INFO& info = binding.form().key_info[key].key_part[part];
+  if (tuple.empty() || (info.field->charset()->state & MY_CS_NOPAD) == 0) return std::nullopt;
+  if (form_of(*info.field) != Form::padded || binding.digest(key, part) != nullptr) return std::nullopt;
+  const auto* at = reinterpret_cast<const uchar*>(tuple.data());
+  if (info.null_bit != 0 && *at++ != 0) return std::nullopt;
+  store::Value value;
+  std::string scratch, place;
+  if (!binding.read_key(key, part, at, &value, &scratch)) return std::nullopt;
+  std::string text(value.bytes);
+  while (!text.empty() && static_cast<uchar>(text.back()) <= ' ') text.pop_back();
+  const store::SortOrder& order = *binding.key(key).order;
+  if (is_last != order.descending(part)) text += '!';
+  if (order.append(part, store::Value::of_bytes(text), &place) != Error::ok) return std::nullopt;
+  return place;
+}
+
 // A prefix has only the first level of such a collation, so the index does not tell 'a' from 'A'.
 bool is_coarse(const Binding& binding, uint key, uint part) {
   const store::SortOrder& order = *binding.key(key).order;
@@ -67,6 +87,7 @@ bool set_places(const Binding& binding, uint key, const KeyRange& range, client:
   places->behind_last = range.last.key.empty() || range.last.behind;
   bool equal = true, is_exact = true;
   for (uint part = 0; !ends[0].rest.empty() || !ends[1].rest.empty(); part++) {
+    std::optional<std::string> wider[2];
     std::string more[2];
     bool given[2], valid[2], ordered[2] = {false, false};
     for (int i = 0; i < 2; i++) {
@@ -74,13 +95,15 @@ bool set_places(const Binding& binding, uint key, const KeyRange& range, client:
       if (const KEY_PART_INFO& info = binding.form().key_info[key].key_part[part];
           begins_with_zero_timestamp(info, ends[i].rest))
         binding.key(key).order->append(part, outer_zero_timestamp(info, ends[i].outer), ends[i].place);
+      wider[i] = unpadded_place(binding, key, part, ends[i].rest, ends[i].outer);
       valid[i] = given[i] && append_part(binding, key, part, &ends[i].rest, &more[i], &ordered[i]);
     }
     equal = equal && valid[0] && valid[1] && more[0] == more[1];
     for (int i = 0; i < 2; i++) {
-      if (valid[i] && (equal || ordered[i])) {
+      if (valid[i] && (equal || (ordered[i] && !wider[i]))) {
         *ends[i].place += more[i];
       } else if (given[i]) {
+        *ends[i].place += wider[i].value_or("");
         ends[i].rest = {};
         *ends[i].behind = ends[i].outer;
         is_exact = false;

@@ -88,6 +88,7 @@ walks_all() {
   gives 1 "$children AND id > 5 ORDER BY id LIMIT 3" '7;10;13'
   open_session 1
   say 'START TRANSACTION WITH CONSISTENT SNAPSHOT'
+  say 'SELECT count(*) FROM post' # its metadata lock does not hold the conversion up
   on 2 'UPDATE post SET topic = 2 WHERE id = 4'
   ndb-mgm convert-indexes
   [ "$(say "$children LIMIT 4; COMMIT; $children LIMIT 3")" = '1;4;7;10;1;7;10' ]

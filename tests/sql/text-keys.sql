@@ -68,3 +68,24 @@ INSERT INTO p VALUES ('a', 'green tea'), ('A', 'black teapot'); INSERT INTO c VA
 SELECT name FROM p WHERE MATCH (body) AGAINST ('teap*' IN BOOLEAN MODE);
 DELETE FROM p WHERE name = 'A';
 --end
+
+--for collation in nopad_bin | uca1400_nopad_as_cs | uca1400_nopad_ai_ci | uca1400_as_ci
+--case LIKE finds the bare beginning in a CHAR under ${collation}
+CREATE TABLE t (id INT PRIMARY KEY, k CHAR(4), KEY up (k), KEY down (k DESC)) COLLATE utf8mb4_${collation};
+INSERT INTO t VALUES (1, 'a'), (2, 'ab'), (3, 'abcd'), (4, 'b'), (5, NULL);
+SELECT id FROM t FORCE INDEX (up) WHERE k LIKE 'ab%';
+SELECT id FROM t FORCE INDEX (down) WHERE k LIKE 'ab%';
+INSERT INTO t VALUES (6, 'a\t');
+SELECT id FROM t FORCE INDEX (up) WHERE k <= 'a ' ORDER BY id;
+SELECT id FROM t FORCE INDEX (down) WHERE k > 'ab' AND k <= 'abcd' ORDER BY id;
+SELECT max(k) FROM t WHERE k < 'b';
+
+--case a global index has a prefix under ${collation}
+CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9), n INT, KEY (a(2), n) COMMENT 'NDB_INDEX=GLOBAL') COLLATE utf8mb4_${collation};
+INSERT INTO t VALUES (1, 'abc', 1), (2, 'äbc', 1), (3, 'Жx', 1), (4, '', 1);
+SELECT id FROM t FORCE INDEX (a) WHERE a IN ('abc', 'Жx', '') AND n = 1 ORDER BY id;
+--end
+
+--case times and decimals count towards a long key that says USING HASH
+CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(766), d DATETIME, e DECIMAL(10,2), UNIQUE (v, d, e) USING HASH) CHARSET utf8mb4;
+INSERT IGNORE INTO t VALUES (1, 'a', '2001-01-01', 1), (2, 'A', '2001-01-01', 1), (3, 'a', '2001-01-01', 2);
