@@ -100,6 +100,11 @@ void Fragment::range(const HashRange& hashes, std::vector<RowRef>& out) {
   append_committed(out);
 }
 
+// The set of all indexes would enlarge the frame of a hot caller.
+[[gnu::noinline]] static void enter_everywhere(OrderedIndexes& indexes, RowRef row, std::uint64_t hash) {
+  indexes.enter(row, hash);
+}
+
 // A snapshot may read an index in an order that is newer than itself, so that order needs the old versions, too.
 void Fragment::define_ordered(const OrderedIndexes::Orders& orders, std::vector<std::unique_ptr<Tree>>* dropped) {
   bool build = index_.entries() != 0;
@@ -206,7 +211,7 @@ void Fragment::enter(RowRef ref, std::uint64_t hash) {
   if (kept_ != nullptr) [[unlikely]]
     keep_version(hash, nullptr, in_memory(ref), row(ref)->sequence);
   count(*row(ref), hash, sum_of(*row(ref)));
-  if (!ordered_.empty()) ordered_.enter(ref, hash);
+  if (!ordered_.empty()) enter_everywhere(ordered_, ref, hash);
 }
 
 // The row is about to be removed.
@@ -302,7 +307,7 @@ template <bool kCold>
     if (moved == 0 && grows(*ref, stored.size())) return Error::memory_full;
   }
   const bool committed = r->committed();
-  OrderedIndexes::Set changing = 0;
+  std::optional<OrderedIndexes::Set> changing;
   std::uint64_t old_sum = 0;
   if (committed) {
     if (kept_ != nullptr) [[unlikely]]
@@ -327,7 +332,7 @@ template <bool kCold>
     stored = Bytes(m->image(), stored.size());
     m->bytes = static_cast<std::uint16_t>(stored.size());
     if (kCold) becomes_remnant ? m->set_remnant(cold_->target()) : m->set_whole();
-    if (committed && !ordered_.empty()) ordered_.move(*ref, moved, hash, changing);
+    if (changing) ordered_.move(*ref, moved, hash, *changing);
     slab_.free(*ref);
     *ref = moved;
     r = m;
@@ -337,7 +342,7 @@ template <bool kCold>
   std::memmove(r->image(), stored.data(), stored.size());
   if (kCold) becomes_remnant ? cold_->mark(*r, at) : r->set_whole();
   if (committed) recount(*r, hash, (becomes_remnant ? at.hash : block_hash(r->view())) - old_sum);
-  if (changing.any()) ordered_.enter(*ref, hash, changing);
+  if (changing) ordered_.enter(*ref, hash, *changing);
   return Error::ok;
 }
 

@@ -258,7 +258,7 @@ Time WorkerPart::wake() const {
   s->own_links = own_links_;
   s->peer_links = routes_.direct();
   s->awaited = worker_.awaited();
-  s->indexing = worker_.indexing();
+  if (!s->indexing.empty() || !worker_.indexing().empty()) s->indexing = worker_.indexing();
 }
 
 void WorkerPart::tell_details(Details* d) {

@@ -319,6 +319,7 @@ Epoch Workers::filled_epoch() const {
 }
 
 std::vector<TableId> Workers::indexing() const {
+  if (std::ranges::all_of(all_, [](const WorkerProxy& w) { return w.status.indexing.empty(); })) return {};
   std::vector<TableId> all;
   for (const WorkerProxy& w : all_) all.insert(all.end(), w.status.indexing.begin(), w.status.indexing.end());
   std::sort(all.begin(), all.end());
