@@ -282,7 +282,7 @@ class Checker {
     }
     const meta::Layout layout(std::move(servers));
     for (const meta::SinglePoint& point : layout.single_points()) {
-      if (!point.groups.empty() && replicas(c_) == 1) continue;  // that says it already
+      if (replicas(c_) == 1) continue;  // that says it already
       const std::string lines = point.is_avoidable ? safe_groups(layout) : "";
       warning(origin_.node(point.nodes.back()), point.sentence() + "; " + (lines.empty() ? point.advice() : lines));
     }

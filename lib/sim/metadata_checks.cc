@@ -111,7 +111,8 @@ void MetadataChecks::applied(ProcessId p, const control::Member::Applied& a) {
 void MetadataChecks::first_seen(const control::Member::Applied& a) {
   if (a.outcome.changed) changes_++;
   Request& r = requests_[a.command.request];
-  if (r.index != 0 && r.index < a.index) {
+  const bool is_remembered = !std::holds_alternative<meta::EpochDurable>(a.command.body);  // an epoch only rises
+  if (is_remembered && r.index != 0 && r.index < a.index) {
     if (r.after_seal.value_or(r.outcome) != a.outcome)
       world_.fail(fmt::format("I4: a repeated request got another outcome, index {}", a.index));
     bool changed = a.catalog->view == a.index || a.catalog->changed_version == a.index;

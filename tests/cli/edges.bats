@@ -172,10 +172,14 @@ half_a_job() {
   ndb-sql -e 'CREATE TABLE f (id INT PRIMARY KEY, v VARCHAR(2000)) FULLY_REPLICATED=1'
   seq 18000 | sed "s/$/,$(printf %01000d 0)/" | ndb-import --table=f --quiet
   ndb-nodegroup create --nodes=3,4
+  ndb-reorg start --table=f --drain=0 --dry-run
+  # Two copies of the rows fit into no group. So a table of the new group's own leaves no room for one.
+  ndb-sql -e 'CREATE TABLE own (id INT PRIMARY KEY, v VARCHAR(2000))'
+  ndb-reorg start --table=own --drain=0 --wait
+  seq 18000 | sed "s/$/,$(printf %01000d 0)/" | ndb-import --table=own --quiet
   refused() { run ndb-reorg "$1" --table=f; [[ $status -eq 1 && $output == *'error 9032'* ]]; }
   until_true refused plan
   refused start
-  ndb-reorg start --table=f --drain=0 --dry-run
 }
 
 @test "ndb_connect() follows to a cluster that has replaced the old one" {

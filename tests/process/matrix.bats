@@ -80,6 +80,8 @@ give_order() {
     "creation"*"node" | "creation"*"nodes") ndb-nodegroup create --nodes=3,4 ;;
     "creation"*) order_once ;;
     *resume-on-failure*) ndb-reorg start --table=t --resume-on-failure ;;
+    *"whole cluster") # the next leader must not reach the commit point before the data nodes are killed
+      if [ "$POINT" = before ]; then ndb-reorg start --table=t --rate=1; else ndb-reorg start --table=t; fi ;;
     *) ndb-reorg start --table=t ;;
   esac
 }

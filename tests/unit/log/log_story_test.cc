@@ -227,8 +227,8 @@ TEST_CASE("cut, changed and foreign messages are dropped") {
   w.join(2, Role::voter);
   w.join(3, Role::standby);
   std::vector<std::string> seen;
-  w.propose("hello");
-  for (int i = 0; i < 50; ++i) {
+  for (int i = 0; i < 250; ++i) {
+    if (i % 50 == 0) w.propose(std::string(1, "hello"[i / 50]));
     for (auto& m : w.flying) seen.push_back(m.bytes);
     w.step();
   }
