@@ -55,7 +55,7 @@ Result<ArchiveReach> verify_remote(const archive::Remote& remote, const archive:
   feed::ArchiveReplay replay(reader.about().cluster, reader.epoch(), {},
                              [](const feed::EntryHead&, Bytes) { return Failure{}; });
   if (Failure failure = archive::replay_segments(download.archive(), passphrases, &replay)) return failure;
-  return ArchiveReach{replay.epoch(), replay.time_ms(), replay.gap()};
+  return ArchiveReach{replay.epoch(), replay.time_ms(), replay.gap() || !download.cut_end().empty()};
 }
 
 }  // namespace ndb::cli

@@ -246,7 +246,7 @@ Failure Process::open_files() {
     n.backup_files.push_back(backups.back().get());
   }
   n.last_backup = os::BackupDirectory::last_backup(backup_dir);
-  n.has_backup = std::bind_front(&os::BackupFinder::find, std::make_shared<os::BackupFinder>(backup_dir, id));
+  n.backup_bytes = std::bind_front(&os::BackupFinder::find, std::make_shared<os::BackupFinder>(backup_dir, id));
   store = std::make_unique<os::SqliteLogStore>(path, [this](std::uint64_t tag, int status) { stored(tag, status); });
   return store->open();
 }

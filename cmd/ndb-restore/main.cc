@@ -161,6 +161,8 @@ struct Restore final : cli::Command {
       return {Error::bad_definition,
               fmt::format("backup {} is encrypted: give its passphrase with --password-file", backup->id)};
     if (Failure f = download->get_backup(*backup, o->until)) return f;
+    if (!download->cut_end().empty())
+      tool.note(fmt::format("warning: the archive's last segment, {}, is truncated and left out", download->cut_end()));
     id = backup->id;
     directory = download->file_of(backup->path(archive::kTarSuffix));
     o->archive = download->archive();

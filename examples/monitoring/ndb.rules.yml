@@ -122,7 +122,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'The newest backup lacks the parts of {{ $value }} data nodes'
+          summary: 'The newest backup lacks parts'
           description: Make a new backup.
 
       - alert: NdbArchiverDown

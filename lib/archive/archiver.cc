@@ -16,7 +16,6 @@ constexpr Time kPrompt = 2 * kSecond;            // within this, it knows well e
 constexpr Time kSilence = 10 * kSecond;          // then it looks whether its cluster still exists
 constexpr Time kArchivePatience = 30 * kSecond;  // with the cluster, while it starts and stops
 constexpr Time kUploadPatience = 20 * kSecond;   // the same with the remote
-constexpr Time kIdleUploadEvery = 60 * kSecond;  // for segments without changes
 constexpr Time kLevelEvery = 60 * kSecond;
 constexpr Time kLookEvery = 10 * kSecond;  // after a gap, for a new backup
 
@@ -141,7 +140,7 @@ view::ArchiverState Archiver::state() const {
           .remote = options_.remote,
           .lag_s = static_cast<std::uint64_t>(options_.lag / kSecond),
           .behind_s = static_cast<std::uint64_t>(behind / kSecond),
-          .has_gap = files_.gap_is_noted(),
+          .has_gap = uploader_ ? uploader_->lacks_backup() : files_.gap_is_noted(),
           .trouble = saved.trouble};
 }
 
@@ -191,9 +190,10 @@ void Archiver::upload_segment() {
   if (!uploader_ || segment_.empty() || segment_.after() == position_.head.epoch) return;
   if (std::exchange(has_new_definitions_, false))
     uploader_->set_definitions(position_.head.epoch, position_.sealed(options_.seal));
-  uploader_->add(feed::segment_file(segment_.after()));
+  uploader_->add(feed::segment_file(segment_.after()), position_.head.since);
   segment_ = {};
-  upload_at_ = os::monotonic_now() + kIdleUploadEvery;
+  upload_at_ =
+      os::monotonic_now() + options_.lag;  // a restore to a time needs a segment beyond it, even without changes
 }
 
 Failure check_owner(const admin::Client& tool, const ArchiveFiles& files, Time patience) {

@@ -48,7 +48,7 @@ Failure Download::check_tar(const Manifest& backup) const {
 Failure Download::get_backup(const Manifest& backup, const std::optional<feed::PointInTime>& until) {
   std::vector<RemoteSegment> chain;
   if (until) {
-    const auto segments = list_segments(remote_, backup.cluster);
+    const auto segments = list_segments(remote_, backup.cluster, &cut_end_);
     if (!segments) return segments.failure();
     chain = chain_of(*segments, backup.epoch, *until);
   }

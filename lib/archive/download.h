@@ -16,6 +16,7 @@ class Download {
   // Gets the tar file and checks it against the manifest. With `until`, it also fills archive().
   Failure get_backup(const Manifest& backup, const std::optional<feed::PointInTime>& until);
   std::string archive() const { return file_of(feed::kArchiveDirectory); }  // in the form of a local one
+  const std::string& cut_end() const { return cut_end_; }                   // the last segment, if it is truncated
   Result<std::string> get_config(const Manifest& backup, Bytes passphrases);
 
  private:
@@ -24,6 +25,7 @@ class Download {
 
   const Remote remote_;
   os::ScratchDirectory scratch_;
+  std::string cut_end_;
 };
 
 }  // namespace ndb::archive

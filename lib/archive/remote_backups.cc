@@ -102,10 +102,17 @@ Result<RemoteBackups> list_backups(const Remote& remote, const std::string& clus
   return backups;
 }
 
-Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std::string& cluster) {
+Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std::string& cluster,
+                                                 std::string* cut_end) {
   const auto listing = remote.list(archive_folder(cluster));
   if (!listing) return listing.failure();
-  return segments_in(*listing);
+  std::vector<RemoteSegment> whole = segments_in(*listing);
+  if (cut_end == nullptr) return whole;
+  const Epoch end = whole.empty() ? 0 : std::ranges::max(whole, {}, &RemoteSegment::epoch).epoch;
+  for (const auto& [name, size] : *listing) {
+    if (const auto segment = RemoteSegment::parse(name); segment && segment->epoch > end) *cut_end = name;
+  }
+  return whole;
 }
 
 Failure upload_backup(const Remote& remote, Manifest manifest, const Source& tar, Bytes config,

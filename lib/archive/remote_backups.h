@@ -17,7 +17,9 @@ struct RemoteBackups {
   Remote::Listing objects;            // by their paths
 };
 Result<RemoteBackups> list_backups(const Remote& remote, const std::string& cluster);  // empty: of all clusters
-Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std::string& cluster);  // by `after`
+// The whole ones, by `after`. *cut_end: the name of a truncated one that reaches beyond them all.
+Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std::string& cluster,
+                                                 std::string* cut_end = nullptr);
 
 // `tar` has manifest.bytes bytes. `seal` is for the configuration.
 Failure upload_backup(const Remote& remote, Manifest manifest, const Source& tar, Bytes config,

@@ -63,7 +63,8 @@ void Uploader::set_definitions(Epoch epoch, std::string sealed_position) {
   definitions_ = std::move(sealed_position);
 }
 
-void Uploader::add(const std::string& segment) {
+void Uploader::add(const std::string& segment, Epoch since) {
+  since_ = std::max<Epoch>(since, 1);
   const std::lock_guard lock(mutex_);
   queue_.push_back({segment, definitions_epoch_});
   changed_.notify_all();
@@ -119,7 +120,24 @@ void Uploader::run(const std::stop_token& stop) {
     attempts_++;
     changed_.notify_all();
     if (failure) changed_.wait_for(lock, stop, kUploadPause, [] { return false; });
+    if (!queue_.empty()) continue;
+    lock.unlock();
+    look_for_backup(remote);
+    lock.lock();
   }
+}
+
+void Uploader::look_for_backup(const Remote& remote) {
+  constexpr Time kLookAgainAfter = 300 * kSecond;
+  if (!lacks_backup() && os::monotonic_now() < next_look_) return;
+  const auto backups = list_backups(remote, hex(cluster_));
+  if (!backups) return;  // the next upload reports a store that fails
+  Epoch newest = 0;
+  for (const Manifest& backup : backups->usable) {
+    if (!backup.partial) newest = std::max<Epoch>(newest, backup.epoch);
+  }
+  backup_epoch_ = newest;
+  next_look_ = os::monotonic_now() + kLookAgainAfter;
 }
 
 Failure Uploader::upload_definitions(const Remote& remote, Epoch epoch) {

@@ -1,6 +1,7 @@
 // Copies the closed segments of a local archive, its *spool*, to a remote, in their order. It has its own thread and
 // retries for ever, so a store that hangs lets the spool grow and never stops the reader of the feed.
 #pragma once
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -22,12 +23,14 @@ class Uploader {
   bool is_new() const { return is_new_; }  // it had to ask
 
   void set_definitions(Epoch epoch, std::string sealed_position);  // they hold for the segments that are added next
-  void add(const std::string& segment);                            // REQUIRES: the file does not change any more
+  // REQUIRES: the file does not change any more. The archive has no gap after epoch `since`.
+  void add(const std::string& segment, Epoch since);
   void note_idle(std::uint64_t time_ms);  // nothing was committed between the last segment and this time
   // Waits until all is uploaded. It gives up when an upload fails, or none succeeds within `patience`.
   Failure drain(Time patience);
   Failure await_first(Time patience);  // fails if the first upload does, but not if that is slow
   UploadState state() const;
+  bool lacks_backup() const { return backup_epoch_ < since_; }  // the remote has no full one that the archive continues
 
  private:
   struct Closed {
@@ -39,6 +42,7 @@ class Uploader {
   void run(const std::stop_token& stop);
   Failure upload_definitions(const Remote& remote, Epoch epoch);
   Failure upload(const Remote& remote, const Closed& closed);
+  void look_for_backup(const Remote& remote);
 
   const ArchiveFiles files_;
   const std::string location_;
@@ -46,6 +50,9 @@ class Uploader {
   const std::string passphrases_;
   bool is_new_ = false;
   Epoch uploaded_definitions_ = 0;  // the thread's own
+  Time next_look_ = 0;              // the same
+  std::atomic<Epoch> since_ = 0;
+  std::atomic<Epoch> backup_epoch_ = std::numeric_limits<Epoch>::max();  // of the newest full one, once that is known
 
   mutable std::mutex mutex_;  // for all that follows
   std::condition_variable_any changed_;

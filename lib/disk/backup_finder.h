@@ -18,12 +18,13 @@ class BackupFinder {
 
   // The first call begins a search on a thread, and a later one with the same arguments gets its result, once.
   // `directory`: a shared one, or empty. `own`: only the parts of this node count.
-  std::optional<bool> find(std::uint64_t backup, const std::string& directory, bool own);
+  // The result is the size of the files, in which an empty one counts as a byte.
+  std::optional<std::uint64_t> find(std::uint64_t backup, const std::string& directory, bool own);
 
  private:
   struct Search {
     std::atomic<Time> ended{kNever};
-    bool found = false;  // valid once it has ended
+    std::uint64_t bytes = 0;  // valid once it has ended
   };
 
   std::string base_;

@@ -1,6 +1,7 @@
 #include "follow/table_event.h"
 
 #include "meta/apply/apply_rules.h"
+#include "schema/digests.h"
 
 namespace ndb::follow {
 
@@ -287,6 +288,7 @@ Result<Order> TableEvent::settle(const TableState& source_base, const TableState
 Result<Way> TableEvent::way() const {
   if (!here_.now && !two_way_) return dropped_here(target_, e_.after->name);
   if (!here_.now || own_truncation() != nullptr) return Way{};  // the source will lose these rows, too
+  if (Failure failure = schema::check_digests(*e_.after.table, *here_.now.table)) return failure;
   const meta::SchemaEvent* own = own_change();
   const TableState& version = own != nullptr ? own->before : here_.now;
   meta::Table layout = columns_of(meta::rules::as_defined(*e_.after.table)), entry = layout;

@@ -39,7 +39,7 @@ void BackupWatch::step(Context& context) {
       holder.ask_at = 0;
     } else {
       if (context.now >= holder.ask_at) {
-        order_report(context, id, request_, fmt::format("backup {} own {}", backup_.id, backup_.options.directory));
+        order_report(context, id, request_, fmt::format("backup {} size {}", backup_.id, backup_.options.directory));
         holder.ask_at = context.now + kWatchAsksAgain;
       }
       context.out->wake_at(holder.ask_at);
@@ -48,8 +48,13 @@ void BackupWatch::step(Context& context) {
 }
 
 void BackupWatch::on_report(Time now, NodeId node, std::uint32_t request, std::string_view text) {
-  if (request != request_ || !holders_.contains(node) || !text.starts_with("backup_files=")) return;
-  holders_[node] = {now + kWatchEvery, text == "backup_files=0\n"};
+  if (request != request_ || !holders_.contains(node)) return;
+  constexpr std::string_view kSize = "backup_bytes=";
+  if (std::int64_t bytes = 0; text.starts_with(kSize) && parse_number(text.substr(kSize.size()), &bytes)) {
+    holders_[node] = {now + kWatchEvery, bytes == 0, static_cast<std::uint64_t>(bytes)};
+  } else if (text.starts_with("backup_files=")) {  // from release 1.2
+    holders_[node] = {now + kWatchEvery, text == "backup_files=0\n"};
+  }
 }
 
 std::vector<NodeId> BackupWatch::missing_parts() const {
@@ -57,6 +62,14 @@ std::vector<NodeId> BackupWatch::missing_parts() const {
   for (const auto& [id, holder] : holders_) {
     if (holder.lacks_files) nodes.push_back(id);
   }
+  if (!nodes.empty()) return nodes;
+  std::uint64_t bytes = 0;  // the catalog knows only the sum, so any writer may be the one
+  for (const auto& [id, holder] : holders_) {
+    if (holder.bytes == 0) return {};
+    bytes += holder.bytes;
+    nodes.push_back(id);
+  }
+  if (bytes >= backup_.bytes) nodes.clear();
   return nodes;
 }
 

@@ -1,4 +1,4 @@
-// Asks the writers of the newest backup, every few seconds and when they return, whether they still have files of it.
+// Asks the writers of the newest backup, every few seconds and when they return, how large their files of it are.
 // It reads no file: `ndb-mgm backup verify` does that. A writer that is down keeps its last answer.
 #pragma once
 #include <map>
@@ -22,6 +22,7 @@ class BackupWatch {
   struct Holder {
     Time ask_at = 0;
     bool lacks_files = false;
+    std::uint64_t bytes = 0;  // of its files; 0 = unknown
   };
   void choose_backup(Context& context);
 

@@ -50,7 +50,7 @@ struct NodeOptions {
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // for tests, too (txn::WorkerOptions)
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // the same
   // As os::BackupFinder::find(). Empty: there are no files.
-  std::function<std::optional<bool>(std::uint64_t backup, const std::string& directory, bool own)> has_backup;
+  std::function<std::optional<std::uint64_t>(std::uint64_t id, const std::string& directory, bool own)> backup_bytes;
   wire::Process process;  // for ndbinfo
 
   std::uint64_t memory_each() const {  // of a worker, until the configuration is known

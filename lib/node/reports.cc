@@ -22,7 +22,7 @@ std::vector<TableId> tables_named(std::string_view text) {
   return ids;
 }
 
-// `order`: "backup <id> any|own <directory>". Empty: not known yet.
+// `order`: "backup <id> any|own|size <directory>". Empty: not known yet.
 std::string backup_files_report(const NodeOptions& options, std::string_view order) {
   const auto next_word = [&] {
     const std::string_view word = order.substr(0, order.find(' '));
@@ -32,10 +32,12 @@ std::string backup_files_report(const NodeOptions& options, std::string_view ord
   next_word();
   std::int64_t id = 0;
   if (!parse_number(next_word(), &id)) return {};
-  const bool own = next_word() == "own";
-  const std::optional<bool> found =
-      options.has_backup ? options.has_backup(static_cast<std::uint64_t>(id), std::string(order), own) : false;
-  return found ? fmt::format("backup_files={:d}\n", *found) : "";
+  const std::string_view question = next_word();
+  std::optional<std::uint64_t> bytes = 0;
+  if (options.backup_bytes)
+    bytes = options.backup_bytes(static_cast<std::uint64_t>(id), std::string(order), question != "any");
+  if (!bytes) return {};
+  return question == "size" ? fmt::format("backup_bytes={}", *bytes) : fmt::format("backup_files={:d}\n", *bytes != 0);
 }
 }  // namespace
 

@@ -13,6 +13,7 @@
 #include "os/files.h"
 #include "replay/long_value_parts.h"
 #include "replay/object_restorer.h"
+#include "replay/sequences.h"
 
 namespace ndb::restore {
 
@@ -231,7 +232,24 @@ Failure ClusterBackup::restore_definitions() {
   return create_tables(definitions);
 }
 
+Failure ClusterBackup::keep_advanced_sequences(client::Cluster& cluster) {
+  if (!options_.load.replace || options_.restore_epoch) return {};
+  std::vector<TableId> kept;
+  for (const auto& [id, r] : restored_) {
+    if (r.created || options_.include.contains(r.from)) continue;
+    const Result<bool> has_advanced = has_sequence_advanced(reader_, id, cluster, r.name);
+    if (!has_advanced) return has_advanced.failure();
+    if (!*has_advanced) continue;
+    tool_.note(
+        fmt::format("warning: sequence '{}' stays at its later value; --table={} takes it back", r.name, r.from));
+    kept.push_back(id);
+  }
+  for (const TableId id : kept) leave_out(id);
+  return {};
+}
+
 Failure ClusterBackup::restore_contents(client::Cluster& cluster) {
+  if (Failure f = keep_advanced_sequences(cluster)) return f;
   const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
   const bool all_sources = status != restored_.end();
   // The positions of another cluster count only once its rows have been verified.

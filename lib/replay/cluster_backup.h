@@ -25,6 +25,7 @@ class ClusterBackup final : public Restoration {
   bool picks_objects(const meta::Catalog& catalog) const;
   Failure restore_definitions();
   Failure restore_contents(client::Cluster& cluster);
+  Failure keep_advanced_sequences(client::Cluster& cluster);
   Failure restore_objects(client::Cluster& cluster);
   void publish_objects();
   Loading how_to_load() const { return writes_rows() ? Loading::images : Loading::comparison; }

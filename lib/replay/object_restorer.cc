@@ -11,10 +11,6 @@
 namespace ndb::restore {
 namespace {
 
-std::string sql_database(const std::string& database) {
-  return database.empty() ? std::string(meta::kDefaultDatabase) : database;
-}
-
 bool has_table(const meta::Catalog& catalog, const std::string& database, const std::string& table) {
   return catalog.table(same_name(database, meta::kDefaultDatabase) ? table : meta::full_name(database, table)) !=
          nullptr;
@@ -49,11 +45,6 @@ Failure ObjectRestorer::choose(const Selection& selection) {
   auto all = objects_in(backup_, kObjectsTable);
   if (!all) return all.failure();
   Renaming renaming;
-  for (const auto& [from, to] : options_.prefixes) {
-    const auto catalog = cluster_.catalog();
-    const meta::Database* existing = catalog->databases.find(to);
-    if (!same_name(from, to)) renaming.databases[lowered(from)] = existing != nullptr ? existing->name : to;
-  }
   std::map<std::pair<std::string, std::string>, const Destination*> tables;
   for (const auto& [id, t] : backup_.tables()) {
     if (t.owner != 0 || t.name.empty()) continue;
@@ -71,6 +62,7 @@ Failure ObjectRestorer::choose(const Selection& selection) {
     } else if (!selection.databases.contains(lowered(object.database))) {
       continue;
     }
+    renaming.databases = renaming_of(options_, *cluster_.catalog(), object.database).databases;
     if (const Failure failure = adapt(&object, renaming, table)) {
       record({object.title(), false, failure.sentence()});
     } else {

@@ -97,7 +97,8 @@ class QualifiedSql {
   bool follows_keyword(std::size_t i) const {
     while (at(i - 1).text == "(") i--;
     if (same_name(at(i - 1).text, "update")) return !same_name(at(i - 2).text, "key");
-    constexpr std::string_view kKeywords[] = {"from", "join", "into", "table", "exists", "call", "trigger"};
+    constexpr std::string_view kKeywords[] = {"from", "join",    "into",    "table",   "exists",
+                                              "call", "trigger", "nextval", "lastval", "setval"};
     return std::ranges::any_of(kKeywords, [&](std::string_view word) { return same_name(at(i - 1).text, word); });
   }
 

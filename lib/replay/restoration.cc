@@ -9,7 +9,10 @@
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "replay/constraints.h"
+#include "replay/object_table.h"
 #include "replay/tool_executor.h"
+#include "schema/digests.h"
+#include "schema/server_image.h"
 
 namespace ndb::restore {
 
@@ -40,13 +43,15 @@ static bool may_round(const meta::Column& from, const meta::Column& to) {
 }
 
 Failure Restoration::check_columns(const meta::Table& then, const meta::Table& now) const {
+  if (Failure f = schema::check_digests(then, now))
+    return {f.error, f.sentence() + "; --rename restores into a new table"};
   for (const meta::Column& c : then.columns) {
     if (const int i = now.column(c.name); i >= 0 && may_round(c, now.columns[static_cast<std::size_t>(i)])) {
       tool_.note(fmt::format(
           "warning: column '{}' of table '{}' keeps fewer digits than the backup's, so values may be rounded", c.name,
           now.name));
     }
-    if (has_column(now, c.name) || options_.exclude_missing_columns) continue;
+    if (has_column(now, c.name) || schema::is_digest(c) || options_.exclude_missing_columns) continue;
     return {Error::no_such_column,
             fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out, and "
                         "--rename restores into a new table",
@@ -59,6 +64,26 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
                         c.name)};
   }
   return {};
+}
+
+// An existing table keeps its definition.
+static void warn_of_lost_keys(admin::Client& tool, const meta::Table& then, const meta::Table& now) {
+  for (const meta::ForeignKey& key : then.foreign) {
+    const auto is_alike = [&](const meta::ForeignKey& k) { return now.names(k.columns) == then.names(key.columns); };
+    if (std::ranges::none_of(now.foreign, is_alike))
+      tool.note(fmt::format("warning: table '{}' exists, and lacks the backup's foreign key '{}'", now.name, key.name));
+  }
+}
+
+static void warn_of_view(admin::Client& tool, client::Cluster& cluster, const meta::Table& t) {
+  const auto objects = cluster.known_table(kObjectsTable);
+  if (!objects) return;
+  const std::string database = sql_database(t.database);
+  client::Transaction x = cluster.begin();
+  const auto view =
+      read_object(cluster, x, *objects, {"VIEW", database, std::string(own_name(t))}, client::Lock::shared);
+  if (view && view->has_value())
+    tool.note(fmt::format("warning: a view of the same name hides table '{}' in MariaDB; drop the view", t.name));
 }
 
 Failure Restoration::check_memory(std::uint64_t bytes) {
@@ -95,6 +120,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
       if (options_.tables_are_new)
         return {Error::table_exists, "table '" + t.name + "' already exists; drop it, or leave out --restore-meta"};
       if (Failure f = check_columns(t, *now)) return f;
+      if (options_.schema && restored_[id].from == t.name) warn_of_lost_keys(tool_, t, *now);
     } else if (options_.exclude_missing_tables) {
       restored_.erase(id);
       selection_.tables.erase(id);
@@ -104,6 +130,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
       return {f.error,
               "table '" + restored_[id].from + "': " + f.sentence() + "; create a table that fits, and repeat"};
     } else {
+      warn_of_view(tool_, **cluster, t);
       missing.push_back(id);
       databases.insert(t.database);
       bytes += (wants_disk(t) ? restored_[id].rows * kRemnantBytes : restored_[id].bytes) +

@@ -11,6 +11,7 @@
 #include "admin/client.h"
 #include "load/tsv.h"
 #include "feed/archive.h"
+#include "replay/qualifiers.h"
 #include "replay/table_names.h"
 #include "schema/executor.h"
 
@@ -52,6 +53,11 @@ struct Options {
   }
   bool renames() const { return !renamed.empty() || !prefixes.empty(); }
 };
+
+std::string sql_database(const std::string& database);  // of a table, as MariaDB calls it
+// The new names of databases, for SQL in the backup's database `user`. One that keeps its name goes on using the
+// originals that the cluster still has.
+Renaming renaming_of(const Options& options, const meta::Catalog& catalog, const std::string& user);
 
 struct Restored {  // a table
   std::string from, name;

@@ -5,6 +5,7 @@
 #include "admin/status.h"
 #include "base/shell_word.h"
 #include "base/text.h"
+#include "replay/image_qualifiers.h"
 #include "replay/restoration.h"
 
 namespace ndb::restore {
@@ -64,6 +65,23 @@ Failure would_share_name(const std::string& first, const std::string& second, co
 }
 
 }  // namespace
+
+std::string sql_database(const std::string& database) {
+  return database.empty() ? std::string(meta::kDefaultDatabase) : database;
+}
+
+Renaming renaming_of(const Options& options, const meta::Catalog& catalog, const std::string& user) {
+  const bool is_renamed =
+      std::ranges::any_of(options.prefixes, [&](const auto& p) { return same_name(p.first, user); });
+  Renaming renaming;
+  for (const auto& [from, to] : options.prefixes) {
+    const bool has_original = same_name(from, meta::kDefaultDatabase) || catalog.databases.find(from) != nullptr;
+    if (has_original && !is_renamed) continue;
+    const meta::Database* existing = catalog.databases.find(to);
+    if (!same_name(from, to)) renaming.databases[lowered(from)] = existing != nullptr ? existing->name : to;
+  }
+  return renaming;
+}
 
 std::string Restoration::Candidate::database() const {
   if (stored != nullptr && !stored->database.empty()) return stored->database;
@@ -160,7 +178,10 @@ Failure Restoration::name_tables(const meta::Catalog& catalog, std::map<std::uin
     Destination& to = destinations_.at(id);
     Restored& r = restored_.at(id);
     if (wishes[lowered(to.short_name)] > 1 && !to.renamed) to.short_name.clear();
+    const Renaming renaming = renaming_of(options_, catalog, sql_database(t.database));
     if (Failure f = name_in_cluster(catalog, to, &t)) return f;
+    if (const Failure f = rename_in_server_image(&t, renaming))
+      tool_.note(fmt::format("warning: table '{}' may use a sequence of its old database: {}", t.name, f.sentence()));
     r.name = t.name;
     selection_.tables[id] = {t.database, std::string(own_name(t))};
     if (const auto [other, fresh] = taken.emplace(lowered(t.name), r.from); !fresh)

@@ -24,12 +24,14 @@ void add_recovery_findings(const Recovery& recovery, std::vector<Finding>* found
     } else if (a.is_late()) {
       warn(fmt::format("the archive in '{}' is {} s behind", place, a.behind_s),
            a.trouble.empty() ? "check its storage, and the archiver's log on " + a.host : a.trouble);
-    } else if (a.has_gap) {
+    } else if (a.has_gap && a.remote.empty()) {
       warn(fmt::format("the archive in '{}' has a gap since the last full backup", place), "make a new backup");
+    } else if (a.has_gap && recovery.backup != 0) {
+      warn(fmt::format("'{}' has no full backup that its archive continues", place), "make one with --remote");
     }
   }
   if (recovery.missing_parts.empty()) return;
-  warn(fmt::format("backup {} lacks the parts of {}", recovery.backup, node_list(recovery.missing_parts)),
+  warn(fmt::format("backup {} lacks parts; check the files of {}", recovery.backup, node_list(recovery.missing_parts)),
        "make a new backup; with --remote, it survives the loss of a host");
 }
 

@@ -39,6 +39,11 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
   [ "$(ndb-restore --remote="$DIR/copies" --print-data | wc -l)" = 100 ]
 }
 
+@test "with a passphrase, the backup is encrypted" {
+  [ -z "$(NDB_BACKUP_PASSPHRASE='open sesame' job backup)" ]
+  ndb-mgm backup list --remote="$DIR/copies" --format=json | jq -e '.backups[0].encrypted'
+}
+
 @test "an import does not begin while another one runs" {
   ndb-sql -e 'DELETE FROM items'
   (

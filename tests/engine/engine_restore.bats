@@ -23,6 +23,49 @@ restore() { ndb-restore --quiet "$DIR/$DB" "$@" 2>&1; }
 triggered() { gives 1 "SELECT event_object_table FROM information_schema.triggers WHERE trigger_schema = '$1'" "$2"; }
 event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_schema = '$1'" "$2"; }
 
+@test "the defaults of a renamed database draw from its own sequence" {
+  on 1 "CREATE SEQUENCE s NOCACHE; CREATE TABLE t (id INT PRIMARY KEY DEFAULT nextval(s), n INT AS (id + 1), CHECK (id > 0))"
+  back_up
+  restore --include-databases="$DB" --rewrite-database="$DB,${DB}_longer"
+  gives 1 "INSERT INTO ${DB}_longer.t () VALUES (); SELECT *, nextval(s), nextval(${DB}_longer.s) FROM ${DB}_longer.t" '1 2 1 2'
+}
+
+@test "--replace takes a sequence back only if it is named" {
+  on 1 'CREATE SEQUENCE up NOCACHE; CREATE SEQUENCE down INCREMENT BY -1; CREATE SEQUENCE anew; DO nextval(anew)'
+  back_up
+  on 1 'DO nextval(up), nextval(down); ALTER SEQUENCE anew RESTART'
+  restore --include-databases="$DB" --replace
+  gives 1 'SELECT nextval(up), nextval(down), nextval(anew)' '2 -2 2'
+  restore --table="$DB.up" --replace
+  gives 1 'SELECT nextval(up)' 1
+}
+
+@test "beside a copy, the views of other databases go on reading the original" {
+  on 1 "CREATE DATABASE ${DB}_user; CREATE VIEW ${DB}_user.v AS SELECT count(*) FROM $DB.ships"
+  back_up
+  on 1 'INSERT INTO ships VALUES (2)'
+  restore --include-databases="$DB,${DB}_user" --rewrite-database="$DB,${DB}_copy" --replace
+  gives 1 "SELECT * FROM ${DB}_user.v" 2
+}
+
+@test "a restore names a foreign key that stays dropped, and a view that hides its table" {
+  back_up
+  on 1 'ALTER TABLE crew DROP FOREIGN KEY aboard; DROP TABLE log; CREATE VIEW log AS SELECT 7 AS id'
+  [[ $(restore --table="$DB.crew" --replace) == *"lacks the backup's foreign key 'aboard'"* ]]
+  [[ $(restore --table="$DB.log") == *'a view of the same name hides'* ]]
+  gives 1 'DROP VIEW log; SELECT * FROM log' 1
+}
+
+@test "rows need the digests of their table's keys, and may have more" {
+  on 1 "CREATE TABLE u (id INT PRIMARY KEY, a TEXT UNIQUE, b TEXT); INSERT INTO u VALUES (1, 'a', 'b')"
+  back_up
+  on 1 'TRUNCATE u; ALTER TABLE u ADD UNIQUE (b)'
+  [[ $(restore --table="$DB.u" --exclude-missing-columns) == *'only MariaDB can compute'* ]]
+  gives 1 'ALTER TABLE u DROP KEY a, DROP KEY b; SELECT count(*) FROM u' 0
+  restore --table="$DB.u"
+  gives 1 'SELECT * FROM u' '1 a b'
+}
+
 @test "a dropped database returns with its objects, and those of others stay, even with --replace" {
   on 1 'CREATE VIEW main.edition AS SELECT 1; CREATE TABLE main.t (id INT)'
   back_up

@@ -1,6 +1,7 @@
-// Bytes as stored SQL, and as the state of each kind of shared object, whose database gets another name.
+// Bytes as stored SQL, as an .frm file, and as the state of each kind of shared object, whose database is renamed.
 // Seeds: the states in mysql.ndb_objects.
 #include "base/check.h"
+#include "replay/image_qualifiers.h"
 #include "replay/sql_object.h"
 
 using namespace ndb;
@@ -10,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const restore::Renaming renaming{{{"d", "e`"}}, {{"d", "t"}, {"d", "c"}}, {"c"}};
   const auto renamed = restore::rename_qualifiers(bytes, renaming, {});
   if (renamed && bytes.find('.') == std::string::npos) NDB_CHECK(*renamed == bytes);
+  (void)restore::rename_in_frm(bytes, renaming);
   for (const char* kind : {"VIEW", "TRIGGER", "EVENT"}) {
     restore::SqlObject object{kind, "d", "t", bytes};
     (void)object.definer();

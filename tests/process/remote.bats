@@ -130,7 +130,7 @@ teardown() { finish_with_remote; }
   rm "$DIR"/BACKUP/BACKUP-1/part.2.*
   page=$(free_port)
   mgmd_again --metrics-address="127.0.0.1:$page"
-  for sentence in 'has not reported for' 'backup 1 lacks the parts of node 2'; do
+  for sentence in 'has not reported for' 'backup 1 lacks parts; check the files of node 2'; do
     until_true check_says "$sentence"
     [[ $(ndb-mgm why) == *"$sentence"* ]]
     [[ $(printf 'GET / HTTP/1.0\r\n\r\n' | nc 127.0.0.1 "$page") == *"$sentence"* ]]
@@ -139,6 +139,8 @@ teardown() { finish_with_remote; }
   ndb-mgm backup archive stop --to="$SPOOL/"
   ndb-mgm backup start --wait
   until_true ndb-mgm check
+  truncate -s -1 "$DIR"/BACKUP/BACKUP-2/part.1.0
+  until_true check_says 'backup 2 lacks parts'
 }
 
 @test "an archiver also reports to the management servers that its connect string leaves out" {
@@ -152,4 +154,21 @@ teardown() { finish_with_remote; }
   until_true knows 1
   archive stop
   knows 0
+}
+
+@test "a quiet second can be restored; a remote without a backup and a truncated last segment are reported" {
+  archive start --lag=1
+  ndb-mgm backup start --wait
+  until_true check_says 'has no full backup'
+  backup fetch
+  until_true ndb-mgm check
+  second=$(uploaded_second)
+  uploaded_second
+  uploaded_second
+  kill_archiver
+  restore --to-time="@$second" --dry-run
+  segments=("$REMOTE"/*/archive/0*)
+  truncate -s 10 "${segments[-1]}"
+  ends_with 3 'has a gap' backup verify
+  ends_with 0 'is truncated' restore --to-epoch=latest --dry-run
 }
