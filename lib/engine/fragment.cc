@@ -243,7 +243,7 @@ inline void Fragment::uncount(std::uint64_t hash, std::uint64_t sum) {
   sums_.subtract(meta::bucket_of(hash), sum);
 }
 
-RowRef Fragment::new_row(std::uint64_t hash, Bytes image, Sequence sequence, std::uint16_t flags) {
+[[gnu::flatten]] RowRef Fragment::new_row(std::uint64_t hash, Bytes image, Sequence sequence, std::uint16_t flags) {
   work::add(row_work(image.size()));
   NDB_CHECK(image.size() <= limits::kRowBytesMax);
   RowRef ref = slab_.allocate(sizeof(Row) + image.size());
@@ -259,7 +259,7 @@ RowRef Fragment::new_row(std::uint64_t hash, Bytes image, Sequence sequence, std
   return ref;
 }
 
-Error Fragment::put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
+[[gnu::flatten]] Error Fragment::put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
   RowRef ref = find(key, hash);
   if (ref == 0) {
     if (cold_ != nullptr) [[unlikely]]
@@ -279,7 +279,7 @@ RowRef Fragment::add_uncommitted(std::uint64_t hash, Bytes image) { return new_r
 
 void Fragment::commit_insert(RowRef ref) { commit_insert(ref, hash_of(ref)); }
 
-void Fragment::commit_insert(RowRef ref, std::uint64_t hash) {
+[[gnu::flatten]] void Fragment::commit_insert(RowRef ref, std::uint64_t hash) {
   Row* r = slab_.at(ref);
   NDB_CHECK(!r->committed());
   r->flags = static_cast<std::uint16_t>(r->flags & ~kRowUncommitted);

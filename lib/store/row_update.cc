@@ -55,7 +55,7 @@ struct Piece {  // no constructor: 512 of them are on the stack
 
 }  // namespace
 
-Error RowShape::apply_update(Bytes old_image, Bytes patch, Writer& new_image) const {
+[[gnu::flatten]] Error RowShape::apply_update(Bytes old_image, Bytes patch, Writer& new_image) const {
   const std::size_t start = new_image.size();
   char* out = new_image.extend(old_image.size());
   std::memcpy(out, old_image.data(), old_image.size());

@@ -35,6 +35,7 @@ Peer* Links::up(const Route& r, Time now, env::Outbox& out) {
     const Peer& node = peers_[r.node];
     if (node.state == Peer::State::up && !node.closing && r.worker < node.worker_links) worker->wanted = true;
   }
+  if (Peer* node = peer(r.node); node != nullptr && node->state == Peer::State::up && !node->closing) return node;
   return up(r.node, now, out);
 }
 
