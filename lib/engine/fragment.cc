@@ -350,7 +350,7 @@ template <bool kCold>
   return replace_image<true>(ref, hash, new_image, sequence);
 }
 
-Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
+[[gnu::noinline]] Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
   if (cold_ != nullptr) [[unlikely]]
     return update_cold(ref, hash, new_image, sequence);
   return replace_image<false>(ref, hash, new_image, sequence);

@@ -148,6 +148,7 @@ void add_backups(Html& page, const StatusPage& p) {
 
 void add_archivers(Html& page, const std::vector<ArchiverState>& archivers) {
   std::vector<Html::Row> rows;
+  rows.reserve(archivers.size());
   for (const ArchiverState& a : archivers) {
     rows.push_back(
         {{a.directory, a.host, a.remote, a.is_dead() ? "silent" : "running", fmt::format("{} s", a.behind_s)},

@@ -11,7 +11,8 @@ std::vector<handler::KeyId> keys_in_blame_order(const Binding& binding) {
   std::vector<handler::KeyId> keys;
   std::vector<uint> numbers(binding.form().s->keys);
   std::iota(numbers.begin(), numbers.end(), 0);
-  std::ranges::stable_partition(numbers, [&](uint k) { return is_long_unique(binding.form().key_info[k]); });
+  std::stable_partition(numbers.begin(), numbers.end(),
+                        [&](uint k) { return is_long_unique(binding.form().key_info[k]); });
   for (const uint k : numbers) {
     const Binding::BoundKey& key = binding.key(k);
     if (key.primary) keys.push_back(handler::kPrimaryKeyId);

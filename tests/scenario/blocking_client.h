@@ -12,7 +12,7 @@ struct TwoApplications {
     REQUIRE(run.cluster.start(kStartLimit));
     return run;
   }
-  explicit TwoApplications(sim::ClusterSettings settings = {.groups = 2, .diskless = true})
+  explicit TwoApplications(const sim::ClusterSettings& settings = {.groups = 2, .diskless = true})
       : run(1, settings), a(started(run)), b(run) {}
   ClusterRun run;
   Application a, b;

@@ -18,7 +18,7 @@ struct Forgetful {
   Keeper keeper;
   std::uint64_t cluster_id = 0;
 
-  Forgetful(std::uint64_t seed, sim::ClusterSettings settings, bool durable)
+  Forgetful(std::uint64_t seed, const sim::ClusterSettings& settings, bool durable)
       : run(seed, with_short_epochs(settings)), keeper(rows, seed, 1, 50, 2, 50 * kMillisecond) {
     rows.durable = durable;
     REQUIRE(run.begin());

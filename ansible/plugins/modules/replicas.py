@@ -69,7 +69,8 @@ def additions(groups: layout.Groups, places: layout.Places, free: list[int], lea
     for group, members in groups.items():
         staying = [n for n in members if n not in leaving]
         while len(staying) < count and free:
-            node = max(free, key=lambda n: layout.spread([*staying, n], places))
+            spreads = [layout.spread([*staying, n], places) for n in free]
+            node = free[spreads.index(max(spreads))]
             free.remove(node)
             staying.append(node)
             yield group, node

@@ -10,7 +10,7 @@ namespace {
 // Node 1 is a management server. The others form groups of two.
 meta::Layout layout_in(const std::vector<std::uint32_t>& zones) {
   std::vector<meta::Layout::Server> servers;
-  for (NodeId id = 1; id <= zones.size(); id++)
+  for (NodeId id = 1; id <= static_cast<NodeId>(zones.size()); id++)
     servers.push_back({id, "localhost", zones[id - 1], id == 1 ? kNoGroup : id / 2U - 1});
   return meta::Layout(servers);
 }
