@@ -111,7 +111,10 @@ void MetadataChecks::applied(ProcessId p, const control::Member::Applied& a) {
 void MetadataChecks::first_seen(const control::Member::Applied& a) {
   if (a.outcome.changed) changes_++;
   Request& r = requests_[a.command.request];
-  const bool is_remembered = !std::holds_alternative<meta::EpochDurable>(a.command.body);  // an epoch only rises
+  const bool is_epoch = std::holds_alternative<meta::EpochDurable>(a.command.body);
+  const bool is_remembered = !is_epoch || a.catalog->feature_level < meta::kLevelWithQuickEpochs;
+  if (!is_remembered && r.index != 0 && r.index < a.index && r.outcome.changed && a.outcome.changed)
+    world_.fail(fmt::format("I4: a repeated epoch took effect again, index {}", a.index));
   if (is_remembered && r.index != 0 && r.index < a.index) {
     if (r.after_seal.value_or(r.outcome) != a.outcome)
       world_.fail(fmt::format("I4: a repeated request got another outcome, index {}", a.index));
