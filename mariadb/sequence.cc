@@ -18,6 +18,7 @@ namespace ndb::mariadb {
 namespace {
 
 constexpr std::size_t kDrawnTogetherMax = 1024;
+constexpr std::size_t kDrawnFirst = 2;  // the value of one NEXTVAL, and the one that is installed after it
 
 // The only row of a sequence's table.
 class SequenceRow {
@@ -32,19 +33,31 @@ class SequenceRow {
   }
 
   // In a transaction of its own, which no rollback undoes. `change` may be called again.
-  Failure update(bool is_durable, const std::function<void(SequenceState&)>& change) const {
+  // If the row is still as `expected`, that takes one round trip instead of two.
+  Failure update(bool is_durable, const std::optional<SequenceState>& expected,
+                 const std::function<void(SequenceState&)>& change) const {
+    const auto cluster = connections().get();
+    if (expected && cluster && (*cluster)->catalog()->feature_level >= meta::kLevelWithFewerHops) {
+      SequenceState state = *expected;
+      change(state);
+      const Failure failure = in_transaction(is_durable, [&](client::Transaction& x) {
+        const Failure refused = add(x, wire::Op::read_exclusive, *expected, wire::kExpected | wire::kNoWait);
+        return refused ? refused : add(x, wire::Op::write, state);
+      });
+      if (failure.error != Error::verify_failed) return failure;
+    }
     return in_transaction(is_durable, [&](client::Transaction& x) -> Failure {
       std::string image;
       const Result<bool> found = x.read_key(table_, key_, &image, client::Lock::exclusive);
       auto state = found ? decoded(image) : found.failure();
       if (!state) return state.failure();
       change(*state);
-      return put(x, *state);
+      return add(x, wire::Op::write, *state);
     });
   }
 
   Failure write(const SequenceState& state) const {
-    return in_transaction(true, [&](client::Transaction& x) { return put(x, state); });
+    return in_transaction(true, [&](client::Transaction& x) { return add(x, wire::Op::write, state); });
   }
 
  private:
@@ -65,7 +78,7 @@ class SequenceRow {
     return SequenceState(numbers);
   }
 
-  Failure put(client::Transaction& x, const SequenceState& state) const {
+  Failure add(client::Transaction& x, wire::Op op, const SequenceState& state, std::uint8_t flags = 0) const {
     std::vector<store::Value> values;
     for (const longlong number : state.numbers()) {
       const bool is_signed = table_.definition().columns[values.size()].type == meta::Type::bigint;
@@ -75,7 +88,7 @@ class SequenceRow {
     values.push_back(store::Value::of_bytes(key_));
     Writer image;
     if (const Error e = table_.shape().encode(values, image); e != Error::ok) return table_.shape().explain(values, e);
-    return x.add(wire::Op::write, table_, key_, image.view());
+    return x.add(op, table_, key_, image.view(), flags);
   }
 
   client::Table table_;
@@ -94,7 +107,7 @@ class Reserve final : public Handler_share {
     const std::optional<SequenceState> left = left_;
     const bool only_gives_back = wanted == 0 && !change;
     is_durable_ = !only_gives_back && (settings::durable(current_thd) || (is_durable_ && statements != 0));
-    Failure failure = row.update(is_durable_, [&](SequenceState& state) {
+    Failure failure = row.update(is_durable_, left, [&](SequenceState& state) {
       if (unused && state == left) state = *unused;
       if (change) change(state);
       for (values_.clear(); values_.size() < wanted;) {
@@ -254,7 +267,7 @@ class SequenceHandler final : public ha_ndb {
       if (state) state->take_options(SequenceState(*state)), state->install(sequence);
       return state.failure();
     }
-    if (Failure f = reserve().renew(row_.value(), 1)) return f;
+    if (Failure f = reserve().renew(row_.value(), kDrawnFirst)) return f;
     reserve().install(sequence);
     reserve().statements++;
     may_draw_ = true;

@@ -75,7 +75,11 @@ bool commits_at_once(THD& thd, const StatementTraits& traits) {
 
 bool is_plain_insert(const THD& thd) {
   if (thd.lex->sql_command != SQLCOM_INSERT || thd.spcont != nullptr) return false;
-  return thd.lex->query_tables != nullptr && thd.lex->query_tables->next_global == nullptr;
+  if (thd.lex->query_tables == nullptr) return false;
+  for (const TABLE_LIST* other = thd.lex->query_tables->next_global; other != nullptr; other = other->next_global) {
+    if (other->prelocking_placeholder != TABLE_LIST::PRELOCK_FK) return false;  // the statement does not read those
+  }
+  return true;
 }
 
 bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {

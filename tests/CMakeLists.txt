@@ -124,8 +124,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" 
   ndb_test_needs(instructions ndb-count)
 endif()
 
-# tests/growth: the messages of a look-up in a small and a large cluster, for scripts/bench.
-add_executable(ndb-growth growth/main.cc)
+# tests/growth: the messages of look-ups and transactions in small and large clusters, for scripts/bench.
+add_executable(ndb-growth growth/main.cc growth/orders.cc)
 target_link_libraries(ndb-growth PRIVATE sim_runs)
 ndb_optimise_lightly(ndb-growth)
 

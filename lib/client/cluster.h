@@ -210,7 +210,8 @@ class Transaction {
   Failure roll_back(Mark mark);
   Failure release(Mark mark);  // forgets it and later marks, and keeps the writes
   // Says that no row can refuse the operations that are collected now. They then share their request with those behind
-  // the next mark, and are collected again if that request is undone.
+  // the next mark, and are collected again if that request is undone or has left them behind.
+  // REQUIRES: the transaction has locked their rows, and they cascade to no others.
   void vouch_for_collected() { vouched_ = collected(); }
   // The rows that the executed operations and their cascades have written: u32 table, u16 bytes and key, each. It only
   // grows, until rollbacks() changes.
@@ -243,7 +244,7 @@ class Transaction {
   std::vector<Position>::iterator find(Mark mark);
   Failure send_marked(const std::function<void(Error, Bytes)>& each);
   Failure send_joined(const std::function<void(Error, Bytes)>& each);
-  void collect_joined();
+  void collect_vouched(Bytes operations);
   void note_written(TableId table, Bytes key);
   Result<bool> renumber(const Table& t, Values row, Bytes rival);
   Result<bool> try_insert(const Table& t, Bytes image);
@@ -258,7 +259,7 @@ class Transaction {
                                                                Lock lock, std::uint8_t range_flags);
   void stop_waiting(bool may_stop, detail::Answer* answer);
   void collect_again(Bytes operations);
-  Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each);
+  Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each, std::size_t vouched = 0);
   template <class Ask>
   detail::Answer answer_to(const Ask& ask, bool may_stop);  // ask(machine), then its result
 
@@ -282,6 +283,7 @@ class Transaction {
   std::size_t vouched_ = 0;
   Writer written_;
   std::vector<std::pair<Table, std::vector<std::uint64_t>>> long_values_;  // written for its rows
+  std::vector<std::uint64_t> adopted_;  // of these, those that rows have taken since the last rollback
   std::unique_ptr<detail::RequestAhead> ahead_;
 };
 

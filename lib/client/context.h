@@ -57,6 +57,7 @@ struct Context {
   const ClientOptions options;
   Prng prng;
   ClientCounts counts;
+  Epoch epoch = 0;      // the newest one of any answer
   std::string trouble;  // why the last attempt to reach a node failed
 
   std::shared_ptr<const env::Identity> rights;  // from the newest link; null until a data node has sent them

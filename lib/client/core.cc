@@ -179,6 +179,7 @@ void Core::take_results() {
     a.results = r->results;
     a.bytes = r->bytes;
     a.findings = r->findings;
+    a.postponed = r->postponed;
   }
 }
 

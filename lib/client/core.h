@@ -30,6 +30,7 @@ struct Answer {
   std::uint16_t results = 0;
   Bytes bytes;                         // in the machine, until the next send() or release()
   const Findings* findings = nullptr;  // the same
+  Bytes postponed{};                   // the same
 };
 
 // What a transaction remembers of a request until its answer.

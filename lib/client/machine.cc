@@ -15,8 +15,8 @@ ClientMachine::~ClientMachine() = default;
 
 void ClientMachine::step(Time now, const env::Event& event, env::Outbox& out) {
   // A Lamport clock, as in a node: a request after an answer is never in an earlier epoch than that answer.
-  if (event.kind == env::EventKind::frame && event.epoch > epoch_) epoch_ = event.epoch;
-  out.epoch = std::max(out.epoch, epoch_);
+  if (event.kind == env::EventKind::frame && event.epoch > context_.epoch) context_.epoch = event.epoch;
+  out.epoch = std::max(out.epoch, context_.epoch);
   unix_offset_ = out.unix_offset;
   if (!fetcher_.on_source_event(now, event, out)) on_event(now, event, out);
   if ((event.kind == env::EventKind::no_link || event.kind == env::EventKind::link_down) && !event.data.empty())
@@ -25,6 +25,7 @@ void ClientMachine::step(Time now, const env::Event& event, env::Outbox& out) {
 }
 
 void ClientMachine::flush(Time now, env::Outbox& out) {
+  if (snapshots_.wants_flush() && calls_.wants_flush()) calls_.flush(now, out);  // a round precedes its first read
   if (now >= context_.next_tick) {
     const bool paused = now - context_.next_tick > kOwnerPause;
     context_.next_tick = now + limits::kClientTick;
@@ -50,8 +51,8 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
 // The frames of a snapshot's second calls end its epoch.
 void ClientMachine::flush_snapshots(Time now, env::Outbox& out) {
   snapshots_.flush(now, out);
-  epoch_ = std::max(epoch_, snapshots_.least_epoch());
-  out.epoch = std::max(out.epoch, epoch_);
+  context_.epoch = std::max(context_.epoch, snapshots_.least_epoch());
+  out.epoch = std::max(out.epoch, context_.epoch);
   if (calls_.wants_flush()) calls_.flush(now, out);
   needs_steps_.store(snapshots_.busy() || snapshots_.due() != kNever, std::memory_order_relaxed);
 }

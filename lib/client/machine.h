@@ -103,6 +103,9 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // kNodesLockWait, and below meta::kLevelWithIsolation, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
   void set_lock_wait(Handle h, Time most) { transactions_.set_lock_wait(h, most); }
   void set_retried(Handle h) { transactions_.set_retried(h); }
+  // The first operations of the next request write rows that the transaction has locked. None can wait, be refused or
+  // change another row. Unless the request commits, they may come back as RequestResult::postponed.
+  void vouch(Handle h, std::size_t operations) { transactions_.vouch(h, operations); }
   void give_up(Handle h) { transactions_.give_up(h); }  // that time is over for the request under way
   // REQUIRES: the slot is not in flight. `hash` = key_hash of the distribution key (store/row.h makes both).
   void add(Handle h, wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload = {},
@@ -139,7 +142,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   const ClientCounts& counts() const { return context_.counts; }
   // The newest epoch of any answer. Earlier commits belong to this epoch or an earlier one, later requests to this one
   // or a later one.
-  Epoch epoch() const { return epoch_; }
+  Epoch epoch() const { return context_.epoch; }
   const ClientOptions& options() const { return context_.options; }
   std::shared_ptr<const env::Identity> rights() const { return context_.rights; }  // wire/client_rights.h; may be null
   Time draw_pause(int attempts) { return context_.draw_pause(attempts); }          // before a retry by the owner
@@ -168,7 +171,6 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Snapshots snapshots_{context_, links_, calls_};
   Heartbeats heartbeats_;
   std::atomic<bool> needs_steps_ = false;
-  Epoch epoch_ = 0;
   Time unix_offset_ = 0;  // as of the last step
 };
 

@@ -52,6 +52,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   vouched_ = o.vouched_;
   written_ = std::move(o.written_);
   long_values_ = std::exchange(o.long_values_, {});
+  adopted_ = std::move(o.adopted_);
   failure_ = std::move(o.failure_);
   ahead_ = std::move(o.ahead_);
   return *this;
@@ -231,7 +232,7 @@ void Transaction::check_foreign_keys(bool on) {
 Failure Transaction::execute(const std::function<void(Error, Bytes)>& each) {
   if (Failure f = await()) return f;
   if (collected() == 0) return {};
-  return marks_.empty() ? send(0, each) : send_marked(each);
+  return marks_.empty() ? send(0, each, vouched_) : send_marked(each);
 }
 
 Failure Transaction::commit(bool durable) { return commit(durable, {}); }
@@ -242,7 +243,7 @@ Failure Transaction::commit(bool durable, const std::function<void(Error, Bytes)
     over_ = true;
     return {};
   }
-  return send(static_cast<std::uint8_t>(wire::kCommit | (durable ? wire::kDurable : 0)), each);
+  return send(static_cast<std::uint8_t>(wire::kCommit | (durable ? wire::kDurable : 0)), each, vouched_);
 }
 
 // Not ready: the wait was interrupted.
@@ -268,11 +269,16 @@ Result<bool> Transaction::outcome() {
   return a.state == wire::TxnState::committed;
 }
 
-Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each) {
+Failure Transaction::send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each, std::size_t vouched) {
   detail::Sent sent;
-  const detail::Answer a =
-      answer_to([&](ClientMachine& m) { start(m, flags, &sent); }, !writes_ || (flags & wire::kCommit) == 0);
-  return finish(a, sent, each);
+  const auto ask = [&](ClientMachine& m) {
+    m.vouch(handle_, vouched);
+    start(m, flags, &sent);
+  };
+  const detail::Answer a = answer_to(ask, !writes_ || (flags & wire::kCommit) == 0);
+  Failure failure = finish(a, sent, each);
+  if (a.ready && !a.postponed.empty()) collect_vouched(a.postponed);
+  return failure;
 }
 
 void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent) {
@@ -307,6 +313,12 @@ Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
   if (a.findings != nullptr && !a.undone) {
     for (const DerivedRow& row : a.findings->cascaded) note_written(row.name.table, row.name.key);
     cascaded_.insert(cascaded_.end(), a.findings->cascaded.begin(), a.findings->cascaded.end());
+    adopted_.insert(adopted_.end(), a.findings->adopted.begin(), a.findings->adopted.end());
+  }
+  if (a.state == wire::TxnState::committed && !adopted_.empty()) {  // abort() discards the others
+    std::ranges::sort(adopted_);
+    for (auto& [table, ids] : long_values_)
+      std::erase_if(ids, [&](std::uint64_t id) { return std::ranges::binary_search(adopted_, id); });
   }
   if (a.state == wire::TxnState::open && !a.undone) {  // reads that found nothing are no failure
     return {a.error == Error::lock_wait_timeout || a.error == Error::range_yielded ? a.error : Error::ok, {}};

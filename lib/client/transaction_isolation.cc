@@ -104,6 +104,7 @@ void Transaction::stop_waiting(bool may_stop, detail::Answer* answer) {
   core_->wait(may_stop ? core_->now() + kSecond : kNever, [&] { return (*answer = core_->answer(handle_)).ready; });
 }
 
+// A range first tries all fragments at once. After a conflict, it waits in one of them before it goes to the others.
 // A range that has yielded releases all that it has got, and begins again in the fragment in which it was waiting.
 // To avoid starving, it then queues for its rows one after the other; at last it stops yielding.
 Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock,
@@ -115,10 +116,17 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
   Error error = Error::ok;
   std::uint64_t result = 0;
   const auto send_range = [&](std::uint8_t flags) {
-    const Failure f = collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(),
-                              request.hash(), {}, request.payload(ranges_, flags), flags_of_lock(wait) | wire::kRange);
+    const Wait patience = flags == wire::RangeLock::kUntilConflict ? Wait::refuse : wait;
+    const Failure f =
+        collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(), request.hash(), {},
+                request.payload(ranges_, flags), flags_of_lock(patience) | wire::kRange);
     return f ? f : execute([&](Error e, Bytes bytes) { error = e, result = Reader(bytes).u64(); });
   };
+  if (lock_wait_ != kNodesLockWait && Cluster(core_).catalog()->feature_level >= meta::kLevelWithLockOrder) {
+    ranges_++;
+    if (Failure f = send_range(wire::RangeLock::kUntilConflict)) return f;
+    if (error == Error::ok) return result;
+  }
   int yields_allowed = kYieldsMax;
   for (int yields = 0;; yields++) {
     if (yields == kYieldsMax && range) {

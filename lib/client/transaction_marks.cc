@@ -4,6 +4,7 @@
 #include "client/cluster.h"
 #include "client/core.h"
 #include "meta/features.h"
+#include "wire/operation_list.h"
 
 namespace ndb::client {
 
@@ -14,6 +15,11 @@ Result<Mark> Transaction::mark() {
   };
   if (!possible()) Cluster(core_).refresh();  // the level may have risen
   if (!possible()) return Error::no_marks;
+  // Postponed operations can go only with a request that follows all marks.
+  if (!marks_.empty() && marks_.front().collected != 0 && marks_.front().requests < requests_ &&
+      collected() > vouched_) {
+    if (Failure f = execute()) return end_with(std::move(f));
+  }
   marks_.push_back({++last_mark_, requests_, collected(), written_.size(), cascaded_.size()});
   return Mark{last_mark_};
 }
@@ -39,10 +45,11 @@ Failure Transaction::roll_back(Mark mark) {
   if (view_ != nullptr) {
     for (auto& [table, keys] : view_->written) keys.truncate(at->written);
   }
+  adopted_.clear();
   cascaded_.resize(at->cascaded);
   marks_.erase(at + 1, marks_.end());
   vouched_ = std::min(vouched_, marks_.back().collected);
-  if (!marks_.back().joined.empty()) collect_joined();
+  if (!marks_.back().joined.empty()) collect_vouched(marks_.back().joined);
   return {};
 }
 
@@ -61,24 +68,26 @@ std::vector<DerivedRow> Transaction::take_cascaded() {
 
 // REQUIRES: all marks follow exactly the operations that the owner has vouched for.
 Failure Transaction::send_joined(const std::function<void(Error, Bytes)>& each) {
-  std::string earlier, later;
-  core_->with([&](ClientMachine& m) {
-    later = m.take_back(handle_, vouched_);
-    earlier = m.collected(handle_);
-  });
-  collect_again(later);
-  for (Position& p : marks_) p = {p.number, requests_, 0, written_.size(), cascaded_.size(), earlier};
+  std::string earlier;
+  core_->with([&](ClientMachine& m) { earlier = wire::first_operations(m.collected(handle_), vouched_); });
+  for (Position& p : marks_) {
+    p.collected = 0;
+    p.joined = earlier;
+  }
   const std::size_t written = written_.size();
-  Failure f = send(wire::kWithSteps, each);
-  if (f && open() && written_.size() == written) collect_joined();
+  Failure f = send(wire::kWithSteps, each, vouched_);
+  if (f && open() && written_.size() == written) collect_vouched(earlier);
   return f;
 }
 
-// Their request has been undone.
-void Transaction::collect_joined() {
-  collect_again(marks_.back().joined);
+// Their request has been undone, or has gone without them.
+void Transaction::collect_vouched(Bytes operations) {
+  collect_again(operations);
   vouch_for_collected();
-  for (Position& p : marks_) p = {p.number, requests_, vouched_, p.written, p.cascaded};
+  for (Position& p : marks_) {
+    p.collected = vouched_;
+    p.joined.clear();
+  }
 }
 
 // A request is undone as a whole, so what was collected before a mark goes in a request of its own. If that fails, no

@@ -116,6 +116,7 @@ void Transactions::send(Handle h, std::uint8_t flags) {
   NDB_CHECK(s.state == SlotState::building);
   s.flags = static_cast<std::uint8_t>(flags & ~wire::kBegin);
   if (!s.begun) s.flags |= wire::kBegin;
+  s.result.postponed = {};
   s.step++;
   if ((!s.begun || s.undo_from != 0) && !s.locked_parents.empty()) s.locked_parents.clear();
   s.plan.reset();
@@ -250,6 +251,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     return true;
   }
   if ((s.attempts != 0 || !rebuilt_.empty()) && !follow_rebuilds(s, h)) return true;
+  if (s.begun && is_patient(s) && send_direct(s, h, now, out)) return true;
   const bool unplanned = s.needs_plan || (s.judged != 0 && s.judged != context_.catalog->view);
   if (unplanned && s.stage == Stage::plain && s.portion.first() && (s.flags & wire::kAbort) == 0 && !make_plan(s, h)) {
     return s.state != SlotState::ready && s.state != SlotState::pausing;
@@ -286,6 +288,10 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.number == 0 && !draw_number(s)) return false;
   }
   if (out.backlog(s.link) > limits::kFrameBytesFull) return false;
+  if (s.begun) {
+    if (s.branches.has_news()) report_direct_work(s, now, out);
+    s.locked_rows.clear();
+  }
   transmit(s, h, now, out);
   s.state = SlotState::sent;
   s.sent_at = s.executed_at = now;
@@ -303,6 +309,7 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   if (slot == nullptr || slot->state != SlotState::sent) return;
   Slot& s = *slot;
   context_.counts.answered++;
+  if (s.stage == Stage::direct) return on_direct_reply(s, h, head, body.substr(sizeof head));
   gatherers_[s.link].answered(now, head.request);
   const bool undone = head.state == wire::TxnState::undone;
   if (head.error == Error::lock_wait_timeout) s.gives_up = true;
@@ -355,11 +362,19 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
     s.finished = true;
   }
   if (head.state == wire::TxnState::committed) s.finished = true;
+  if (head.state == wire::TxnState::open) stays_open(s);
   s.begun = true;
   const std::uint32_t owners = s.stage == Stage::writing ? s.plan->count() : UINT16_MAX;
   s.result.results = static_cast<std::uint16_t>(std::min(s.portion.done() + head.results, owners));
   const bool failed_before = head.state != wire::TxnState::aborted && s.portion.error() != Error::ok;
   finish(s, h, failed_before ? s.portion.error() : error, head.state, true);
+}
+
+[[gnu::noinline]] void Transactions::stays_open(Slot& s) const {
+  if (!s.begun) s.branches.clear();
+  if (is_patient(s) && context_.catalog->feature_level >= meta::kLevelWithFewerHops)
+    s.branches.note_opened(s.request.view().substr(kHead), *context_.routing);
+  note_locked_rows(s);
 }
 
 // The request failed without any effect: it is repeated after a pause.
@@ -425,6 +440,7 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
   s.result.answered = answered;
   s.result.findings = s.plan ? &s.plan->findings() : nullptr;
   s.judged = s.rules_view = 0;
+  s.vouched = 0;
   s.result.bytes = answered ? s.reply.view() : Bytes();
   if (!answered) s.result.results = 0;
   if (s.abandoned) {
@@ -521,12 +537,15 @@ void Transactions::tick(Time now, bool paused, env::Outbox& out) {
   for (Handle h = 0; h < slots_.size(); h++) {
     if (!slots_[h]) continue;
     Slot& s = *slots_[h];
+    if (s.state == SlotState::building && s.begun && !s.finished && s.link != 0 && s.branches.has_news())
+      report_direct_work(s, now, out);
     const bool pauses = s.state == SlotState::pausing || s.state == SlotState::must_ask;
     if (!pauses && s.state != SlotState::sent && s.state != SlotState::asking) continue;
     const bool late = !pauses && now - s.sent_at > limits::kClientPatience;
     if (late) context_.late = true;
     if (paused) s.deadline = std::max(s.deadline, now + kSecond);
-    if (s.state == SlotState::sent && s.writes && is_patient(s)) watch_lock_wait(s, now, out);
+    if (s.state == SlotState::sent && s.writes && is_patient(s) && s.stage != Stage::direct)
+      watch_lock_wait(s, now, out);
     if (now >= s.deadline) {
       expire(s, h);
     } else if (!pauses) {
@@ -552,6 +571,9 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node, bool lease
     if (s.link == link && lease_expired) s.expired = s.number;
     if (s.link == link && s.state == SlotState::sent) {
       request_lost(s, h, now);
+    } else if (s.stage == Stage::direct && s.direct.link == link && s.link != link && !s.finished) {
+      if (lease_expired) s.expired = s.number;
+      direct_link_lost(s, h);
     } else if (s.link == link && s.state == SlotState::asking) {
       pause(s, now, SlotState::must_ask);
     } else if (open_there && s.link == link && not_sent) {

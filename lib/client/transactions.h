@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/context.h"
+#include "client/known_branches.h"
 #include "client/links/gatherer.h"
 #include "client/constraints/write_plan.h"
 #include "client/links/links.h"
@@ -33,6 +34,7 @@ struct RequestResult {
   std::uint64_t tag = 0;               // the owner's, of open()
   TxnId id;                            // when something was sent
   const Findings* findings = nullptr;  // if the request had a plan; valid as long as `bytes`
+  Bytes postponed{};  // the same. Operations of vouch() that have results, but were not sent: the owner adds them again
 };
 
 // Walks RequestResult::bytes.
@@ -68,6 +70,7 @@ class Transactions {
   wire::SqlUser& user(Handle h) { return slots_[h]->label.user; }
   void set_lock_wait(Handle h, Time most) { slots_[h]->lock_wait = most; }
   void set_retried(Handle h) { slots_[h]->is_retried = true; }  // wire::kRetried
+  void vouch(Handle h, std::size_t operations) { slots_[h]->vouched = static_cast<std::uint32_t>(operations); }
   void give_up(Handle h) { slots_[h]->gives_up = true; }
   std::size_t operations(Handle h) const { return slots_[h]->operations; }
   Error last_error(Handle h) const { return slots_[h]->last_error; }
@@ -116,9 +119,17 @@ class Transactions {
   // The stage of a request, when it has a plan (transactions_planned.cc).
   enum class Stage : std::uint8_t {
     plain,    // the owner's operations as they are
+    direct,   // they go around the coordinator (transactions_direct.cc)
     reading,  // old rows are read under locks; then
     writing,  // the owner's operations and those that follow
     ending,   // it cannot succeed: its transaction is aborted, then `verdict` is reported
+  };
+  struct DirectRequest {
+    env::LinkId link = 0;
+    WorkerId worker = 0;
+    wire::DirectTarget target;
+    int answers_due = 0;
+    unsigned news = 0;  // wire::DirectNews
   };
   struct Slot {
     SlotState state = SlotState::free;
@@ -167,6 +178,11 @@ class Transactions {
     RequestResult result;
     std::uint64_t expired = 0;  // the last `number` whose link has lost its lease
     std::multimap<std::uint32_t, std::shared_ptr<const RebuiltTable>> converted_reads;  // by their places
+    std::uint32_t vouched = 0;                                                          // of the first operations
+    KnownBranches branches;
+    DirectRequest direct;  // in that stage
+    std::string postponed;
+    Writer locked_rows;  // the reads that ended the last request, with their rows as payloads
 
     Error why_lost() const { return number != 0 && number == expired ? Error::lease_expired : Error::node_failure; }
     bool undoable() const { return (flags & (wire::kWithSteps | wire::kCommit | wire::kAbort)) == wire::kWithSteps; }
@@ -187,6 +203,7 @@ class Transactions {
   void transmit(Slot& s, Handle h, Time now, env::Outbox& out);
   void release_gathered(Time now, env::Outbox& out);
   void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);
+  void stays_open(Slot& s) const;
   void request_lost(Slot& s, Handle h, Time now);
   void request_failed(Slot& s, Handle h, Time now, Error e);
   bool draw_number(Slot& s);  // false: too many writes without a known outcome
@@ -205,11 +222,18 @@ class Transactions {
   void search(Slot& s, Handle h);
   void end_with(Slot& s, Handle h, Error verdict);
   static void name_anchor(Slot& s);
+  void note_locked_rows(Slot& s) const;
   static std::uint8_t flags_of_part(const Slot& s);  // wire::WaitFlags of a request that is no whole transaction
   void plan_again(Slot& s, Handle h, Time now, const wire::ExecuteReply& refusal);
   void start_over(Slot& s);
   std::uint8_t flags_of(const Slot& s) const;
   Error judge_race(Slot& s, Error e) const;
+  // --- transactions_direct.cc
+  bool send_direct(Slot& s, Handle h, Time now, env::Outbox& out);
+  void on_direct_reply(Slot& s, Handle h, const wire::ExecuteReply& head, Bytes results);
+  bool close_direct(Slot& s, Handle h, env::Outbox& out);
+  void direct_link_lost(Slot& s, Handle h);
+  static void report_direct_work(Slot& s, Time now, env::Outbox& out);
   // --- transactions_rebuilt.cc
   bool names_rebuilt_table(const Slot& s);
   bool may_be_rebuilt(const Slot& s, const wire::ExecuteReply& refusal);

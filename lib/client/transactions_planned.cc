@@ -10,6 +10,7 @@
 // time as a new transaction at the node.
 #include "base/probe.h"
 #include "client/transactions.h"
+#include "wire/operation_list.h"
 
 namespace ndb::client {
 
@@ -32,8 +33,32 @@ std::uint8_t Transactions::flags_of(const Slot& s) const {
 
 // The first refusal for a table may concern a plan from before the client's view. The second one is final.
 std::uint8_t Transactions::flags_of_part(const Slot& s) {
-  if (s.begun) return s.portion.first() && s.missed_tables < 2 ? wire::kResends : 0;
-  return s.is_retried || (s.flags & wire::kCommit) != 0 ? wire::kRetried : 0;
+  if (!s.begun) return s.is_retried || (s.flags & wire::kCommit) != 0 ? wire::kRetried : 0;
+  std::uint8_t flags = s.portion.first() && s.missed_tables < 2 ? wire::kResends : 0;
+  if (s.vouched == s.operations) flags |= wire::kLocked;  // so a plan has added nothing
+  return flags;
+}
+
+// The owner usually writes the rows that it has just locked. Their plan then need not read them again.
+void Transactions::note_locked_rows(Slot& s) const {
+  s.locked_rows.clear();
+  if (!s.converted_reads.empty() || s.reply.size() > limits::kReadBytesMax) return;
+  Bytes operations = s.request.view().substr(kHead);
+  Reader results(s.reply.view());
+  for (wire::ListedOperation op; wire::take_operation(&operations, &op);) {
+    const auto result = results.get<wire::OpResult>();
+    const Bytes image = results.raw(result.bytes);
+    if (op.head.kind >= wire::Op::insert || (op.head.flags & (wire::kUnlock | wire::kRange)) != 0) {
+      s.locked_rows.clear();
+      continue;
+    }
+    if (op.head.kind != wire::Op::read_exclusive || result.error != Error::ok || image.empty()) continue;
+    if (!context_.routing->knows(op.head.table) || !context_.routing->needs_plan(op.head.table, false, {})) continue;
+    op.head.payload_bytes = result.bytes;
+    s.locked_rows.put(op.head);
+    s.locked_rows.raw(op.key);
+    s.locked_rows.raw(image);
+  }
 }
 
 // The earlier stages of the request have only taken locks.
@@ -78,6 +103,7 @@ bool Transactions::make_plan(Slot& s, Handle h) {
     if (!rules_) rules_ = std::make_shared<Rules>(context_.catalog);
     s.plan = std::make_unique<WritePlan>(rules_, s.intent, operations);
     if (!s.begun) s.locked_parents.clear();
+    if (s.begun && s.undo_from == 0) s.plan->offer_locked_rows(s.locked_rows.view());
     s.plan->remember_parents_in(&s.locked_parents);
     follow_plan(s, h);
   }

@@ -32,6 +32,8 @@ std::string Transactions::take_back(Handle h, std::size_t kept) {
 bool Transactions::fail_alone(Slot& s, Handle h, Error e) {
   if (!s.undoable() || s.stage == Stage::ending || !wire::fails_alone(e)) return false;
   NDB_PROBE("client.request_fails_alone");
+  if (!s.begun) s.branches.clear();
+  s.locked_rows.clear();
   s.begun = s.begun || s.inside;
   if (s.begun) s.undo_from = wire::earlier_step(s.undo_from, s.step);
   finish(s, h, e, wire::TxnState::undone, false);

@@ -10,7 +10,7 @@ namespace ndb::handler {
 
 namespace {
 constexpr std::size_t kOperationsCollected = 500, kOperationsCollectedMax = 4096;
-constexpr std::size_t kOperationsDeferred = 16;
+constexpr std::size_t kOperationsDeferred = 48;
 constexpr std::size_t kBytesCollected = 1u << 20;
 }  // namespace
 

@@ -76,7 +76,7 @@ Failure Transaction::name_anchor(const Key& first) {
   const auto table = owner != nullptr ? cluster_->known_table(owner->name) : Error::no_such_table;
   if (!table) return table.failure();
   return client_->add(wire::Op::read, *table,
-                      client::any_key(table->definition(), first.table->shape().hash(first.bytes)));
+                      client::key_beside(*table, first.table->definition(), first.table->shape().hash(first.bytes)));
 }
 
 // Deferred writes change no other row, so they travel along.

@@ -16,6 +16,14 @@ void add_to_footprint(const Write& write, Footprint* footprint) {
   footprint->bytes += copies * write.image.size() + hidden_rows * kHiddenRowBytes;
 }
 
+bool is_all_of(const Footprint& footprint, const Write& write) {
+  Footprint own;
+  add_to_footprint(write, &own);
+  return own.rows == footprint.rows;
+}
+
+bool is_unconditional(const Write& write) { return write.kind == WriteKind::unconditional; }
+
 // False: the error itself says which key is at fault, and nobody needs the conflicting row.
 bool needs_conflict_search(const Write& write, Error error) {
   if (write.operation == Write::Operation::remove) return false;
@@ -96,7 +104,6 @@ void WriteBuffer::set_statement_savepoint() {
 }
 
 Failure WriteBuffer::end_statement() {
-  const auto is_unconditional = [](const Write& write) { return write.kind == WriteKind::unconditional; };
   const bool may_wait = state_ == State::filling && std::ranges::all_of(batch_, is_unconditional);
   if (!may_wait || !x_.defer(statement_savepoint_)) {
     if (Failure failure = flush()) return failure;
@@ -130,16 +137,22 @@ Failure WriteBuffer::prepare() {
   return x_.flush_deferred();
 }
 
-// The last batch travels with the commit, unless its refusal would leave the culprit unknown.
+// The last batch travels with the commit, unless its refusal would leave the culprit unknown. The search for a duplicate
+// then follows the rollback, so the statement must not have changed other rows.
 Failure WriteBuffer::commit(bool durable) {
   const auto may_be_refused = [](const Write& write) { return write.is_insert() || write.is_ordered(); };
   const bool is_one_insert = batch_.size() == 1 && batch_.front().is_insert();
-  const bool travels_along =
-      is_one_insert ? batch_.front().kind != WriteKind::skippable : std::ranges::none_of(batch_, may_be_refused);
+  const bool travels_along = is_one_insert
+                                 ? batch_.front().kind != WriteKind::skippable && is_all_of(footprint_, batch_.front())
+                                 : std::ranges::none_of(batch_, may_be_refused);
   if (state_ != State::filling || !travels_along) {
     if (Failure failure = flush()) return failure;
   }
-  Failure failure = explain(attempt([&] { return x_.commit(durable); }));
+  const bool is_certain = state_ == State::filling && std::ranges::all_of(batch_, is_unconditional);
+  Failure failure = explain(attempt([&] {
+    if (is_certain && x_.open()) x_.client().vouch_for_collected();
+    return x_.commit(durable);
+  }));
   if (!is_violation(failure.error) || batch_.size() != 1) return failure;
   Write write = std::move(batch_.front());
   write.conflict_lock = client::Lock::none;

@@ -73,6 +73,7 @@ inline constexpr std::uint8_t kLevelWithUnlock = 11;       // wire::kUnlock
 inline constexpr std::uint8_t kLevelWithLateCopies = 11;   // when memory is short, they follow the moves
 inline constexpr std::uint8_t kLevelWithKeyOrder = 11;     // meta::Ties
 inline constexpr std::uint8_t kLevelWithSkipping = 11;     // wire/skip_locked.h
+inline constexpr std::uint8_t kLevelWithFewerHops = 11;    // relays, direct requests, rounds of clients
 inline constexpr std::uint8_t kLevelWithManyIndexes = 11;
 inline constexpr std::uint8_t kLevelWithSensitiveCollations = 11;
 inline constexpr std::uint8_t kLevelWithRenamedKeys = 11;  // generated names of foreign keys follow their table

@@ -83,7 +83,10 @@ void add_snapshots(const Answers& answers, Activity* a) {
   std::map<std::pair<Epoch, wire::PublicId>, const wire::OpenSnapshot*> open;
   for (const auto& [at, survey] : answers.workers) {
     for (const wire::HeldVersions& held : survey.versions) needs[held.epoch][at.first] += held.bytes;
-    for (const wire::OpenSnapshot& s : survey.snapshots) open[{s.item.epoch, s.client}] = &s;
+    for (const wire::OpenSnapshot& s : survey.snapshots) {
+      auto& known = open[{s.item.epoch, s.client}];  // several workers may list it, and one of them knows its user
+      if (known == nullptr || s.item.age_ms > known->item.age_ms || s.item.user.connection != 0) known = &s;
+    }
   }
   for (const auto& [name, s] : open) {
     Activity::Snapshot snapshot{wire::id_of_snapshot(s->client, s->item.epoch), s->client, s->item.user, s->item.epoch,

@@ -118,9 +118,11 @@ struct Branch {
   std::uint32_t coordinator = 0;
   std::uint16_t slot = 0;
   std::uint8_t flags = 0;     // BranchFlags
-  Epoch epoch = 0;            // direct: of the commit
+  Epoch epoch = 0;            // of the commit, if it is direct or has heard of the decision while logging
+  Epoch relayed_in = 0;       // the epoch of its record, if others may hear of that before its commit here
   std::uint8_t weight = 0;    // BranchExecute::weight
   bool confirmed = false;     // it has only read, and has told its coordinator that it still has its locks
+  bool unheard = false;       // its client has opened it, and its coordinator has sent nothing yet (wire/direct.h)
   bool abort_wanted = false;  // while logging: abort as soon as it is prepared
   Anchor anchor;
   Time since = 0;  // of the last request
@@ -201,9 +203,9 @@ struct Branch {
     staged_upto = charged_rows = charged_changes = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;
-    abort_wanted = confirmed = false;
+    abort_wanted = unheard = confirmed = false;
     weight = 0;
-    epoch = 0;
+    epoch = relayed_in = 0;
     coordinator_node = 0;
     flags = 0;
     coordinator = 0;

@@ -79,6 +79,12 @@ static_assert(sizeof(BranchMessage) == 52);
 inline constexpr std::uint16_t kBranchVisible = 1;
 // branch_ask: only for a bound of the decision's epoch, and without aborting. branch_answer: `epoch` is that bound.
 inline constexpr std::uint16_t kBranchBound = 2;
+// branch_commit: the anchor's backup has sent it, and wants no answer.
+inline constexpr std::uint16_t kBranchRelayed = 4;
+// branch_ask: a client has opened this branch. It gets branch_abort if the transaction is over, and else no answer.
+inline constexpr std::uint16_t kBranchUnheard = 8;
+// In place of the participant's number for such a branch, which the coordinator does not know yet.
+inline constexpr std::uint32_t kUnnumberedBranch = UINT32_MAX;
 
 // primary -> backup: how far the fragment's stream is committed; then u32 n, and its records [first, first + n).
 // After a change of primary, a backup may hold records from `first` on. It drops them from the first one that differs.
@@ -99,6 +105,16 @@ struct StreamAck {
   Sequence held;
   Sequence committed;  // and visible to readers
   View followed;       // the last view in which it followed its primary's stream
+};
+// primary -> backup: if you hold the stream up to `held`, send the bytes that follow to this worker.
+struct StreamRelay {
+  std::uint32_t table;
+  std::uint16_t fragment;
+  View group_view;
+  Sequence held;
+  NodeId node;
+  WorkerId worker;
+  wire::Type type;
 };
 // joining -> primary: fill my replica. fill_end's answer and fill_ack use it too.
 struct FillMessage {
@@ -149,12 +165,20 @@ struct Round {
   View view;
   Epoch proposed;
   Epoch top;
+  NodeId node_of_keeper() const { return static_cast<NodeId>(keeper >> 32); }
+};
+// Behind a Round to a delegate (delegate.h).
+struct RoundMember {
+  NodeId node;
+  WorkerId worker;
 };
 // keeper -> worker; the epochs in use follow, ascending.
 struct HeldEpochs {
   std::uint64_t keeper;
   Epoch open_from;  // this one and all later ones may be handed out yet; 0 = none
 };
+// In open_from: none, unless a round from that epoch on has overtaken this list by way of a delegate.
+inline constexpr Epoch kOnlyLaterRounds = Epoch{1} << 63;
 
 // worker -> detector: u64, the last question that it has heard; then one of these for each wait and what it waits for.
 struct WaitEdge {

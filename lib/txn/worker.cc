@@ -150,6 +150,8 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
     case Type::stream_ack:
     case Type::stream_resume:
       return replication_.on_message(m, from);
+    case Type::stream_relay:
+      return replication_.on_relay(m.body, from);
     case Type::branch_execute:
     case Type::branch_prepare:
     case Type::branch_commit:

@@ -88,6 +88,7 @@ enum class Type : std::uint16_t {
   fill_ack,
   fill_end,
   copy_confirmed,
+  stream_relay,
   // --- reorganisation
   move_rows = 90,
   move_ack,
@@ -333,6 +334,10 @@ enum WaitFlags : std::uint8_t {
   kPrepareLate = 4,  // no branch is prepared while another one may wait
   kResends = 8,      // if it follows outdated rules, it is refused without effect, and its transaction stays open
   kRetried = 16,     // the library runs the whole transaction, perhaps for another one that waits (wire/drain.h)
+  // From meta::kLevelWithFewerHops on:
+  kLocked = 32,   // of a commit: its writes have their locks already, so all branches may prepare at once
+  kDirect = 64,   // wire/direct.h
+  kReport = 128,  // the same; no request, and no answer
 };
 inline bool is_about_catalog(Error e) {  // the refusals for kResends
   return e == Error::stale_view || e == Error::not_ready || e == Error::no_such_table;
@@ -370,6 +375,8 @@ enum OperationFlags : std::uint8_t {
   // Of locking reads, from meta::kLevelWithUnlock on. Instead of reading, it cancels one earlier locking read of its
   // key and kind. The lock keeps the mode that the others need, unless the transaction has written the row.
   kUnlock = 4,
+  // Of read_exclusive, from meta::kLevelWithFewerHops on: it fails with verify_failed unless the row is its payload.
+  kExpected = 8,
 };
 struct Operation {
   Op kind;

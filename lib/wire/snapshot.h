@@ -16,6 +16,11 @@ enum class SnapshotStep : std::uint8_t {
   // To the worker 0 of a keeper (txn/reads/keeper.h). `snapshot`: KeepFlags; `argument`: the client's view. With kList,
   // the epochs that it uses follow, a u64 each. Answer: with kOpen, a u64 epoch and a u64 view
   keep = 5,
+  // A client's own rounds (client/reads/own_rounds.h). `snapshot`: an epoch; `argument`: the view. Answer: u64, the top
+  propose = 6,
+  confirm = 7,
+  // `snapshot`: the epoch of the round under way, or 0. The epochs in use follow, a u64 each. It has no answer
+  retain = 8,
 };
 
 enum KeepFlags : std::uint8_t {

@@ -1,9 +1,12 @@
 // ndb-growth: the messages of all processes for a look-up of three rows, in simulated clusters of 4 and 16 data nodes.
 // Prints one line of JSON. Messages that an idle cluster sends in the same time do not count.
+//
+// ndb-growth orders: the figures of orders.h for 4, 16 and 48 data nodes, in the same form.
 #include <cstdio>
 
 #include "base/text.h"
 #include "client/reads/index_range.h"
+#include "orders.h"
 #include "sim/alteration.h"
 #include "sql/ddl/definition.h"
 
@@ -121,11 +124,24 @@ std::vector<double> messages_per_lookup(std::uint32_t nodes) {
   return costs;
 }
 
+void print_orders() {
+  for (const std::uint32_t nodes : {4u, 16u, 48u}) {
+    const NodeMessages m = messages_of_orders(nodes);
+    fmt::print(R"({0}"busiest_node_messages_{1}": {2:.0f}, "mean_node_messages_{1}": {3:.0f}, "node_rate_{1}": {4:.0f})",
+               nodes == 4 ? "{" : ", ", nodes, m.busiest, m.mean, m.transactions_per_second);
+  }
+  std::puts("}");
+}
+
 }  // namespace
 }  // namespace ndb::simtest
 
-int main() {
+int main(int argc, char** argv) {
   using namespace ndb::simtest;
+  if (argc > 1 && std::string_view(argv[1]) == "orders") {
+    print_orders();
+    return 0;
+  }
   const std::vector<double> small = messages_per_lookup(4), large = messages_per_lookup(16);
   for (std::size_t i = 0; i < small.size(); i++) {
     fmt::print(R"({0}"{1}_growth": {2:.2f}, "{1}_messages_4": {3:.1f}, "{1}_messages_16": {4:.1f})",

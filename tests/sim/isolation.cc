@@ -192,8 +192,11 @@ class IsolatedSession : public sim::Actor {
       lock_batch(m);
     } else if (step.lock == Op::read) {
       if (level_ == Isolation::read_committed) close_snapshot(m);
-      if (snapshot_ == 0) snapshot_ = m.snapshots().open(), reading_ = model_.begin();
       state_ = State::reading;
+      if (snapshot_ != 0) return;
+      snapshot_ = prng_.chance(0.7) ? m.snapshots().propose() : m.snapshots().open();
+      reading_ = model_.begin();
+      collect(now, m);
     } else if (step.read.key) {
       const std::string key = table_.key(*step.read.key);
       const bool locks_key = level_ >= Isolation::repeatable_read && (step.writes || model_.flaw != Flaw::no_key_locks);
@@ -245,18 +248,32 @@ class IsolatedSession : public sim::Actor {
     state_ = State::reading;
   }
 
+  // Begins the read as early as possible, and again if the snapshot's moment turns out to be another.
+  void follow_snapshot(client::ClientMachine& m) {
+    client::Snapshots& all = m.snapshots();
+    const bool is_readable = all.is_proposed(snapshot_) || !(all.opening(snapshot_) || all.failure(snapshot_));
+    const std::uint64_t number = is_readable ? all.number(snapshot_) : 0;
+    if (std::exchange(read_in_, number) != number) {
+      if (const auto scan = std::exchange(scan_, {})) m.scans().close(*scan);
+      if (const auto read = std::exchange(read_, {})) all.cancel(*read);
+    }
+    if (number == 0 || scan_ || read_) return;
+    if (model_.flaw == Flaw::no_snapshots) return scan(m, 0);
+    const std::optional<std::uint64_t> id = steps_.front().read.key;
+    if (!id) return scan(m, number);
+    const std::string key = table_.key(*id);
+    read_ = all.read(snapshot_, table_.id(), {{table_.hash(key), key}});
+  }
+
   // Of a read in the snapshot, or of a scan behind a range lock.
   void collect(Time now, client::ClientMachine& m) {
     const Step& step = steps_.front();
-    if (!scan_ && !read_) {
+    if (step.lock == Op::read) {
+      follow_snapshot(m);
       if (m.snapshots().opening(snapshot_)) return;
       if (const Failure& f = m.snapshots().failure(snapshot_)) return fail(now, m, f.error);
       if (model_.history[reading_].ended == kNever) model_.history[reading_].ended = model_.run.world.now();
       model_.history[reading_].outcome = PredicateTxn::Outcome::committed;
-      if (model_.flaw == Flaw::no_snapshots) return scan(m, 0);
-      if (!step.read.key) return scan(m, m.snapshots().number(snapshot_));
-      const std::string key = table_.key(*step.read.key);
-      read_ = m.snapshots().read(snapshot_, table_.id(), {{table_.hash(key), key}});
     }
     if (read_) {
       if (!m.snapshots().answered(*read_)) return;
@@ -313,7 +330,9 @@ class IsolatedSession : public sim::Actor {
     }
     while (model_.doomed.contains(model_.first_key)) model_.first_key++;
     writing_ = true;
-    m.send(handle_, steps_.size() == 1 && prng_.chance(0.5) ? wire::kCommit : 0);
+    const bool commits = steps_.size() == 1 && prng_.chance(0.5);
+    if (commits && model_.in_order && !old.empty() && value <= kValuesMax) m.vouch(handle_, 1);  // no range is locked
+    m.send(handle_, commits ? wire::kCommit : 0);
   }
 
   void close_snapshot(client::ClientMachine& m) {
@@ -338,6 +357,7 @@ class IsolatedSession : public sim::Actor {
   }
 
   IsolationModel& model_;
+  std::uint64_t read_in_ = 0;  // the number of the snapshot when its read began
   const TestTable& table_;
   Prng prng_;
   client::Handle handle_ = client::kNoHandle;

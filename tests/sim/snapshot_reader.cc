@@ -69,7 +69,7 @@ void SnapshotReader::advance(client::ClientMachine& m) {
     if (!m.catalog() || m.catalog()->table("t") == nullptr) return m.refresh();
     if (run_.quiet && !finishing_) return;
     if (law_.opening) law_.opening();
-    snapshot_ = m.snapshots().open();
+    snapshot_ = prng_.chance(0.5) ? m.snapshots().propose() : m.snapshots().open();
   } else if (catalog_ == nullptr) {
     if (m.snapshots().opening(snapshot_)) return;
     if (const Failure& f = m.snapshots().failure(snapshot_)) return end(m, f.error);

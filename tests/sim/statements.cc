@@ -63,6 +63,12 @@ DrawnTransaction draw_transaction(Prng& prng, std::size_t tables, std::uint64_t 
     const std::size_t table = prng.between(0, tables - 1);
     t.statements.emplace_back(table, draw_statement(prng, keys));
   }
+  // Single rows of the table without rules take direct requests, and their writes are postponed.
+  for (std::uint64_t n = prng.chance(0.2) ? prng.between(3, 8) : 0; n > 0; n--) {
+    RowStatement s = draw_statement(prng, keys);
+    s.rows.resize(std::min<std::size_t>(s.rows.size(), prng.between(1, 2)));
+    t.statements.emplace_back(tables - 1, std::move(s));
+  }
   if (prng.chance(0.3)) t.isolation = client::Isolation::read_committed;
   t.commits = prng.chance(0.9);
   return t;

@@ -29,13 +29,23 @@ std::string any_key(const meta::Table& t, std::uint64_t seed) {
   return std::string(key.view());
 }
 
+std::string key_beside(const Table& t, const meta::Table& other, std::uint64_t hash) {
+  constexpr std::uint64_t kTriesMax = 16;
+  const FragmentId wanted = other.distribution.map[meta::bucket_of(hash)];
+  for (std::uint64_t tries = 1;; tries++) {
+    std::string key = any_key(t.definition(), hash + tries);
+    if (tries == kTriesMax || t.definition().distribution.map[meta::bucket_of(t.shape().hash(key))] == wanted)
+      return key;
+  }
+}
+
 // False: the index has no such row. Otherwise *row_key is the primary key that it names.
 Result<bool> Transaction::read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key) {
   const Table& hidden = t.unique()[index];
   if (Failure f = execute()) return f;  // the index rows of what is collected follow its request
   // The first operation names the anchor. An index may be dropped at any moment, so that has to be the table.
   if (id_.number == 0) {
-    if (Failure f = add(wire::Op::read, t, any_key(t.definition(), hidden.shape().hash(key)))) return f;
+    if (Failure f = add(wire::Op::read, t, key_beside(t, hidden.definition(), hidden.shape().hash(key)))) return f;
   }
   std::string row;
   Failure f = add(op, hidden, key, {}, flags_of_lock(Wait::wait));

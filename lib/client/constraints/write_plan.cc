@@ -5,6 +5,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "client/constraints/plan_flags.h"
+#include "wire/operation_list.h"
 #include "store/long_value.h"
 
 namespace ndb::client {
@@ -125,6 +126,18 @@ void WritePlan::add(Op op, const RowName& name, Bytes payload, std::uint8_t flag
   request_operations_++;
   if (op == Op::remove && locked_parents_ != nullptr) std::exchange(locked_parents_, nullptr)->clear();
   if (op >= Op::insert) view_ = std::max(view_, rules_->catalog().table(name.table)->rules_view);
+}
+
+// Only those that the request writes: the owner may unlock the others.
+void WritePlan::offer_locked_rows(Bytes reads) {
+  std::map<std::pair<TableId, Bytes>, Bytes> images;
+  for (wire::ListedOperation op; wire::take_operation(&reads, &op);) images[{+op.head.table, op.key}] = op.payload;
+  for (const Requested& op : requested_) {
+    const auto image = images.find({+op.head.table, op.key});
+    if (op.head.kind <= Op::insert || image == images.end()) continue;
+    NDB_PROBE("client.plan_knows_locked_row");
+    reads_[op.name()] = {Op::read_exclusive, true, false, std::string(image->second)};
+  }
 }
 
 const WritePlan::Read* WritePlan::read(const RowName& name, Op lock) {
@@ -400,6 +413,7 @@ Failure WritePlan::follow_long_values() {
     if (more > 0 && intent_ == Intent::restore) continue;  // its parts have come without a claim
     const store::LongValue value = *store::LongValue::of(which.second);
     if (more > 1) return {Error::bad_row_image, "two rows cannot share a long value"};
+    if (more > 0) findings_.adopted.push_back(value.id);
     for (std::uint64_t part = more > 0 ? 0 : 1; part <= (more < 0 ? value.parts() : 0); part++) {
       const std::string key = store::side_key(value.id, part);
       add(Op::remove, {which.first, key, key_hash(key)}, {}, part == 0 ? wire::kPlanned : wire::kIfExists);

@@ -35,9 +35,10 @@ enum class Intent : std::uint8_t {
 // What a plan has found out, besides its operations.
 struct Findings {
   Failure refusal;
-  std::vector<DerivedRow> cascaded;  // changed by foreign keys; no image: removed
-  std::vector<Failure> misfits;      // fill, verify: one for each row that the next definition does not take
-  std::vector<std::string> locked;   // fill, verify: keys that were left out. A single key is waited for
+  std::vector<DerivedRow> cascaded;      // changed by foreign keys; no image: removed
+  std::vector<Failure> misfits;          // fill, verify: one for each row that the next definition does not take
+  std::vector<std::string> locked;       // fill, verify: keys that were left out. A single key is waited for
+  std::vector<std::uint64_t> adopted{};  // long values that rows have taken
 };
 
 class WritePlan {
@@ -51,6 +52,8 @@ class WritePlan {
   // Rows that earlier plans of the transaction have found and locked as parents. This one adds to them, and forgets
   // them if it removes a row. Their owner forgets them when it undoes a request.
   void remember_parents_in(std::set<RowName>* parents) { locked_parents_ = parents; }
+  // Rows that the transaction has locked exclusively: reads, with their present images as payloads.
+  void offer_locked_rows(Bytes reads);
 
   enum class Need : std::uint8_t { nothing, rows, search };
   Need advance();  // nothing: the plan is complete, or refused

@@ -41,8 +41,10 @@ bool Lookups::encode(Values values, std::string* key) const {
 }
 
 Result<std::vector<Lookups::Rows>> Lookups::find(std::span<const std::string> keys, Snapshot* snapshot) const {
-  if (Failure f = snapshot != nullptr && snapshot->open() ? snapshot->fix() : Failure{}) return f;
-  if (access_.way == Access::ordered) return by_ordered_index(keys, snapshot);
+  if (access_.way == Access::ordered) {
+    const auto look_up = [&] { return by_ordered_index(keys, snapshot); };
+    return snapshot != nullptr && snapshot->open() ? snapshot->read_early(look_up) : look_up();
+  }
   if (access_.way == Access::unique) return by_unique_index(keys, snapshot);
   const auto images = read(table_, keys, snapshot);
   if (!images) return images.failure();

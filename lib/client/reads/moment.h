@@ -8,6 +8,7 @@ namespace ndb::client {
 struct Moment {
   Epoch epoch = 0;
   std::shared_ptr<const Routing> routing;  // of its view: rows are read where they were then
+  bool is_proposed = false;  // its round is under way (own_rounds.h), and reads have to follow that on its links
 
   // The fragment's present primary if that has been in sync ever since, or else another such member of its node group.
   // Route::lost: there is none. REQUIRES: routing->knows(table).

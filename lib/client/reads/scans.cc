@@ -125,7 +125,8 @@ void Scans::put_snapshot(const Scan& s, Writer& w) {
 
 // A snapshot that is not from a keeper belongs to the node's own link.
 const Peer* Scans::peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out) {
-  return s.options.snapshot != 0 && s.moment == nullptr ? links_.up(route.node, now, out) : links_.up(route, now, out);
+  const bool needs_node_link = s.moment != nullptr ? s.moment->is_proposed : s.options.snapshot != 0;
+  return needs_node_link ? links_.up(route.node, now, out) : links_.up(route, now, out);
 }
 
 // A cursor belongs to the link on which it was opened, even if a more direct one has come up since.

@@ -63,19 +63,26 @@ Result<Snapshot> Cluster::snapshot() {
   return s;
 }
 
-Failure Snapshot::fix() {
+Failure Snapshot::fix() { return await_moment(false); }
+
+Failure Snapshot::await_moment(bool takes_proposal) {
   if (!open()) return snapshot_is_closed();
-  if (id_ != 0) return {};
+  if (epoch_ != 0) return {};
   Failure failure{Error::cancelled, {}};
-  core_->exchange([&](ClientMachine& m) { core_->name_user(m.snapshots().user(id_ = m.snapshots().open())); }, true,
-                  [&] {
-                    const Snapshots& all = core_->machine().snapshots();
-                    if (all.opening(id_)) return false;
-                    failure = all.failure(id_);
-                    number_ = all.number(id_);
-                    epoch_ = failure ? 0 : all.epoch(id_);
-                    return true;
-                  });
+  const auto ask = [&](ClientMachine& m) {
+    if (id_ != 0) return;
+    id_ = takes_proposal ? m.snapshots().propose() : m.snapshots().open();
+    core_->name_user(m.snapshots().user(id_));
+  };
+  core_->exchange(ask, true, [&, known = number_] {
+    const Snapshots& all = core_->machine().snapshots();
+    const bool is_proposed = takes_proposal && all.is_proposed(id_) && all.number(id_) != known;
+    if (all.opening(id_) && !is_proposed) return false;
+    failure = all.failure(id_);
+    number_ = all.number(id_);
+    epoch_ = failure || is_proposed ? 0 : all.epoch(id_);
+    return true;
+  });
   if (failure) core_->with([&](ClientMachine& m) { m.snapshots().close(std::exchange(id_, 0)); });
   return failure;
 }
@@ -97,9 +104,10 @@ void Snapshot::close() {
 }
 
 Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<const std::string> keys) {
-  if (Failure f = fix()) return f;
-  auto images = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return read_once(*core_, id_, t, keys); });
-  if (images) return images;
+  if (!open()) return snapshot_is_closed();
+  const auto read = [&] { return read_once(*core_, id_, t, keys); };
+  auto images = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return read_early(read); });
+  if (images || epoch_ == 0) return images;
   std::shared_ptr<const RebuiltTable> rebuilt;
   core_->with([&](ClientMachine& m) {
     if (m.follows_rebuilds()) rebuilt = RebuiltTable::find(*m.catalog(), t.id());
@@ -127,14 +135,14 @@ Result<bool> Snapshot::read(const Table& t, Values key, std::string* image) {
 }
 
 Result<Scan> Snapshot::scan(const Table& t, ScanOptions options) {
-  if (Failure f = fix()) return f;
-  options.snapshot = number_;
-  return Cluster(core_).scan(t, std::move(options));
+  return read_early([&] {
+    options.snapshot = number_;
+    return Cluster(core_).scan(t, epoch_ != 0 ? std::move(options) : options);
+  });
 }
 
 Result<std::uint64_t> Snapshot::count(const Table& t, std::string filter) {
-  if (Failure f = fix()) return f;
-  return Cluster(core_).count_rows(t, {.filter = std::move(filter), .snapshot = number_});
+  return read_early([&] { return Cluster(core_).count_rows(t, {.filter = filter, .snapshot = number_}); });
 }
 
 Failure Snapshot::read_value(const Table& t, const Value& value, const std::function<void(Bytes)>& take) {

@@ -55,6 +55,19 @@ class Snapshot {
  private:
   friend class Cluster;
   friend class Lookups;
+  // Returns read(). The first one does not wait until the moment is certain, and is repeated if it turns out another.
+  template <class Read>
+  auto read_early(const Read& read) -> decltype(read()) {
+    if (Failure f = await_moment(true)) return f;
+    for (;;) {
+      const std::uint64_t number = number_;
+      auto result = read();
+      if (Failure f = await_moment(true)) return f;
+      if (number == number_) return result;
+    }
+  }
+  Failure await_moment(bool takes_proposal);  // or, with that, a proposal that is new
+
   std::shared_ptr<detail::Core> core_;
   SnapshotId id_ = 0;
   std::uint64_t number_ = 0;

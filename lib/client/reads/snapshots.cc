@@ -30,6 +30,7 @@ bool Snapshots::pause(Retries& retries, Time now) {
 
 void Snapshots::flush(Time now, env::Outbox& out) {
   fresh_ = busy_ = false;
+  run_own_rounds(now, out);
   for (const SnapshotId id : opening_) {
     Snapshot& s = all_.at(id);
     if (s.retries.deadline == 0) s.retries.deadline = deadline_after(now, context_.options.deadline);
@@ -37,7 +38,7 @@ void Snapshots::flush(Time now, env::Outbox& out) {
   }
   talk_to_keeper(now, out);
   std::erase_if(opening_, [&](SnapshotId id) { return !opening(id); });
-  busy_ = !opening_.empty() || !keeper_.is_free();
+  busy_ = !opening_.empty() || !keeper_.is_free() || !rounds_.is_free();
   for (auto& [id, r] : reads_) {
     for (Part& p : r.parts) {
       if (!r.failure) r.failure = advance(r, p, now);
@@ -61,6 +62,55 @@ SnapshotId Snapshots::open() {
   return last_;
 }
 
+SnapshotId Snapshots::propose() {
+  const SnapshotId id = open();
+  all_.at(id).stage = Stage::awaits_round;
+  begin_own_round();
+  return id;
+}
+
+void Snapshots::begin_own_round() {
+  if (!rounds_.is_free()) return;
+  std::optional<bool> has_begun;
+  for (const SnapshotId id : opening_) {
+    Snapshot& s = all_.at(id);
+    if (s.stage != Stage::awaits_round) continue;
+    if (!has_begun) has_begun = rounds_.begin();
+    s.stage = *has_begun ? Stage::proposed : Stage::pausing;
+    s.routing = context_.routing;
+    if (*has_begun) take_proposal(s);
+  }
+}
+
+void Snapshots::take_proposal(Snapshot& s) {
+  release(s);
+  s.epoch = rounds_.epoch();
+  s.number = ++last_;
+  s.own = std::make_shared<Moment>(Moment{s.epoch, s.routing, true});
+  context_.moments[s.number] = s.own;
+  rounds_.use(s.epoch);
+}
+
+void Snapshots::run_own_rounds(Time now, env::Outbox& out) {
+  const OwnRounds::News news = rounds_.advance(now);
+  for (const SnapshotId id : opening_) {
+    Snapshot& s = all_.at(id);
+    if (s.stage != Stage::proposed) continue;
+    if (news == OwnRounds::News::other_epoch) {
+      take_proposal(s);
+    } else if (news == OwnRounds::News::failed) {
+      release(s);
+      s.stage = Stage::pausing;
+    } else if (news == OwnRounds::News::confirmed) {
+      s.own->is_proposed = false;
+      s.opened_at = now;
+      s.stage = Stage::open;
+    }
+  }
+  begin_own_round();
+  if (rounds_.renew(now)) name_users(rounds_.first_holder(), now, out);
+}
+
 void Snapshots::close(SnapshotId id) {
   release(all_.at(id));
   all_.erase(id);
@@ -71,6 +121,7 @@ void Snapshots::close(SnapshotId id) {
 // A worker whose link is gone has released the snapshot already.
 void Snapshots::release(Snapshot& s) {
   if (std::exchange(s.view, 0) != 0) keeper_.release(s.epoch);
+  if (std::exchange(s.own, nullptr) != nullptr) rounds_.release(s.epoch);
   context_.moments.erase(s.number);
   for (const Member& m : std::exchange(s.members, {})) {
     calls_.cancel(m.call);
@@ -116,17 +167,17 @@ void Snapshots::talk_to_keeper(Time now, env::Outbox& out) {
     s.routing = context_.routing;
   });
   keeper_.renew(now, out);
-  if (std::exchange(named_with_, keeper_.listed_at()) != keeper_.listed_at()) name_users(now, out);
+  if (std::exchange(named_with_, keeper_.listed_at()) != keeper_.listed_at()) name_users(keeper_.node(), now, out);
 }
 
-void Snapshots::name_users(Time now, env::Outbox& out) {
+void Snapshots::name_users(NodeId node, Time now, env::Outbox& out) {
   wire::SnapshotUsers users;
   for (const auto& [id, s] : all_) {
     if (users.items.size() == wire::SnapshotUsers::kMax) break;
-    if (s.stage == Stage::open && s.view != 0)
+    if (s.stage == Stage::open && (s.view != 0 || s.own != nullptr))
       users.items.push_back({s.epoch, static_cast<std::uint64_t>((now - s.opened_at) / kMillisecond), s.user});
   }
-  if (const Peer* keeper = users.items.empty() ? nullptr : links_.up(keeper_.node(), now, out))
+  if (const Peer* keeper = users.items.empty() ? nullptr : links_.up(node, now, out))
     wire::write_record(out.link(keeper->link), users, 0, 0);
 }
 
@@ -202,7 +253,7 @@ ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
   Read& r = reads_[++last_];
   r.number = s.number;
   r.moment = context_.moment(s.number);
-  context_.counts.sent++;
+  if (s.stage != Stage::proposed) context_.counts.sent++;  // otherwise it shares the trip of the round
   r.table = table;
   r.keys = std::move(keys);
   r.images.resize(r.keys.size());

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "client/reads/keeper_link.h"
+#include "client/reads/own_rounds.h"
 #include "wire/snapshot.h"
 
 namespace ndb::client {
@@ -38,11 +39,15 @@ class Snapshots {
 
   // ---- for the owner of the machine
   SnapshotId open();
+  // The same, by a round of its own if it can. Its epoch may then be long past, if nothing has been written since.
+  // While it is_proposed(), it can be read, but the results count only if it opens with the same number().
+  SnapshotId propose();
+  bool is_proposed(SnapshotId id) const { return all_.at(id).stage == Stage::proposed; }
   wire::SqlUser& user(SnapshotId id) { return all_.at(id).user; }
   bool opening(SnapshotId id) const { return all_.at(id).stage < Stage::open; }
   const Failure& failure(SnapshotId id) const { return all_.at(id).failure; }  // why it could not be opened
   void close(SnapshotId id);                                                   // at any time
-  // REQUIRES for these three: it is open.
+  // REQUIRES for these three: it is open, or has been proposed.
   Epoch epoch(SnapshotId id) const { return all_.at(id).epoch; }
   std::uint64_t number(SnapshotId id) const { return all_.at(id).number; }  // for ScanOptions::snapshot
   std::shared_ptr<const Moment> moment(std::uint64_t number) const { return context_.moment(number); }
@@ -53,7 +58,7 @@ class Snapshots {
 
   // ---- for the machine
   bool busy() const { return busy_; }
-  Time due() const { return keeper_.due(); }  // for a flush(), even if it is not busy
+  Time due() const { return std::min(keeper_.due(), rounds_.due()); }  // for a flush(), even if it is not busy
   bool wants_flush() const { return fresh_; }
   void flush(Time now, env::Outbox& out);
   Epoch least_epoch() const { return least_epoch_; }  // that the client's frames must carry from now on
@@ -65,7 +70,9 @@ class Snapshots {
     fixing,     // in two calls
     queued,     // for the next call to the keeper
     asked,
-    granted,  // the catalog of its view has not arrived yet
+    granted,       // the catalog of its view has not arrived yet
+    awaits_round,  // of its own
+    proposed,
     open,
     failed
   };
@@ -84,6 +91,7 @@ class Snapshots {
     Epoch epoch = 0;
     View view = 0;  // 0: it is not from a keeper
     std::shared_ptr<const Routing> routing;
+    std::shared_ptr<Moment> own;  // null: it is not from a round of its own
     std::vector<Member> members;
     Retries retries;
     Time reached_at = 0;  // since then some node has been out of reach
@@ -111,7 +119,10 @@ class Snapshots {
   Failure advance(Snapshot& s, Time now, env::Outbox& out);
   Failure begin(Snapshot& s, Time now, env::Outbox& out);
   void talk_to_keeper(Time now, env::Outbox& out);
-  void name_users(Time now, env::Outbox& out);
+  void run_own_rounds(Time now, env::Outbox& out);
+  void begin_own_round();
+  void take_proposal(Snapshot& s);
+  void name_users(NodeId node, Time now, env::Outbox& out);
   Failure await_catalog(Snapshot& s, Time now);
   void attempt_failed(Snapshot& s, Failure f, Time now);
   void release(Snapshot& s);
@@ -124,6 +135,7 @@ class Snapshots {
   Links& links_;
   Calls& calls_;
   KeeperLink keeper_{context_, links_, calls_};
+  OwnRounds rounds_{context_, links_, calls_};
   std::map<SnapshotId, Snapshot> all_;
   std::set<SnapshotId> opening_;
   std::map<ReadId, Read> reads_;

@@ -54,11 +54,8 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if (m.body.size() < sizeof(Execute) || client == nullptr) return;
   const auto head = load<Execute>(m.body.data());
   const Bytes operations = m.body.substr(sizeof head);
-  if ((head.reserved & wire::kGiveUp) != 0) [[unlikely]] {
-    const TxnId txn{client->session, head.number};
-    if (!coordinator_.give_up(txn, link)) participant_.give_up(txn, link);
-    return;
-  }
+  if ((head.reserved & (wire::kGiveUp | wire::kDirect | wire::kReport)) != 0) [[unlikely]]
+    return on_aside(head, operations, link, *client);
   const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
   if (!whole && context_.held->keep(m, link, 0)) return;
   auto refuse = [&](Error e) { clients_.refuse(link, m.from, head.request, e); };
@@ -115,6 +112,60 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   } else {
     coordinator_.on_request(head, operations, link, client->session);
   }
+}
+
+// A message about an open transaction that is no request to its coordinator.
+[[gnu::noinline]] void ClientRequests::on_aside(const Execute& head, Bytes body, env::LinkId link,
+                                                const Clients::Client& client) {
+  const TxnId txn{client.session, head.number};
+  if ((head.reserved & wire::kGiveUp) != 0) {
+    if (!coordinator_.give_up(txn, link)) participant_.give_up(txn, link);
+    return;
+  }
+  const bool reports = (head.reserved & wire::kReport) != 0;
+  if (reports && (head.flags & wire::kBegin) == 0) return coordinator_.on_report(txn, link, body);
+  Reader in(body);
+  const auto target = in.get<wire::DirectTarget>();
+  if (in.bad()) return;
+  ExecuteReply reply{head.request, Error::ok, TxnState::open, 0, 0, 0, context_.catalog->view};
+  if ((head.flags & wire::kAbort) != 0) {
+    participant_.close_direct(txn, {target.table, target.fragment});
+  } else if (reports) {
+    if (allows_direct(target, link) && context_.held->is_calm() && coordinator_.admit_branch(txn, link, target))
+      reply.reserved2 = wire::kBranchAdmitted;
+  } else if (allows_direct(target, link) && run_direct(head, target, in.raw(in.left()), link)) {
+    return;
+  }
+  save(wire::add_message(context_.writer(link), wire::Type::execute_reply, 0, context_.worker, sizeof reply), reply);
+}
+
+bool ClientRequests::allows_direct(const wire::DirectTarget& target, env::LinkId link) const {
+  const meta::Catalog& catalog = *context_.catalog;
+  const Clients::Client& client = *clients_.find(link);
+  if (catalog.feature_level < meta::kLevelWithFewerHops || catalog.view != target.view) return false;
+  if (!catalog.locks.empty() || context_.step_overfull()) return false;
+  return admit(client, link) == Error::ok && clients_.allows(client, env::Right::write, target.table);
+}
+
+// False: it is declined, because something needs the coordinator's judgement.
+bool ClientRequests::run_direct(const Execute& head, const wire::DirectTarget& target, Bytes operations,
+                                env::LinkId link) {
+  if (head.operations == 0 || head.operations > wire::kDirectOperationsMax) return false;
+  if (dropped_.holds_back(head, operations, target.view)) return false;
+  Replica* r = nullptr;
+  Bytes rest = operations, key, payload;
+  for (std::uint16_t i = 0; i < head.operations; i++) {
+    Operation op;
+    meta::Targets targets;
+    if (!next_operation(rest, &op, &key, &payload) || (op.flags & wire::kRange) != 0) return false;
+    if (route(op, true, &r, &targets) != Error::ok || r->ref != FragmentRef{target.table, target.fragment})
+      return false;
+    if (check_operation(r->table, op, key, payload, target.view) != Error::ok) return false;
+  }
+  const Clients::Client& client = *clients_.find(link);
+  if (client.restricted && authorise(client, head, operations) != Error::ok) return false;
+  const bool moves = !r->table.table->distribution.next.empty() || r->frozen_from != r->frozen_to;
+  return !moves && r->rows.cold() == nullptr && participant_.run_direct(head, operations, target, link, *r);
 }
 
 // Finds the local replica that an operation goes to first. `locks`: it is a write or a locking read.

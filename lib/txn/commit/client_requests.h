@@ -29,6 +29,9 @@ class ClientRequests {
 
  private:
   Error authorise(const Clients::Client& client, const wire::Execute& head, Bytes operations) const;
+  void on_aside(const wire::Execute& head, Bytes body, env::LinkId link, const Clients::Client& client);
+  bool allows_direct(const wire::DirectTarget& target, env::LinkId link) const;
+  bool run_direct(const wire::Execute& head, const wire::DirectTarget& target, Bytes operations, env::LinkId link);
   Error admit(const Clients::Client& client, env::LinkId link) const;
   Error route(const wire::Operation& op, bool locks, Replica** replica, meta::Targets* targets) const;
   void uncount_reads(const wire::Message& m, std::uint16_t count);

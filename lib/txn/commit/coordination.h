@@ -31,6 +31,8 @@ struct RemoteBranch {
   bool prepared = false;
   bool awaited = false;  // the client's reply waits until its changes are visible
   bool done = false;
+  bool admitted = false;               // the client may have opened it (wire/direct.h)
+  bool relayed = false;                // the anchor's backup tells it of the decision
   std::uint32_t last_write = 0;        // no later step has changed rows there
   std::vector<std::uint16_t> sent;     // operations of the request under way, in the order sent
   std::vector<std::uint16_t> planned;  // after a conflict: all of them, while `sent` has those of the last message
@@ -97,9 +99,13 @@ struct Coordination {
   std::uint32_t last_step = 0;     // that any request had
   std::uint32_t settled_step = 0;  // it cannot be undone any more
   bool doomed = false;             // `error` ends the transaction, although the request has a step
+  // Which branches of an open transaction prepare with the operations of its commit.
+  enum class Finale : std::uint8_t { none, the_only_one, all };
+  Finale finale = Finale::none;
 
   bool decided() const { return state == CoordinationState::deciding || state == CoordinationState::committing; }
-  bool prepares_early() const {  // with the operations, because they are the whole transaction
+  bool prepares_early() const {  // with the operations, because no others follow
+    if (finale != Finale::none) return true;
     constexpr unsigned kWhole = wire::kBegin | wire::kCommit;
     return (flags & kWhole) == kWhole && (wait_flags & wire::kPrepareLate) == 0;
   }
@@ -119,6 +125,7 @@ struct Coordination {
     steps = {};
     last_step = settled_step = 0;
     doomed = false;
+    finale = Finale::none;
   }
 };
 

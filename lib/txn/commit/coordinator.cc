@@ -117,6 +117,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   }
   if (e == Error::ok && ((head.flags & wire::kWithSteps) != 0 || c.last_step != 0)) e = read_steps(c);
   if (e == Error::ok) e = plan_first_round(c);
+  if (e == Error::ok && !begins && (head.flags & wire::kCommit) != 0) plan_finale(c);
   c.order.stage = LockOrder::Stage::none;
   if (e == Error::ok && (c.wait_flags & wire::kPatient) != 0) e = plan_lock_order(c);
   if (e == Error::ok && begins && c.branches_used > 0) {
@@ -180,7 +181,7 @@ std::uint16_t Coordinator::branch_for(Coordination& c, FragmentRef ref) const {
   RemoteBranch& b = c.branches[c.branches_used++];
   b.ref = ref;
   b.branch = b.last_write = 0;
-  b.busy = b.wrote = b.locked = b.prepared = b.awaited = b.done = false;
+  b.busy = b.wrote = b.locked = b.prepared = b.awaited = b.done = b.relayed = b.admitted = false;
   b.sent.clear();
   const Context::Home home = context_.home(ref);
   b.node = home.node;
@@ -301,7 +302,9 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
     if (steps.undo_from != 0 && b.last_write >= steps.undo_from) {
       b.last_write = steps.undo_from - 1;
     } else if (b.sent.empty()) {
-      continue;
+      if (c.finale != Coordination::Finale::all || i == 0 || !b.locked) continue;
+      b.awaited = true;
+      b.locked = false;  // this message stands for the branch_prepare that would confirm its locks
     }
     BranchExecute h{};
     h.coordinator = n;

@@ -16,10 +16,12 @@
 // late commit by a "decide_abort" record). After a failure below the line it is committed, and the new primaries
 // complete it.
 //
+// With two replicas, the backups relay the prepared branch's answer and the branch_commit (replication_relay.cc).
+//
 // A participant with more rows than a slice (slice.h) sends only the second branch_done.
 //
 // Files: coordinator.cc has the requests, coordinator_ranges.cc their range locks, coordinator_order.cc the order of
-// their locks, coordinator_commit.cc what follows.
+// their locks, coordinator_direct.cc the work that goes around it, coordinator_commit.cc what follows.
 #pragma once
 #include <map>
 #include <unordered_map>
@@ -43,9 +45,11 @@ class Coordinator {
   void on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session);
   // From participants: branch_reply, branch_prepared, branch_done, branch_ask.
   void on_message(const wire::Message& m, NodeId from);
-  void on_time();                                         // periodic
-  bool give_up(const TxnId& t, env::LinkId link);         // wire::kGiveUp. False: it is not coordinated here
-  void kill(std::uint32_t n, Error why = Error::killed);  // REQUIRES: it is not decided
+  void on_time();                                                // periodic
+  bool give_up(const TxnId& t, env::LinkId link);                // wire::kGiveUp. False: it is not coordinated here
+  void on_report(const TxnId& t, env::LinkId link, Bytes work);  // wire/direct.h
+  bool admit_branch(const TxnId& t, env::LinkId link, const wire::DirectTarget& target);  // the same
+  void kill(std::uint32_t n, Error why = Error::killed);                                  // REQUIRES: it is not decided
 
   // ---- the decide record (RecordEffects)
   void decided(std::uint32_t n);             // committed, and its changes are visible at the anchor
@@ -102,6 +106,8 @@ class Coordinator {
   static void take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error, Bytes sum);
   // coordinator_commit.cc
   void end_waits(std::uint32_t n);
+  void plan_finale(Coordination& c) const;
+  void relay_decision(std::uint32_t n);
   void begin_commit(std::uint32_t n);
   void on_prepared(const BranchMessage& m);
   void decide(std::uint32_t n);

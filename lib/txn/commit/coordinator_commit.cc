@@ -3,6 +3,7 @@
 #include "meta/disruption.h"
 #include "txn/commit/coordinator.h"
 #include "txn/commit/lost_branch.h"
+#include "wire/direct.h"
 
 namespace ndb::txn {
 
@@ -33,6 +34,7 @@ BranchMessage message_for(std::uint32_t n, const Coordination& c, std::uint32_t 
 // Whether the transaction is slow because it is large, as far as its coordinator can tell. Preparing waits for no lock.
 bool at_work(const Coordination& c, Time now) {
   constexpr Time kTimeOfOperation = 50 * kMicrosecond;
+  if (c.finale != Coordination::Finale::none) return true;
   return c.state == CoordinationState::preparing || now < c.since + std::ssize(c.operations) * kTimeOfOperation;
 }
 
@@ -72,6 +74,22 @@ void Coordinator::end_waits(std::uint32_t n) {
   for (std::uint32_t i = 0; i < c.branches_used; i++) {
     const RemoteBranch& b = c.branches[i];
     if (b.busy) context_.send(b.node, b.worker, Type::branch_give_up, message_for(n, c, i));
+  }
+}
+
+// No branch may be prepared while another one waits for a lock, because readers wait for prepared rows.
+[[gnu::noinline]] void Coordinator::plan_finale(Coordination& c) const {
+  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return;
+  if (c.operations.empty() || c.steps.undo_from != 0 || (c.flags & wire::kKeepGoing) != 0) return;
+  if (std::ranges::any_of(c.operations, &RequestedOperation::doubled)) return;
+  const auto branches = std::span(c.branches).first(c.branches_used);
+  const auto is_open = [&](const RemoteBranch& b) { return b.branch != 0 && context_.can_reach(b.node); };
+  const auto has_all = [&](const RemoteBranch& b) { return b.sent.size() == c.operations.size(); };
+  if ((c.wait_flags & wire::kLocked) != 0 && std::ranges::all_of(branches, is_open)) {
+    NDB_PROBE("txn.all_prepare_with_last_writes");
+    c.finale = Coordination::Finale::all;
+  } else if (std::ranges::any_of(branches, has_all)) {
+    c.finale = Coordination::Finale::the_only_one;
   }
 }
 
@@ -133,6 +151,23 @@ void Coordinator::decide(std::uint32_t n) {
   c.state = CoordinationState::deciding;
   c.epoch = context_.epoch;
   participant_.decide(anchor, n, c.epoch, participants_);
+  if (!participants_.empty()) relay_decision(n);
+}
+
+// If a relay is lost, resend_commits() tells the writers, and decided() the others.
+void Coordinator::relay_decision(std::uint32_t n) {
+  Coordination& c = coordinations_[n];
+  Replica& anchor = *participant_.branches()[c.branches[0].branch].replica;
+  for (std::uint32_t i = 1; i < c.branches_used; i++) {
+    RemoteBranch& b = c.branches[i];
+    if (!replication_.can_relay(anchor, b.node, (c.wait_flags & wire::kPatient) != 0)) continue;
+    BranchMessage m = message_for(n, c, i);
+    m.flags = kBranchRelayed;
+    replication_.relay(anchor, {b.node, b.worker}, b.wrote ? Type::branch_commit : Type::branch_abort,
+                       Bytes(reinterpret_cast<const char*>(&m), sizeof m));
+    b.relayed = b.wrote;
+    participant_.note_relay(c.branches[0].branch);
+  }
 }
 
 // Another replica may hold the decision and become the anchor's primary. So nobody is told that the transaction is
@@ -160,8 +195,9 @@ void Coordinator::decided(std::uint32_t n) {
   c.resent = context_.now;
   for (std::uint32_t i = 1; i < c.branches_used; i++) {
     RemoteBranch& b = c.branches[i];
-    context_.send(b.node, b.worker, b.wrote ? Type::branch_commit : Type::branch_abort, message_for(n, c, i));
-    b.done = !b.wrote;
+    if (!b.relayed)
+      context_.send(b.node, b.worker, b.wrote ? Type::branch_commit : Type::branch_abort, message_for(n, c, i));
+    b.done = b.done || !b.wrote;
     if (b.done) continue;
     c.outstanding++;
     if (b.awaited) c.awaited++;
@@ -173,10 +209,14 @@ void Coordinator::decided(std::uint32_t n) {
 void Coordinator::on_done(const BranchMessage& m) {
   if (!coordinations_.used(m.coordinator)) return;
   Coordination& c = coordinations_[m.coordinator];
-  if (c.txn != m.txn() || c.state != CoordinationState::committing || m.slot >= c.branches_used) return;
+  if (c.txn != m.txn() || !c.decided() || m.slot >= c.branches_used) return;
   RemoteBranch& b = c.branches[m.slot];
   if (b.done) return;
-  if ((m.flags & kBranchVisible) != 0) {
+  if (c.state == CoordinationState::deciding) {
+    NDB_PROBE("txn.visible_before_anchor");
+    b.awaited = false;
+    b.done = (m.flags & kBranchVisible) == 0;
+  } else if ((m.flags & kBranchVisible) != 0) {
     branch_visible(m.coordinator, b);
   } else {
     branch_done(m.coordinator, b);
@@ -288,7 +328,7 @@ void Coordinator::reply(Coordination& c, TxnState state) {
 
 void Coordinator::abort_branch(std::uint32_t n, std::uint32_t slot) {
   const RemoteBranch& b = coordinations_[n].branches[slot];
-  if (b.branch == 0 && !b.busy) return;
+  if (b.branch == 0 && !b.busy && !b.admitted) return;
   context_.send(b.node, b.worker, Type::branch_abort, message_for(n, coordinations_[n], slot));
 }
 
@@ -354,7 +394,8 @@ void Coordinator::on_time() {
     const Time patience =
         must_be_brief(c, *context_.catalog) ? std::min(kIdleBeforeJob, context_.inactive) : context_.inactive;
     if (c.state != CoordinationState::open) continue;
-    if (context_.now - c.since > patience)
+    const Time unreported = (c.wait_flags & wire::kPatient) != 0 ? wire::kDirectReportWithin : 0;
+    if (context_.now - c.since - unreported > patience)
       abort(n, Error::inactive_timeout, false);
     else if (context_.stopping && context_.now - c.since > kIdleBeforeStop)
       abort(n, Error::node_failure, false);
@@ -447,6 +488,10 @@ void Coordinator::forbid(Replica& r, const TxnId& t) {
 // A participant asks for the outcome of a transaction that is anchored here. The question aborts one that waits:
 // prepared branches do not wait long for the locks of the others.
 void Coordinator::on_ask(const BranchMessage& m, NodeId from, WorkerId from_worker) {
+  if ((m.flags & kBranchUnheard) != 0) {
+    if (find(m.txn()) == 0) context_.send(from, from_worker, Type::branch_abort, m);
+    return;
+  }
   Replica* r = replicas_.find(m.anchor.ref());
   if (r == nullptr || !(r->role == Role::primary || (r->role == Role::takeover && r->tail_committed))) return;
   BranchMessage answer = m;

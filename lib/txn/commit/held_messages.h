@@ -17,10 +17,10 @@ class HeldMessages {
 
   // True: it is delivered again later. `from` is 0 for a client, whose request must not be a whole transaction.
   bool keep(const wire::Message& m, env::LinkId link, NodeId from) {
-    const bool is_calm = held_.empty() && gate_.is_idle() && context_.serving();
-    if (is_calm && (static_cast<wire::Type>(m.type) != wire::Type::branch_execute || !is_early(m.body))) return false;
+    if (is_calm() && (static_cast<wire::Type>(m.type) != wire::Type::branch_execute || !is_early(m.body))) return false;
     return keep_if_needed(m, link, from);
   }
+  bool is_calm() const { return held_.empty() && gate_.is_idle() && context_.serving(); }
   void client_down(env::LinkId link);
   void node_down(NodeId node);
 

@@ -43,7 +43,7 @@ Error check_operation(const TableState& t, const Operation& op, Bytes key, Bytes
   } else if (op.kind == Op::update) {
     if (payload.size() > limits::kRowBytesMax) return Error::row_too_large;
   } else if (!payload.empty()) {
-    return Error::bad_row_image;
+    return op.kind == Op::read_exclusive && (op.flags & wire::kExpected) != 0 ? Error::ok : Error::bad_row_image;
   }
   return Error::ok;
 }

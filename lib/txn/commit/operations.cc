@@ -58,6 +58,14 @@ Progress fail(Branch& branch, Error e) {
   return Progress::failed;
 }
 
+// wire::kExpected, for the last result.
+[[gnu::noinline]] Progress expect_row(Branch& branch, std::size_t result_at, Bytes expected) {
+  if (branch.results.view().substr(result_at + sizeof(OpResult)) == expected) return Progress::done;
+  branch.results.truncate(result_at);
+  branch.results_count--;
+  return fail(branch, Error::verify_failed);
+}
+
 // The sender of a copy locks the row until the copy shows here, but not if it has failed or lost its link.
 bool copy_is_on_its_way(const Replica& r, std::uint64_t hash) {
   Bytes records = r.buffer.view(r.buffer.begin()), body;
@@ -146,7 +154,9 @@ Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, B
       if ((op.flags & wire::kRange) != 0) return lock_range(id, op, payload);
       if (op.kind != Op::read) return unlock(id, op, key);
     }
-    return read(id, op, key);
+    const std::size_t result_at = branch.results.size();
+    const Progress progress = read(id, op, key);
+    return payload.empty() || progress != Progress::done ? progress : expect_row(branch, result_at, payload);
   }
   context_.counters.writes++;
   if (waits_for_comparison(id, op)) return Progress::pending;

@@ -280,6 +280,7 @@ void Participant::requests_done(std::uint32_t id) {
   // Without a lease, what it has read may be stale.
   if (!context_.serving() && !branch.moves_rows()) return fail(id, Error::node_failure);
   if (branch.direct) return answer_client(id, branch.first_error, TxnState::committed);
+  if ((branch.flags & kBranchPrepare) != 0 && branch.results_count == 0) branch.confirmed = true;  // as in on_prepare()
   if (!branch.moves_rows()) return await_request(id, Error::ok);
   branch.state = BranchState::idle;
   tell_row_locked(id, true);
@@ -365,6 +366,8 @@ void Participant::append(std::uint32_t id, RecordKind kind) {
                        .branch = id,
                        .pieced = branch.replica->stager == id},
                       changes_of_record(id));
+  if (anchor != nullptr && replication_.can_relay(*branch.replica, branch.coordinator_node, branch.is_patient()))
+    relay_prepared(id);
 }
 
 Error Participant::may_decide(std::uint32_t id, const TxnId& t) const {
@@ -413,8 +416,11 @@ void Participant::prepare_committed(std::uint32_t id) {
   branch.since = context_.now;
   Prepared& q = *branch.replica->prepared.find(branch.txn);
   q.branch = id;
-  q.bound = context_.epoch;  // the answer takes it to the coordinator
-  if (branch.abort_wanted) {
+  q.bound = branch.relayed_in != 0 ? branch.relayed_in : context_.epoch;  // the answer takes it to the coordinator
+  if (branch.epoch != 0) {
+    NDB_PROBE("txn.commit_when_prepared");
+    unwanted_.push_back(id);
+  } else if (branch.abort_wanted) {
     NDB_PROBE("txn.abort_when_prepared");
     unwanted_.push_back(id);  // not here: the stream must not grow while it is being read
   } else if ((branch.flags & kBranchPrepare) != 0) {
@@ -428,7 +434,12 @@ void Participant::abort_unwanted() {
   while (!unwanted_.empty()) {
     const std::uint32_t id = unwanted_.back();
     unwanted_.pop_back();
-    resolve(*branches_[id].replica, branches_[id].txn, false, 0);
+    const Branch& branch = branches_[id];
+    context_.counters.commits += branch.epoch != 0;
+    if (!resolve(*branch.replica, branch.txn, branch.epoch != 0, branch.epoch)) continue;
+    BranchMessage visible = message_of(id);
+    visible.flags = kBranchVisible;
+    context_.send(branch.coordinator_node, branch.coordinator_worker, Type::branch_done, visible);
   }
 }
 

@@ -30,6 +30,7 @@
 #include "txn/redo/redo_space.h"
 #include "txn/replicas.h"
 #include "txn/replication/replication.h"
+#include "wire/direct.h"
 
 namespace ndb::txn {
 
@@ -42,6 +43,10 @@ class Participant {
   // The same for one write, in fewer steps. False: nothing has happened, and it needs start().
   bool write_straight(const wire::Execute& head, const RequestedWrite& write, env::LinkId link, std::uint64_t session,
                       Replica& r);
+  // wire/direct.h. False: nothing has happened. REQUIRES: the operations are valid, and need neither ranges nor disks.
+  bool run_direct(const wire::Execute& head, Bytes operations, const wire::DirectTarget& target, env::LinkId link,
+                  Replica& r);
+  void close_direct(const TxnId& t, FragmentRef ref);
   // From coordinators: branch_execute, branch_prepare, branch_commit, branch_abort, branch_answer, branch_give_up.
   void on_message(const wire::Message& m, NodeId from);
 
@@ -64,6 +69,7 @@ class Participant {
   void begin_pieces(std::uint32_t id);
   // Appends the decision: the other participants, and this branch's own changes.
   void decide(std::uint32_t id, std::uint32_t coordination, Epoch epoch, const std::vector<FragmentRef>& participants);
+  void note_relay(std::uint32_t id) { branches_[id].relayed_in = context_.epoch; }  // of the record just appended
 
   // ---- records of branches (RecordEffects)
   bool show(std::uint32_t id, Sequence sequence, Slice slice) { return operations_.apply(id, sequence, slice); }
@@ -77,7 +83,7 @@ class Participant {
   std::uint32_t decide_committed(std::uint32_t id);  // gives the coordination
   void withdrawn(std::uint32_t id);                  // a new primary does not have the record
   std::uint32_t decide_withdrawn(std::uint32_t id);  // gives the coordination
-  void abort_unwanted();                             // that became prepared after their abort was requested
+  void abort_unwanted();                             // resolves those whose outcome came before they were prepared
   bool put_under_writer(Replica& r, const ChangeView& c, Bytes key, Sequence sequence) {
     return operations_.put_under_writer(r, c, key, sequence);
   }
@@ -130,11 +136,18 @@ class Participant {
   void on_answer(const BranchMessage& m);
   void refuse_waits(std::uint32_t id, Error e);
   std::uint32_t writer_of(const Replica& r, Bytes key, std::uint64_t hash) const;
+  bool may_be_decided_by(std::uint32_t id, Epoch epoch) const;
   bool may_commit_by(const Prepared& q, Epoch epoch);
   std::uint32_t open(Replica& r, const TxnId& t);
   void answers_client(Branch& branch, const wire::Execute& head, env::LinkId link);
   void close(std::uint32_t id, Branch& branch);  // it holds nothing, and is reset
   std::uint32_t find(const BranchMessage& m) const;
+  std::uint32_t idle_branch(const TxnId& t, FragmentRef ref) const;
+  std::uint32_t open_direct(const TxnId& t, const wire::DirectTarget& target, Replica& r);
+  std::uint32_t hand_over(const TxnId& t, FragmentRef ref, std::uint32_t coordinator, std::uint16_t slot);
+  void relay_prepared(std::uint32_t id);
+  void write_reply(Writer& w, std::uint32_t id, Error e, bool stays) const;
+  BranchMessage message_of(std::uint32_t id) const;
   Error admit_branch(const BranchExecute& h, const Replica* r, NodeId from) const;
   bool swamped(const Branch& branch);
   void run(std::uint32_t id);
@@ -169,7 +182,7 @@ class Participant {
   RangeLocks ranges_{context_, branches_, locks_};
   Operations operations_;
   std::vector<std::pair<std::uint32_t, TxnId>> cut_off_;  // confirmed branches whose coordinator has lost its link
-  std::vector<std::uint32_t> unwanted_;                   // prepared, but to be aborted
+  std::vector<std::uint32_t> unwanted_;                   // prepared, and their outcome is known
   struct Branches {
     std::vector<std::uint32_t> all;
     void reset() { all.clear(); }

@@ -68,6 +68,7 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
   if ((h.flags & kBranchNeedsView) != 0 && load<View>(m.body.end() - sizeof(View)) > context_.catalog->view) {
     e = Error::not_ready;  // the coordinator then aborts a branch that is open here
   } else if (id != 0) {
+    if (id == kUnnumberedBranch) id = hand_over(txn, {h.table, h.fragment}, h.coordinator, h.slot);
     const bool here = branches_.used(id) && branches_[id].txn == txn && branches_[id].state == BranchState::idle;
     if (!here) e = why_branch_is_lost(*context_.catalog, {h.table, h.fragment});
   } else {
@@ -97,7 +98,10 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
   branches_[id].steps = (h.flags & kBranchWithSteps) != 0 ? rest.get<wire::Steps>() : wire::Steps{};
   if ((h.flags & kBranchRetract) != 0) {
     if (branches_[id].attempt == nullptr) return fail(id, Error::bad_message);
-    branches_[id].attempt->kept = rest.u16();
+    Attempt& attempt = *branches_[id].attempt;
+    attempt.kept = rest.u16();
+    if (attempt.kept >= attempt.savepoints.size())
+      return fail(id, Error::bad_message);  // a direct request came between
   }
   branches_[id].request_operations(rest.raw(rest.left()), h.operations);
   if (branches_[id].attempts()) operations_.begin_attempt(id);
@@ -117,7 +121,8 @@ std::uint32_t Participant::find(const BranchMessage& m) const {
 }
 
 void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_worker) {
-  const std::uint32_t id = m.branch;
+  const std::uint32_t id =
+      m.branch == kUnnumberedBranch ? hand_over(m.txn(), m.ref(), m.coordinator, m.slot) : m.branch;
   Error e = Error::node_failure;
   if (branches_.used(id) && branches_[id].txn == m.txn() && branches_[id].state == BranchState::idle) {
     if (needs_pieces(id)) return begin_pieces(id);
@@ -147,6 +152,12 @@ void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_
 void Participant::on_commit(const BranchMessage& m, NodeId from, WorkerId from_worker) {
   Replica* r = replicas_.find(m.ref());
   if (r == nullptr || !r->is_primary()) return;  // the coordinator retries with the primary of that time
+  if ((m.flags & kBranchRelayed) != 0) {
+    const std::uint32_t id = find(m);
+    if (id == 0) return;
+    from = branches_[id].coordinator_node;
+    from_worker = branches_[id].coordinator_worker;
+  }
   if (const Prepared* q = prepared_for(*r, m)) {
     if (q->resolved) return;  // a duplicate
     context_.counters.commits += q->branch != 0;
@@ -157,6 +168,7 @@ void Participant::on_commit(const BranchMessage& m, NodeId from, WorkerId from_w
     return;
   }
   if (const std::uint32_t id = find(m)) {
+    if (branches_[id].state == BranchState::logging) branches_[id].epoch = m.epoch;  // a relay has overtaken the ack
     if (branches_[id].state == BranchState::idle && branches_[id].live == 0) commit_committed(id);  // nothing to commit
     return;
   }
@@ -164,6 +176,7 @@ void Participant::on_commit(const BranchMessage& m, NodeId from, WorkerId from_w
 }
 
 void Participant::on_abort(const BranchMessage& m) {
+  if ((m.flags & kBranchUnheard) != 0) return close_direct(m.txn(), m.ref());  // it may have been prepared meanwhile
   Replica* r = replicas_.find(m.ref());
   if (r != nullptr && r->is_primary() && prepared_for(*r, m) != nullptr) {
     resolve(*r, m.txn(), false, 0);
@@ -190,6 +203,12 @@ void Participant::reply(std::uint32_t id, Error e, bool stays) {
   if (branch.coordinator_node == 0 || !context_.can_reach(branch.coordinator_node)) return;
   Writer& w = context_.writer_to(branch.coordinator_node);
   const std::size_t at = wire::begin_message(w, Type::branch_reply, branch.coordinator_worker, context_.worker);
+  write_reply(w, id, e, stays);
+  wire::end_message(w, at);
+}
+
+void Participant::write_reply(Writer& w, std::uint32_t id, Error e, bool stays) const {
+  const Branch& branch = branches_[id];
   // By this node's view: the comparison asks this node, too.
   const bool compared = branch.replica->table.table->distribution.phase >= meta::Phase::deciding;
   w.put(
@@ -197,16 +216,42 @@ void Participant::reply(std::uint32_t id, Error e, bool stays) {
                   branch.results_count, static_cast<std::uint8_t>((branch.flags & kBranchPrepare) != 0 ? 1 : 0),
                   static_cast<std::uint8_t>((branch.live > 0 ? kBranchWrote : 0) | (compared ? kBranchReadSoon : 0))});
   w.raw(branch.results.view());
-  wire::end_message(w, at);
+}
+
+// The coordinator takes the first of two equal answers: this one, or that of prepare_committed().
+[[gnu::noinline]] void Participant::relay_prepared(std::uint32_t id) {
+  const Branch& branch = branches_[id];
+  if (branch.results.size() > kIdleBytesMax) return;
+  const bool has_results = (branch.flags & kBranchPrepare) != 0;
+  held_.clear();
+  has_results ? write_reply(held_, id, Error::ok, true) : held_.put(message_of(id));
+  replication_.relay(*branch.replica, {branch.coordinator_node, branch.coordinator_worker},
+                     has_results ? Type::branch_reply : Type::branch_prepared, held_.view());
+  note_relay(id);
+}
+
+BranchMessage Participant::message_of(std::uint32_t id) const {
+  const Branch& branch = branches_[id];
+  const FragmentRef ref = branch.replica->ref;
+  return {branch.coordinator,
+          id,
+          branch.txn.session,
+          branch.txn.number,
+          ref.table,
+          ref.fragment,
+          branch.slot,
+          branch.anchor,
+          Error::ok,
+          0,
+          0};
 }
 
 void Participant::tell_coordinator(std::uint32_t id, Type type, Error e) {
   const Branch& branch = branches_[id];
   if (branch.coordinator_node == 0) return;
-  const FragmentRef ref = branch.replica->ref;
-  context_.send(branch.coordinator_node, branch.coordinator_worker, type,
-                BranchMessage{branch.coordinator, id, branch.txn.session, branch.txn.number, ref.table, ref.fragment,
-                              branch.slot, branch.anchor, e, 0, 0});
+  BranchMessage m = message_of(id);
+  m.error = e;
+  context_.send(branch.coordinator_node, branch.coordinator_worker, type, m);
 }
 
 void Participant::answer_client(std::uint32_t id, Error e, TxnState state) {
@@ -234,7 +279,14 @@ void Participant::answer_client(std::uint32_t id, Error e, TxnState state) {
 void Participant::ask_anchors() {
   for (const std::uint32_t id : branches_) {
     Branch& branch = branches_[id];
-    if (branch.state != BranchState::prepared || context_.now - branch.since < 200 * kMillisecond) continue;
+    if (context_.now - branch.since < 200 * kMillisecond) continue;
+    if (branch.unheard && context_.now - branch.asked >= kSecond) {  // its abort may have come before it was opened
+      branch.asked = context_.now;
+      BranchMessage question = message_of(id);
+      question.flags = kBranchUnheard;
+      context_.send(branch.coordinator_node, branch.coordinator_worker, Type::branch_ask, question);
+    }
+    if (branch.state != BranchState::prepared) continue;
     if (context_.now - branch.asked < 100 * kMillisecond) continue;
     branch.asked = context_.now;
     ask_anchor(branch.txn, branch.anchor, branch.replica->ref, id);

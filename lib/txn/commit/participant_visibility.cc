@@ -20,6 +20,12 @@ bool stream_will_show(const Replica& r, Epoch epoch) {
 
 }  // namespace
 
+// A relay may have told the coordinator already that the branch is prepared.
+bool Participant::may_be_decided_by(std::uint32_t id, Epoch epoch) const {
+  const Branch& branch = branches_[id];
+  return branch.state == BranchState::logging && branch.relayed_in != 0 && branch.relayed_in <= epoch;
+}
+
 bool Participant::may_commit_by(const Prepared& q, Epoch epoch) {
   if (q.bound > epoch) return false;
   if (q.branch == 0) return true;
@@ -39,7 +45,8 @@ bool Participant::may_commit_by(const Prepared& q, Epoch epoch) {
 bool Participant::will_show(const Replica& r, Epoch epoch, bool prepared) {
   bool waits = stream_will_show(r, epoch);
   if (!prepared) return waits;
-  work::add(r.prepared.size() / 4);
+  work::add((r.prepared.size() + r.pending.size()) / 4);
+  for (const Pending& p : r.pending) waits = waits || (p.branch != 0 && may_be_decided_by(p.branch, epoch));
   r.prepared.each([&](const TxnId&, const Prepared& q) { waits = may_commit_by(q, epoch) || waits; });
   return waits;
 }
@@ -55,6 +62,7 @@ bool Participant::will_show(const Replica& r, Epoch epoch, Bytes key, std::uint6
   if (r.appended == r.committed && r.prepared.empty()) return false;
   const std::uint32_t id = writer_of(r, key, hash);
   if (id == 0) return false;
+  if (prepared && may_be_decided_by(id, epoch)) return true;
   const Prepared* q = r.prepared.find(branches_[id].txn);
   return q != nullptr ? prepared && may_commit_by(*q, epoch) : stream_will_show(r, epoch);
 }
@@ -62,7 +70,9 @@ bool Participant::will_show(const Replica& r, Epoch epoch, Bytes key, std::uint6
 bool Participant::shows_in_part(const Replica& r, Bytes key, std::uint64_t hash) const {
   if (r.appended == r.committed && r.prepared.empty()) return false;
   const std::uint32_t id = writer_of(r, key, hash);
-  return id != 0 && (branches_[id].state != BranchState::logging || branches_[id].released > 0);
+  if (id == 0) return false;
+  const Branch& writer = branches_[id];
+  return writer.state != BranchState::logging || writer.released > 0 || writer.relayed_in != 0;
 }
 
 }  // namespace ndb::txn

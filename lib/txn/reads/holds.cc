@@ -4,6 +4,11 @@
 
 namespace ndb::txn {
 
+namespace {
+constexpr std::uint64_t kClientAsKeeper = std::uint64_t{1} << 63;  // in its name
+constexpr Time kSecondRoundWithin = kSecond;                       // of a client
+}  // namespace
+
 Holds::Hold::Hold(Holds& holds, Epoch epoch, bool is_open) : holds_(holds), epoch_(epoch) {
   store::VersionPool& pool = holds.replicas_.versions();
   const auto handle = pool.add_snapshot(*this, epoch);
@@ -51,22 +56,71 @@ void Holds::answer_rounds() {
 bool Holds::answer(NodeId to, Round round) {
   const meta::Catalog& c = *context_.catalog;
   if (round.view < c.view) return true;
-  // A writer that knows of a dropped index no longer maintains it, although this view still has it.
-  if (round.view > c.view || member_since_ > c.view || !context_.serving() || !context_.roles_settled ||
-      context_.writers_are_ahead())
-    return false;
-  context_.enter(round.proposed + 1);
+  if (round.view > c.view || !can_vouch()) return false;
+  enter_round(keepers_[round.keeper], round.proposed);
   round.top = context_.top;
-  const Epoch from = std::max(Epoch{round.proposed}, context_.top);
-  OfKeeper& keeper = keepers_[round.keeper];
+  context_.send(to, 0, wire::Type::round_answer, round);
+  return true;
+}
+
+bool Holds::can_vouch() const {
+  // A writer that knows of a dropped index no longer maintains it, although this view still has it.
+  if (context_.writers_are_ahead()) return false;
+  return member_since_ <= context_.catalog->view && context_.serving() && context_.roles_settled;
+}
+
+void Holds::enter_round(OfKeeper& keeper, Epoch proposed) {
+  context_.enter(proposed + 1);
+  keeper.last_round = std::max(keeper.last_round, proposed);
+  const Epoch from = std::max(proposed, context_.top);
   keeper.renewed = context_.now;
   if (keeper.open == nullptr || !keeper.open->lasts()) keeper.open = std::make_unique<Hold>(*this, from, true);
-  KnownView& known = views_[c.view];
+  KnownView& known = views_[context_.catalog->view];
   if (known.catalog == nullptr) known.catalog = context_.catalog;
   known.first = std::min(known.first, from);
   known.last = std::max(known.last, from);
-  context_.send(to, 0, wire::Type::round_answer, round);
-  return true;
+}
+
+Result<Epoch> Holds::on_round(env::LinkId link, wire::PublicId client, const wire::SnapshotCall& call) {
+  const meta::Catalog& c = *context_.catalog;
+  const Epoch epoch = call.snapshot;
+  if (call.argument != c.view || c.feature_level < meta::kLevelWithFewerHops) return Error::stale_view;
+  if (!can_vouch() || meta::has_lost_group(c) || context_.step_overfull()) return Error::not_ready;
+  if (epoch == 0 || epoch >= context_.epoch + limits::kEpochLeapMax) return Error::bad_message;
+  std::size_t held = 0;
+  for (const auto& [name, other] : keepers_) held += other.fixed.size();
+  work::add(2 + keepers_.size() / 8);
+  if (held >= limits::kHeldEpochsMax) return Error::too_many_open;
+  OfKeeper& keeper = keepers_[client | kClientAsKeeper];
+  keeper.link = link;
+  enter_round(keeper, epoch);
+  const bool is_first = call.step == wire::SnapshotStep::propose;
+  if (is_first && context_.top > epoch) return context_.top;
+  if (keeper.open->epoch() > epoch) return Error::snapshot_interrupted;
+  keeper.fixed.try_emplace(epoch, *this, epoch, false);
+  return context_.top;
+}
+
+void Holds::retain(env::LinkId link, wire::PublicId client, Epoch open_from, Reader epochs) {
+  const auto keeper = keepers_.find(client | kClientAsKeeper);
+  if (keeper == keepers_.end() || epochs.left() > limits::kClientEpochsMax * sizeof(Epoch)) return;
+  keeper->second.link = link;
+  narrow({keeper->first, open_from}, epochs);
+}
+
+void Holds::client_down(env::LinkId link) {
+  for (auto& [name, keeper] : keepers_) {
+    if (keeper.link != link) continue;
+    keeper.link = 0;
+    keeper.open.reset();
+    keeper.renewed = context_.now;
+  }
+}
+
+void Holds::revoke(env::LinkId link, Epoch epoch) {
+  for (auto& [name, keeper] : keepers_) {
+    if (keeper.link == link) keeper.fixed.erase(epoch);
+  }
 }
 
 void Holds::narrow(const HeldEpochs& head, Reader epochs) {
@@ -78,15 +132,17 @@ void Holds::narrow(const HeldEpochs& head, Reader epochs) {
     const Epoch epoch = epochs.u64();
     if (const auto held = keeper.fixed.find(epoch); held != keeper.fixed.end() && held->second.lasts()) {
       fixed.insert(keeper.fixed.extract(held));
-    } else if (any_in(epoch, epoch)) {
+    } else if (keeper.link == 0 && any_in(epoch, epoch)) {
       fixed.try_emplace(epoch, *this, epoch, false);
     }
   }
   keeper.fixed = std::move(fixed);
-  if (head.open_from == 0 || keeper.open == nullptr || !keeper.open->lasts()) {
+  Epoch open_from = head.open_from & ~kOnlyLaterRounds;
+  if (open_from != head.open_from && keeper.last_round < open_from) open_from = 0;
+  if (open_from == 0 || keeper.open == nullptr || !keeper.open->lasts()) {
     keeper.open.reset();
-  } else if (head.open_from > keeper.open->epoch()) {
-    keeper.open = std::make_unique<Hold>(*this, Epoch{head.open_from}, true);
+  } else if (open_from > keeper.open->epoch()) {
+    keeper.open = std::make_unique<Hold>(*this, open_from, true);
   }
   if (keeper.fixed.empty() && keeper.open == nullptr) keepers_.erase(head.keeper);
   forget_views();
@@ -116,8 +172,11 @@ void Holds::view_changed() {
 }
 
 void Holds::expire() {
+  for (auto& [name, keeper] : keepers_) {
+    if (keeper.link != 0 && context_.now - keeper.renewed > kSecondRoundWithin) keeper.open.reset();
+  }
   const auto has_expired = [&](const auto& keeper) {
-    return context_.now - keeper.second.renewed > limits::kHoldLasts;
+    return keeper.second.link == 0 && context_.now - keeper.second.renewed > limits::kHoldLasts;
   };
   if (std::erase_if(keepers_, has_expired) != 0) NDB_PROBE("txn.hold_expires");
   if (!views_.empty()) forget_views();

@@ -1,4 +1,5 @@
 // The epochs for which a worker keeps old versions, on behalf of keepers (keeper.h), and its part in their rounds.
+// A client can be its own keeper (client/reads/own_rounds.h).
 //
 // With its answer to a round, the worker holds all epochs from the round's, or from its own top, on. Lists of the
 // epochs in use narrow that. A hold is never made in the past: a list keeps only what some keeper's hold still covers.
@@ -9,6 +10,7 @@
 
 #include "txn/messages.h"
 #include "txn/replicas.h"
+#include "wire/snapshot.h"
 
 namespace ndb::txn {
 
@@ -23,6 +25,19 @@ class Holds {
   }
   void view_changed();
   void expire();
+
+  // ---- clients that are their own keepers
+  Result<Epoch> on_round(env::LinkId link, wire::PublicId client, const wire::SnapshotCall& call);  // gives the top
+  void retain(env::LinkId link, wire::PublicId client, Epoch open_from, Reader epochs);
+  void client_down(env::LinkId link);
+  void revoke(env::LinkId link, Epoch epoch);
+  template <class Each>
+  void each_use(Each each) const {
+    for (const auto& [name, keeper] : keepers_) {
+      if (keeper.link == 0) continue;
+      for (const auto& [epoch, hold] : keeper.fixed) each(keeper.link, epoch);
+    }
+  }
 
   // The catalog of a snapshot that can be read here.
   Result<const meta::Catalog*> catalog_of(Epoch epoch, View view) const;
@@ -50,6 +65,8 @@ class Holds {
     std::map<Epoch, Hold> fixed;
     std::unique_ptr<Hold> open;
     Time renewed = 0;
+    Epoch last_round = 0;
+    env::LinkId link = 0;  // of a client, while that is connected
     bool any_in(Epoch first, Epoch last) const;
   };
   struct KnownView {
@@ -59,6 +76,8 @@ class Holds {
 
   void answer_rounds();
   bool answer(NodeId to, Round round);
+  bool can_vouch() const;
+  void enter_round(OfKeeper& keeper, Epoch proposed);
   void narrow(const HeldEpochs& head, Reader epochs);
   bool any_in(Epoch first, Epoch last) const;
   void forget_views();

@@ -8,6 +8,7 @@ namespace {
 constexpr Time kRoundPatience = 100 * kMillisecond;
 constexpr Time kRoundPausePerWorker = 4 * kMicrosecond;  // in a large cluster, more requests share a round
 constexpr std::size_t kWorkersWithoutPause = 8;
+constexpr std::size_t kNodesWithoutDelegates = 8, kClientsWithoutDelegates = 1, kDelegates = 3;
 
 }  // namespace
 
@@ -73,7 +74,7 @@ void Keeper::disturb() {
 
 void Keeper::on_users(env::LinkId link, Bytes body) {
   auto users = wire::read_record<wire::SnapshotUsers>(body);
-  if (!users || users->items.size() > wire::SnapshotUsers::kMax || !clients_.contains(link)) return;
+  if (!users || users->items.size() > wire::SnapshotUsers::kMax) return;
   clients_[link].users = std::move(*users);
   clients_[link].users_told = context_.now;
 }
@@ -118,17 +119,37 @@ void Keeper::begin_round() {
   if (std::exchange(view_, c.view) != c.view) members_ = context_.members();
   top_ = proposed_ = std::max({context_.epoch, pending_, Epoch{1}});
   context_.enter(proposed_ + 1);
-  silent_ = {members_.begin(), members_.end()};
-  for (const Context::Member& m : members_)
-    context_.send(m.node, m.worker, wire::Type::round, Round{name(), view_, proposed_, 0});
-  work::add(members_.size());
+  send_round();
   holds_changed_ = true;
 }
 
-void Keeper::on_answer(const wire::Message& m, NodeId from) {
-  Reader in(m.body);
-  const auto round = in.get<Round>();
-  if (!in.done() || round.proposed != proposed_ || round.view != view_ || silent_.erase({from, m.from}) == 0) return;
+// Delegates cost two more hops, so only a keeper that is in demand uses them. The nodes take turns.
+void Keeper::send_round() {
+  const Round round{name(), view_, proposed_, 0};
+  work::add(members_.size());
+  const auto nodes = static_cast<std::size_t>(std::ranges::count(members_, 0, &Context::Member::worker));
+  const bool delegates = nodes > kNodesWithoutDelegates && asking_.size() > kClientsWithoutDelegates &&
+                         context_.catalog->feature_level >= meta::kLevelWithFewerHops;
+  std::vector<std::vector<RoundMember>> shares(delegates ? kDelegates : 0);
+  std::size_t others = 0;
+  for (const Context::Member& m : members_) {
+    if (delegates && m.node != context_.node) {
+      if (m.worker == 0) others++;
+      shares[others % kDelegates].push_back({m.node, m.worker});
+      continue;
+    }
+    silent_.insert(m);
+    context_.send(m.node, m.worker, wire::Type::round, round);
+  }
+  for (const std::vector<RoundMember>& share : shares) {
+    const Context::Member delegate{share[proposed_ % share.size()].node, 0};
+    silent_.insert(delegate);
+    context_.send(delegate, wire::Type::round, round, share);
+  }
+}
+
+void Keeper::on_answer(const Round& round, Context::Member from) {
+  if (round.proposed != proposed_ || round.view != view_ || silent_.erase(from) == 0) return;
   top_ = std::max(top_, Epoch{round.top});
   if (silent_.empty()) end_round();
 }
@@ -167,9 +188,11 @@ void Keeper::tell_holds() {
   work::add((clients_.size() + used.size()) / 4);
   std::ranges::sort(used);
   used.erase(std::unique(used.begin(), used.end()), used.end());
-  const HeldEpochs head{name(), pending_ != 0 ? pending_ : silent_.empty() ? 0 : proposed_};
-  for (const Context::Member& m : context_.members()) context_.send(m, wire::Type::holds, head, used);
+  HeldEpochs head{name(), pending_ != 0 ? pending_ : silent_.empty() ? 0 : proposed_};
   holds_any_ = !used.empty() || head.open_from != 0;
+  if (head.open_from == 0 && context_.catalog->feature_level >= meta::kLevelWithFewerHops)
+    head.open_from = kOnlyLaterRounds | (proposed_ + 1);
+  for (const Context::Member& m : context_.members()) context_.send(m, wire::Type::holds, head, used);
   holds_changed_ = false;
   told_ = context_.now;
 }

@@ -26,7 +26,7 @@ class Keeper {
 
   void on_call(env::LinkId link, wire::PublicId id, std::uint32_t request, const wire::SnapshotCall& call,
                Reader epochs);
-  void on_answer(const wire::Message& m, NodeId from);
+  void on_answer(const Round& round, Context::Member from);
   void end_step() {
     if (context_.now >= wake_) [[unlikely]]
       advance();
@@ -64,6 +64,7 @@ class Keeper {
 
   void advance();
   void begin_round();
+  void send_round();
   void end_round();
   void tell_holds();
   void set_used(Client& client, std::vector<Epoch> used);

@@ -56,6 +56,7 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
     if (replicas_.versions().has_garbage()) context_.continue_soon();
     return context_.answer_call(link, request, Error::ok);
   }
+  if (call.step == wire::SnapshotStep::retain) return holds_.retain(link, client->id, call.snapshot, in);
   const auto table = static_cast<TableId>(call.argument);
   const env::Right right = right_for(wire::Type::snapshot);
   const bool allowed = call.step == wire::SnapshotStep::read ? clients_.allows(*client, right, table)
@@ -67,6 +68,11 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   result_.clear();
   Error e = Error::bad_message;
   if (call.step == wire::SnapshotStep::begin) e = begin(name, *client, call.argument);
+  if (call.step == wire::SnapshotStep::propose || call.step == wire::SnapshotStep::confirm) {
+    const Result<Epoch> top = holds_.on_round(link, client->id, call);
+    e = top.error();
+    result_.u64(*top);
+  }
   bool missed = false;
   if (call.step == wire::SnapshotStep::read) e = read(name, table, in, &missed);
   const bool waits = (missed && e == Error::ok) || context_.deferred->awaits_commits();
@@ -80,7 +86,13 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
 }
 
 void Snapshots::on_message(const wire::Message& m, NodeId from) {
-  static_cast<wire::Type>(m.type) == wire::Type::round_answer ? keeper_.on_answer(m, from) : holds_.on_message(m, from);
+  const auto type = static_cast<wire::Type>(m.type);
+  if (type == wire::Type::round && m.body.size() > sizeof(Round)) return delegate_.on_round(m.body, from);
+  if (type != wire::Type::round_answer) return holds_.on_message(m, from);
+  if (m.body.size() != sizeof(Round)) return;
+  const auto answer = load<Round>(m.body.data());
+  if (answer.node_of_keeper() != context_.node) return delegate_.on_answer(answer, {from, m.from});
+  keeper_.on_answer(answer, {from, m.from});
 }
 
 Error Snapshots::state_of(const Name& name, State wanted) const {
@@ -272,6 +284,7 @@ void Snapshots::view_changed() {
 
 void Snapshots::client_down(env::LinkId link) {
   keeper_.client_down(link);
+  holds_.client_down(link);
   all_.erase(all_.lower_bound({link}), all_.upper_bound({link, UINT64_MAX}));
   std::erase_if(settling_, [&](const auto& call) { return call.second.name.link == link; });
 }

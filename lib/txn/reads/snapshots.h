@@ -24,6 +24,7 @@
 #include "txn/reads/complete_tables.h"
 #include "txn/context.h"
 #include "txn/commit/coordinator.h"
+#include "txn/reads/delegate.h"
 #include "txn/reads/holds.h"
 #include "txn/reads/keeper.h"
 #include "txn/replicas.h"
@@ -74,7 +75,9 @@ class Snapshots {
   void expire();  // those whose clients hang between the two calls
 
   // ---- for operators (snapshots_survey.cc)
-  void on_users(env::LinkId link, Bytes body) { keeper_.on_users(link, body); }
+  void on_users(env::LinkId link, Bytes body) {
+    if (clients_.find(link) != nullptr) keeper_.on_users(link, body);
+  }
   std::size_t list(std::size_t most, std::vector<wire::OpenSnapshot>* listed) const;  // returns how many it leaves out
   std::vector<Epoch> kill(const wire::Kill& order);
 
@@ -112,6 +115,7 @@ class Snapshots {
   struct Use {
     Name name;
     Epoch epoch = 0;
+    bool is_own = false;  // its client is its keeper
   };
 
   std::vector<Use> uses() const;
@@ -139,6 +143,7 @@ class Snapshots {
   Coordinator& coordinator_;
   Holds holds_{context_, replicas_};
   Keeper keeper_{context_};
+  Delegate delegate_{context_};
   CompleteTables complete_{context_};
   std::map<Name, Held> all_;
   std::multimap<Epoch, Settling> settling_;  // calls to fix that wait for their answers

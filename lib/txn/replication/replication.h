@@ -68,6 +68,13 @@ class Replication {
   void tell_committed();    // to the backups now, and not with the next records
   void continue_commits();  // that a full step has interrupted
 
+  // ---- relays (replication_relay.cc)
+  bool can_relay(const Replica& r, NodeId to,
+                 bool is_awaited) const;  // is_awaited: by a session that does nothing else
+  // The backup sends this message once it holds the records so far. REQUIRES: can_relay().
+  void relay(Replica& r, Context::Member to, wire::Type type, Bytes body);
+  void on_relay(Bytes message, NodeId from);
+
   // ---- roles
   // In a new view this node is the primary. Streaming to a backup begins with its stream_resume.
   void lead(Replica& r, const std::vector<NodeId>& backups);

@@ -1,0 +1,104 @@
+// Requests that go around their coordinator (wire/direct.h). Writes that the owner has vouched for stay behind, and
+// return to it as RequestResult::postponed.
+#include "client/transactions.h"
+#include "wire/operation_list.h"
+
+namespace ndb::client {
+namespace {
+
+void write_direct(Writer& w, WorkerId to, const wire::Execute& head, const wire::DirectTarget& target,
+                  Bytes operations = {}) {
+  const std::size_t at = wire::begin_message(w, wire::Type::execute, to, 0);
+  w.put(head);
+  w.put(target);
+  w.raw(operations);
+  wire::end_message(w, at);
+}
+
+}  // namespace
+
+void Transactions::report_direct_work(Slot& s, Time now, env::Outbox& out) {
+  s.branches.write_report(out.link(s.link), s.route.worker, s.number);
+  s.executed_at = now;
+}
+
+// False: the request needs its coordinator. REQUIRES: the transaction is open there.
+bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
+  constexpr std::size_t kPostponedMax = 32, kPostponedBytesMax = std::size_t{16} << 10;
+  if (s.stage == Stage::direct) return close_direct(s, h, out);
+  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return false;
+  if (s.attempts != 0 || s.stage != Stage::plain || s.undo_from != 0 || (s.flags & ~wire::kWithSteps) != 0)
+    return false;
+  if (s.operations <= s.vouched || s.operations > s.vouched + wire::kDirectOperationsMax) return false;
+  if (s.vouched > kPostponedMax || !s.converted_reads.empty() || !context_.catalog->locks.empty()) return false;
+  const Bytes earlier = wire::first_operations(collected(h), s.vouched);
+  const Bytes operations = collected(h).substr(earlier.size());
+  const Route route = s.branches.route_of(operations, earlier, *context_.routing);
+  const Peer* peer = route.node == 0 || earlier.size() > kPostponedBytesMax ? nullptr : links_.up(route, now, out);
+  if (peer == nullptr || peer->silent || out.backlog(peer->link) > limits::kFrameBytesFull) return false;
+
+  s.uses++;
+  const TableId table = load<wire::Operation>(operations.data()).table;
+  const wire::DirectTarget target{
+      table, route.fragment, s.table, s.route.fragment, context_.catalog->view, s.undoable() ? s.step : 0};
+  const bool opens = !s.branches.has(table, route.fragment);
+  wire::Execute head{request_of(s, h), 0, wire::kDirect, static_cast<std::uint16_t>(s.operations - s.vouched),
+                     s.number};
+  if (opens) head.flags = wire::kBegin;
+  write_direct(out.link(peer->link), route.worker, head, target, operations);
+  if (opens)
+    write_direct(out.link(s.link), s.route.worker, {head.request, wire::kBegin, wire::kReport, 0, s.number}, target);
+  s.direct = {peer->link, route.worker, target, opens ? 2 : 1};
+  s.reply.clear();
+  if (now - s.executed_at >= wire::kDirectReportWithin) report_direct_work(s, now, out);
+  s.stage = Stage::direct;
+  s.state = SlotState::sent;
+  s.sent_at = now;
+  s.attempts++;
+  context_.counts.sent++;
+  return true;
+}
+
+// The coordinator has not admitted the new branch. The answer to this declines the request.
+bool Transactions::close_direct(Slot& s, Handle h, env::Outbox& out) {
+  s.uses++;
+  write_direct(out.link(s.direct.link), s.direct.worker, {request_of(s, h), wire::kAbort, wire::kDirect, 0, s.number},
+               s.direct.target);
+  s.direct.answers_due = 1;
+  s.direct.news = 0;
+  s.reply.clear();
+  s.state = SlotState::sent;
+  return true;
+}
+
+void Transactions::on_direct_reply(Slot& s, Handle h, const wire::ExecuteReply& head, Bytes results) {
+  DirectRequest& direct = s.direct;
+  direct.news |= head.reserved2;
+  for (std::uint32_t i = 0; i < s.vouched && !results.empty(); i++) s.reply.put(wire::OpResult{Error::ok, 0, 0});
+  s.reply.raw(results);
+  if (--direct.answers_due != 0) return;
+  const bool must_close = (direct.news & (wire::kBranchIsNew | wire::kBranchAdmitted)) == wire::kBranchIsNew;
+  if (!must_close) s.stage = Stage::plain;
+  if (must_close || s.reply.empty()) {
+    s.state = SlotState::ready;
+    return ready_.push_back(h);
+  }
+  s.postponed = wire::first_operations(collected(h), s.vouched);
+  s.branches.note_work(direct.target.fragment, collected(h).substr(s.postponed.size()), direct.target.step,
+                       (direct.news & wire::kBranchHasChanges) != 0);
+  s.result.results = static_cast<std::uint16_t>(s.operations);
+  s.result.postponed = s.postponed;
+  note_locked_rows(s);
+  finish(s, h, Error::ok, wire::TxnState::open, true);
+}
+
+// Nobody knows whether the operations have taken effect, so the transaction has to end.
+void Transactions::direct_link_lost(Slot& s, Handle h) {
+  s.verdict = s.why_lost();
+  s.stage = Stage::ending;
+  s.clear_request();
+  s.state = SlotState::ready;
+  ready_.push_back(h);
+}
+
+}  // namespace ndb::client

@@ -1,0 +1,43 @@
+// What a coordinator learns of its client's direct requests (wire/direct.h).
+#include "txn/commit/coordinator.h"
+
+namespace ndb::txn {
+
+// REQUIRES: neither a drain nor a table lock could stop a request.
+bool Coordinator::admit_branch(const TxnId& t, env::LinkId link, const wire::DirectTarget& target) {
+  const std::uint32_t n = find(t);
+  if (n == 0) return false;
+  Coordination& c = coordinations_[n];
+  if (c.link != link || c.state != CoordinationState::open || c.view != target.view) return false;
+  if (c.branches_used == 0 || c.branches[0].ref != FragmentRef{target.anchor_table, target.anchor_fragment})
+    return false;
+  const FragmentRef ref{target.table, target.fragment};
+  const NodeId node = context_.home(ref).node;
+  if (node == 0 || !context_.can_reach(node) || c.branches_used >= UINT16_MAX) return false;
+  RemoteBranch& b = c.branches[branch_for(c, ref)];
+  b.admitted = b.branch == 0;  // otherwise a new branch there would hide the loss of the old one
+  return b.admitted;
+}
+
+void Coordinator::on_report(const TxnId& t, env::LinkId link, Bytes work) {
+  const std::uint32_t n = find(t);
+  if (n == 0) return;
+  Coordination& c = coordinations_[n];
+  if (c.link != link || c.state != CoordinationState::open) return;
+  c.since = context_.now;
+  Reader in(work.substr(0, c.branches_used * sizeof(wire::DirectWork)));
+  while (in.left() >= sizeof(wire::DirectWork)) {
+    const auto done = in.get<wire::DirectWork>();
+    c.requested += done.operations;
+    c.writes += done.writes;
+    for (RemoteBranch& b : std::span(c.branches).first(c.branches_used)) {
+      if (b.ref != FragmentRef{done.table, done.fragment}) continue;
+      if (b.branch == 0) b.branch = kUnnumberedBranch;
+      b.locked = b.awaited = true;
+      b.wrote = done.has_changes != 0;
+      if (done.writes != 0) b.last_write = done.last_write;
+    }
+  }
+}
+
+}  // namespace ndb::txn
