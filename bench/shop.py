@@ -57,18 +57,19 @@ def expand(text: str, n: int) -> str:
                   text).replace("{n}", str(n))
 
 
-def run(session: Session, text: str) -> tuple[float, list[list[str]]]:
+def run(session: Session, text: str, clock: Callable[[], float]) -> tuple[float, list[list[str]]]:
     """The seconds and the results."""
-    begin = time.perf_counter()
+    begin = clock()
     results = [session.rows(statement) for statement in text.split(";")]
-    return time.perf_counter() - begin, [sorted(map(repr, rows)) for rows in results]
+    return clock() - begin, [sorted(map(repr, rows)) for rows in results]
 
 
 def round_trips(session: Session) -> int:
     return int(session.rows("SHOW GLOBAL STATUS LIKE 'Ndb_round_trips'")[0][1])
 
 
-def measure(statements: dict[str, str], turns: int, ours: Database, **rivals: Database) -> Figures:
+def measure(statements: dict[str, str], turns: int, clock: Callable[[], float], ours: Database,
+            **rivals: Database) -> Figures:
     """Quick statements get more turns. The first rival's results count as right."""
     sessions = [Session(database) for database in (ours, *rivals.values())]
     ratios, wrong = [], 0
@@ -77,7 +78,7 @@ def measure(statements: dict[str, str], turns: int, ours: Database, **rivals: Da
         runs: list[tuple[float, ...]] = []
         before, equal = round_trips(sessions[0]), True
         while len(runs) < turns or (len(runs) < MOST_RUNS and sum(sum(r) for r in runs) < ENOUGH_SECONDS):
-            seconds, results = zip(*(run(session, expand(text, len(runs) + 1)) for session in sessions))
+            seconds, results = zip(*(run(session, expand(text, len(runs) + 1), clock) for session in sessions))
             runs.append(seconds)
             equal &= results[0] == results[1]
         own, *others = (statistics.median(column) for column in zip(*runs))

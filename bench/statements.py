@@ -9,19 +9,21 @@ import json
 import os
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
+import library
 import shop
 import stock
 import tpcc
 from harness import Database, Figures
 
 # The limit and the aim of each figure. Less is better if the aim is below the limit.
-TARGETS = {"statements_vs_innodb": (2.2, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.9),
-           "read_write_vs_innodb": (0.65, 0.9), "global_lookup_growth": (1.3, 1)}
-PARTS = ["statements", "tpcc", "read_write", "growth"]
+TARGETS = {"statements_vs_innodb": (1.5, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.9),
+           "read_write_vs_innodb": (0.65, 0.9), "global_lookup_growth": (1.3, 1), "wide_vs_innodb": (3.5, 1.5)}
+PARTS = ["statements", "wide", "tpcc", "read_write", "growth"]
 
 
 def parse_options() -> argparse.Namespace:
@@ -33,7 +35,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--file", default=os.path.join(os.path.dirname(__file__), "statements.tsv"), help="the statements")
     parser.add_argument("--match", default="", metavar="REGEX", help="only the statements with such names")
     parser.add_argument("--socket", help="use this running server instead of a new sandbox; "
-                                         "its databases shop_ENGINE, tpcc_ENGINE and sysbench_ENGINE are replaced")
+                                         "its databases shop_*, library_*, tpcc_* and sysbench_* are replaced")
     parser.add_argument("--no-load", action="store_true",
                         help="with --socket: use the rows of an earlier run; statements that insert cannot be repeated")
     parser.add_argument("--peer", metavar="SOCKET", help="also compare with this running MySQL server with NDB")
@@ -65,10 +67,10 @@ class Benchmark:
         if self.options.stock and not self.peer:
             self.peer = enter(stock.sql_cluster(self.options.stock, self.options.mysqld))
 
-    def databases(self, prefix: str, load: Callable[[Database], object]) -> dict[str, Database]:
+    def databases(self, prefix: str, load: Callable[[Database], object], with_peer: bool = True) -> dict[str, Database]:
         self.start_servers()
         found = {"ours": Database(self.socket, "ndbcluster", prefix), "innodb": Database(self.socket, "innodb", prefix)}
-        if self.peer:
+        if self.peer and with_peer:
             found["ndb"] = Database(self.peer, "ndbcluster", prefix)
         if not self.options.no_load:
             for database in found.values():
@@ -81,7 +83,16 @@ class Benchmark:
         statements = shop.read_statements(self.options.file, self.options.match)
         if not statements:
             sys.exit(f"{self.options.file} has no statement whose name matches '{self.options.match}'")
-        return shop.measure(statements, self.options.rounds, **self.databases("shop_", shop.load))
+        return shop.measure(statements, self.options.rounds, time.perf_counter, **self.databases("shop_", shop.load))
+
+    def wide(self) -> Figures:
+        statements = shop.read_statements(os.path.join(os.path.dirname(__file__), "wide.tsv"), self.options.match)
+        if not statements:
+            return {}
+        databases = self.databases("library_", library.load, with_peer=False)  # its SQL is MariaDB's
+        figures = shop.measure(statements, self.options.rounds, library.processor_clock(databases["ours"]), **databases)
+        return {"wide_vs_innodb": figures["statements_vs_innodb"], "worst_wide_vs_innodb": figures["worst_statement_vs_innodb"],
+                "wide_wrong": figures["wrong"]}
 
     def tpcc(self) -> Figures:
         databases = self.databases("tpcc_", tpcc.load)
@@ -109,7 +120,7 @@ def main() -> int:
     targets = {key: {"must": limit, "aim": aim, "met": figures[key] <= limit if aim < limit else figures[key] >= limit}
                for key, (limit, aim) in TARGETS.items() if key in figures}
     print(json.dumps({**figures, "targets": targets}))
-    return 1 if figures.get("wrong") else 0
+    return 1 if figures.get("wrong") or figures.get("wide_wrong") else 0
 
 
 if __name__ == "__main__":
