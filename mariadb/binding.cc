@@ -6,6 +6,7 @@
 #include "key_names.h"
 #include "schema/key_order.h"
 #include "schema/server_image.h"
+#include "read_ahead.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -248,10 +249,13 @@ Failure Binding::decode(Bytes image, const Decoding& to, handler::Transaction& x
       std::string& whole = kept.scratch[i];
       whole.clear();
       const bool needed = is_read || bitmap_is_set(form_.write_set, f.field->field_index);
-      const auto take = [&](Bytes piece) { whole += piece; };
-      if (Failure failure =
-              needed ? x.values_of(table(), image, to.whole || to.locked).read_value(table(), value, take) : Failure{})
-        return failure;
+      if (needed) {
+        const handler::CommittedRows rows = x.values_of(table(), image, to.whole || to.locked);
+        const auto take = [&](Bytes piece) { whole += piece; };
+        Failure failure = to.ahead != nullptr ? to.ahead->read_value(rows, f.column, value, &whole)
+                                              : rows.read_value(table(), value, take);
+        if (failure) return failure;
+      }
       value = store::Value::of_bytes(whole);
     }
     if (!f.codec.write(value, to.record + f.offset, &kept.scratch[i])) return has_no_such_value(*f.field, "MariaDB");

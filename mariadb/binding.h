@@ -9,6 +9,8 @@
 
 namespace ndb::mariadb {
 
+class ReadAhead;
+
 class Binding {
  public:
   struct BoundField {
@@ -60,6 +62,7 @@ class Binding {
     bool whole = false;  // else only the fields that the statement reads
     uint key = MAX_KEY;  // ... and those of this key
     bool locked = false;
+    ReadAhead* ahead = nullptr;  // it fetches the long values
   };
   // BLOBs of the record point into the image, and into memory that lasts until the same record is decoded again.
   Failure decode(Bytes image, const Decoding& to, handler::Transaction& x);

@@ -66,7 +66,7 @@ class ha_ndb : public CostedHandler {
   }  // null: the statement reads row by row
 
   // ---- ha_batch.cc: the rows of many keys in one round trip
-  bool takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) override;
+  bool takes_batches(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) override;
   ha_rows multi_range_read_info(uint key, uint ranges, uint rows, uint parts, uint* buffer_size, uint* flags,
                                 Cost_estimate* cost) override;
   int multi_range_read_init(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint mode, HANDLER_BUFFER*) override;

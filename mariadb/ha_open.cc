@@ -47,6 +47,10 @@ ulong ha_ndb::index_flags(uint key, uint part, bool all_parts) const {
   if (command == SQLCOM_SHOW_CREATE || command == SQLCOM_SHOW_KEYS)
     return kRanges | HA_READ_ORDER;  // or they omit DESC
   for (uint p = 0; p <= part && p < info.user_defined_key_parts; p++) {
+    // MariaDB's search for an index for MIN or MAX ends at the first part without an order, even an unused one.
+    if (command == SQLCOM_SELECT && read_ahead() != nullptr &&
+        !bitmap_is_set(table->read_set, info.key_part[p].fieldnr - 1u))
+      break;
     const enum_field_types type = table_share->field[info.key_part[p].fieldnr - 1]->real_type();
     if (type == MYSQL_TYPE_ENUM || type == MYSQL_TYPE_SET) return kRanges;  // the cluster orders them by their texts
     if (binding_ != nullptr && binding_->digest(key, p) != nullptr) return kRanges;

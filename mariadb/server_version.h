@@ -16,7 +16,7 @@ class Costs {
   virtual double read_cost(uint key, uint ranges, ha_rows rows) = 0;
   virtual double index_cost(uint key, uint ranges, ha_rows rows) = 0;  // without ranges: what it adds to read_cost()
   // The optimiser considers these ranges. True: the engine would read them in batches.
-  virtual bool takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) = 0;
+  virtual bool takes_batches(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) = 0;
 };
 
 // A loose index scan takes a round trip for each group, which pays only for large groups. 10.11 derives its cost from
@@ -80,7 +80,7 @@ class CostedHandler : public ::handler, protected Costs {
     const uint offered = *flags;
     const ha_rows rows = ::handler::multi_range_read_info_const(key, ranges, parameter, count, size, flags, cost);
     cost->idx_io_count = 0;  // an index has no blocks to read
-    if (takes_batches(ranges, parameter, count, offered)) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
+    if (takes_batches(key, ranges, parameter, count, offered)) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
     return rows;
   }
 };
@@ -176,7 +176,7 @@ class CostedHandler : public ::handler, protected Costs {
     const uint offered = *flags;
     const ha_rows rows =
         ::handler::multi_range_read_info_const(key, ranges, parameter, count, size, flags, limit, cost);
-    if (takes_batches(ranges, parameter, count, offered)) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
+    if (takes_batches(key, ranges, parameter, count, offered)) *flags &= ~uint{HA_MRR_USE_DEFAULT_IMPL};
     return rows;
   }
 

@@ -77,6 +77,7 @@ Failure Session::join(handlerton* engine) {
     buffer_.begin_statement(!in_transaction());
     affected_before_ = thd_->affected_rows;
     in_statement_ = true;
+    shares_batch_with_triggers_ = has_only_plain_triggers(thd_);
     has_failed_statement_ = false;
   }
   trans_register_ha(thd_, false, engine, 0);
@@ -186,6 +187,11 @@ void Session::blame_culprit() {
   for (TableWriter* writer : writers_) {
     if (writer->has_made(culprit->write)) return writer->blame(*culprit);
   }
+  if (culprit->write.shared_table == nullptr) return;
+  // A trigger has made it. Only a given AUTO_INCREMENT number or a new constraint can have refused it.
+  if (culprit->is_number_taken()) (void)NumberSource(thd_, cluster_.get(), culprit->write.table->rows()).recover();
+  dictionary().refresh_if_in_contact(os::monotonic_now());
+  report(thd_, {Error::row_changed, culprit->failure.sentence()});
 }
 
 int Session::fail(const Failure& cause) {

@@ -30,7 +30,8 @@ class Session {
   std::optional<HeldAnswer>& held_answer() { return held_answer_; }
   bool in_transaction() const;  // one of several statements
 
-  Failure join(handlerton* engine);  // a statement uses a table
+  Failure join(handlerton* engine);                                                // a statement uses a table
+  bool shares_batch_with_triggers() const { return shares_batch_with_triggers_; }  // the outermost statement does
   void add_writer(TableWriter* writer) { writers_.push_back(writer); }
   void remove_writer(TableWriter* writer) noexcept { std::erase(writers_, writer); }
   void begin_snapshot(handlerton* engine);
@@ -101,6 +102,7 @@ class Session {
   Failure snapshot_failure_;     // the next statement gets it
   ha_rows affected_before_ = 0;  // by the earlier statements of a stored program
   bool in_statement_ = false;
+  bool shares_batch_with_triggers_ = false;
   bool has_failed_statement_ = false;
   bool had_moment_ = false;  // before the statement
   bool has_level_ = false;   // the transaction has chosen it

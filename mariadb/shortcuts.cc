@@ -3,6 +3,8 @@
 #include <sql_select.h>
 
 #include "settings.h"
+#include "used_tables.h"
+#include <sql_trigger.h>
 
 namespace ndb::mariadb {
 namespace {
@@ -82,6 +84,14 @@ bool is_plain_insert(const THD& thd) {
   return true;
 }
 
+// It may say yes in vain. The second word is that of sql_mode = ORACLE.
+bool may_handle_errors(const Trigger& trigger) {
+  const auto has = [text = view_of(trigger.definition)](std::string_view word) {
+    return !std::ranges::search(text, word, {}, [](char c) { return static_cast<char>(c | ('a' - 'A')); }).empty();
+  };
+  return has("handler") || has("exception");
+}
+
 bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
   LEX& statement = *thd->lex;
   const enum_sql_command command = statement.sql_command;
@@ -126,6 +136,9 @@ StatementTraits StatementTraits::compute(THD* thd) {
   }
 
   if (!traits.allows(Shortcut::batched_write) || thd->in_sub_stmt != 0) return traits;
+  if (!traits.is_load)
+    traits.sure_inserts =
+        traits.allows(Shortcut::foreseen_conflict) && !thd->is_bulk_op() && has_many_new_rows(statement);
   if (statement.sql_command == SQLCOM_END || returns_rows(statement)) return traits;
   traits.late_inserts = true;
   traits.commits_one_row = is_plain_insert(*thd) && commits_at_once(*thd, traits);
@@ -147,6 +160,26 @@ StatementTraits StatementTraits::of(THD* thd) {
   const decltype(known.statement) running{thd->query_id, thd->lex, thd->lex->sql_command};
   if (known.statement != running) known = {running, compute(thd)};
   return known.traits;
+}
+
+// The statement's lists include the tables and routines of its triggers.
+bool has_only_plain_triggers(THD* thd) {
+  if (thd->in_sub_stmt != 0 || thd->is_bulk_op() || !changes_rows(thd->lex->sql_command)) return false;
+  const StatementTraits traits = StatementTraits::of(thd);
+  if (!traits.calls_routines || !traits.allows(Shortcut::late_verdict)) return false;
+  if (!routines_in(thd->lex->sroutines).empty()) return false;
+  for (const TABLE_LIST* t = thd->lex->query_tables; t != nullptr; t = t->next_global) {
+    if (t->table == nullptr) continue;
+    if (t->lock_type >= TL_FIRST_WRITE && !is_ours(t->table->file->ht)) return false;
+    Table_triggers_list* triggers = t->table->triggers;
+    for (uint kind = 0; triggers != nullptr && kind < uint{TRG_EVENT_MAX} * uint{TRG_ACTION_MAX}; kind++) {
+      const Trigger* trigger = triggers->get_trigger(kind / uint{TRG_ACTION_MAX}, kind % uint{TRG_ACTION_MAX});
+      for (; trigger != nullptr; trigger = trigger->next) {
+        if (may_handle_errors(*trigger)) return false;
+      }
+    }
+  }
+  return true;
 }
 
 bool takes_pushed_groups(JOIN& join) {

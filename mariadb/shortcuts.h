@@ -34,6 +34,7 @@ class StatementTraits {
   bool late_changes = false;     // the same for updates and deletes, which must not be skipped either
   bool commits_one_row = false;  // an autocommitted INSERT whose row can travel with the commit
   bool inserts_many = false;     // in batches, even if MariaDB announces no bulk insert
+  bool sure_inserts = false;     // it inserts many rows, and may buffer those that no row can refuse
   bool late_conflicts = false;   // a load that only counts the rows that it skips or replaces
 
  private:
@@ -43,6 +44,9 @@ class StatementTraits {
 };
 
 inline bool allows(THD* thd, Shortcut shortcut) { return StatementTraits::of(thd).allows(shortcut); }
+// Whether the statement runs triggers, and any error in them ends it. Their writes may then be sent with its own.
+bool has_only_plain_triggers(THD* thd);
+
 bool takes_pushed_groups(JOIN& join);  // whatever receives the rows of this SELECT
 
 }  // namespace ndb::mariadb

@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "wire/messages.h"
+#include "wire/short_rows.h"
 
 namespace ndb::client {
 
@@ -13,6 +14,13 @@ constexpr std::size_t kOperationBytesMin = 128;  // a node works for each, howev
 bool returns_row(const wire::Operation& op) {
   if (op.kind >= wire::Op::insert) return op.kind == wire::Op::update;
   return (op.flags & (wire::kRange | wire::kUnlock)) == 0;
+}
+
+// Few short rows come near their bound, so they count half.
+std::size_t weight_of_row(const wire::Operation& op, const Routing& routing) {
+  if (!returns_row(op) || !routing.knows(op.table)) return 0;
+  const std::size_t longest = routing.row_bytes_max(op.table);
+  return wire::has_short_row(op) ? std::min(longest, wire::kShortRowBytes / 2) : longest;
 }
 }  // namespace
 
@@ -26,8 +34,7 @@ Bytes Portion::cut(Bytes operations, std::uint32_t count, const Routing& routing
     for (std::size_t weight = 0; operations_ < std::min<std::uint32_t>(left, UINT16_MAX); operations_++) {
       const auto op = load<wire::Operation>(rest.data() + bytes_);
       const std::size_t size = sizeof op + op.key_bytes + op.payload_bytes;
-      const std::size_t row = returns_row(op) && routing.knows(op.table) ? routing.row_bytes_max(op.table) : 0;
-      weight += std::max({size, row, kOperationBytesMin});
+      weight += std::max({size, weight_of_row(op, routing), kOperationBytesMin});
       if (weight > most && operations_ > 0) break;
       bytes_ += size;
     }

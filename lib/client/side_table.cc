@@ -174,21 +174,19 @@ Failure SideTable::read_parts(const Value& v, const std::function<void(Bytes)>& 
   if (!v.reference || table_.definition().side == 0) return take(v.bytes), Failure{};
   const LongValue value = *LongValue::of(v.bytes);
   LongValue seen{value.id};
-  std::string parts;
   while (seen.bytes < value.bytes) {
     std::vector<std::string> keys;
     for (std::uint64_t part = seen.parts() + 1; part <= std::min(value.parts(), seen.parts() + kPartsTogether); part++)
       keys.push_back(side_key(value.id, part));
     const auto images = fetch(keys);
     if (!images) return images.failure();
-    parts.clear();
+    if (images->empty()) return {Error::row_changed, {}};
     for (const std::string& image : *images) {
-      if (image.empty()) return {Error::row_changed, {}};
-      parts += table_.side().shape().stored(image, kDataColumn);
+      const Bytes part = image.empty() ? Bytes() : table_.side().shape().stored(image, kDataColumn);
+      if (part.empty()) return {Error::row_changed, {}};
+      seen.count(part);
+      take(part);
     }
-    if (parts.empty()) return {Error::row_changed, {}};
-    seen.count(parts);
-    take(parts);
   }
   return seen.reference() == store::without_head(v.bytes)
              ? Failure{}
@@ -202,6 +200,9 @@ Failure SideTable::check_text(const meta::Column& column, const Value& v) {
   const meta::Charset charset = charset_of(column.collation);
   if (!v.reference && is_ascii(column) && !store::in_domain(column, v)) return store::out_of_range(column);
   if (!v.reference) return store::valid_text(charset, v.bytes) ? Failure{} : store::invalid_text(column);
+  bool is_from_row = false;  // an SQL server streams no values
+  cluster_.core_->with([&](ClientMachine& m) { is_from_row = m.acts_for_sql_server(); });
+  if (is_from_row) return {};
   const auto value = LongValue::of(v.bytes);
   std::string claim;
   const Result<bool> is_new = value ? cluster_.read(table_.side(), side_key(value->id, 0), &claim) : false;

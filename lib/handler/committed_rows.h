@@ -9,6 +9,10 @@
 
 namespace ndb::handler {
 
+// Shows the images of the rows that a statement will probably read next, until `each` returns false.
+using EachImage = std::function<bool(Bytes image)>;
+using NextImages = std::function<void(const EachImage& each)>;
+
 class CommittedRows {
  public:
   CommittedRows() = default;  // REQUIRES: another one is assigned before it is used
@@ -21,7 +25,7 @@ class CommittedRows {
   Result<bool> read_unique(const client::Table& t, std::size_t index, client::Values values, std::string* image) const {
     return snapshot_ ? snapshot_->read_unique(t, index, values, image) : cluster_->read_unique(t, index, values, image);
   }
-  // An image for each key, empty if there is no such row; in one round trip. They must fit limits::kReadBytesMax.
+  // An image for each key, empty if there is no such row; in as few round trips as their size allows.
   Result<std::vector<std::string>> read_keys(const client::Table& t, std::span<const std::string> keys) const {
     return snapshot_ ? snapshot_->read_keys(t, keys) : cluster_->read_keys(t, keys);
   }

@@ -15,7 +15,12 @@ void ConflictProbe::set_keys(std::vector<KeyId> keys) {
 }
 
 void ConflictProbe::expect_ignore() {
-  if (std::exchange(ignores_, true)) return;
+  ignores_ = true;
+  include_parents();
+}
+
+void ConflictProbe::include_parents() {
+  if (std::exchange(includes_parents_, true)) return;
   for (const meta::ForeignKey& key : table_.definition().foreign) {
     Result<client::Table> parent = key.unchecked ? Error::no_such_table : x_.cluster().known_table(key.parent);
     const bool is_keyed = parent && parent->definition().names(parent->definition().primary_key) == key.parent_columns;
@@ -145,6 +150,30 @@ Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
   return {};
 }
 
+bool ConflictProbe::is_at_hand(const Transaction::Key& key) const {
+  if (key.bytes.empty() || x_.own(key.table->id(), key.bytes) != nullptr) return true;
+  return x_.held(*key.table, key.bytes, key.lock) != nullptr;
+}
+
+Failure ConflictProbe::reserve_added() {
+  if (x_.cluster().catalog()->feature_level < meta::kLevelWithUnlock) return {};
+  std::vector<Transaction::Key> locks, useless;
+  std::set<std::pair<TableId, Bytes>> asked;
+  for (const std::vector<std::string>& keys : rows_) {
+    for (KeyId id = 0; id < keys.size(); id++) {
+      const Transaction::Key key{&table_of(id), keys[id], id < own_keys() ? Lock::exclusive : Lock::shared};
+      if (!is_at_hand(key) && asked.emplace(key.table->id(), key.bytes).second) locks.push_back(key);
+    }
+  }
+  const Locking locking{.wait = client::Wait::refuse, .recalls = true, .absent_keys = true};
+  Failure failure = x_.lock(locks, locking, [&](std::size_t i, Bytes image) {
+    const bool is_parent = locks[i].lock == Lock::shared;
+    if (image.empty() == is_parent) useless.push_back(locks[i]);
+  });
+  if (failure && failure.error != Error::row_locked) return failure;
+  return x_.unlock(useless);
+}
+
 Failure ConflictProbe::lock_added() {
   std::vector<Transaction::Key> locks;
   if (Failure f = ignores_ ? plan_for_ignore(&locks) : Failure{}) return f;
@@ -152,10 +181,7 @@ Failure ConflictProbe::lock_added() {
     for (KeyId key = 0; key < keys.size() && !ignores_; key++)
       locks.push_back({&table_of(key), keys[key], Lock::exclusive});
   }
-  const auto is_needless = [&](const Transaction::Key& k) {
-    return k.bytes.empty() || x_.own(k.table->id(), k.bytes) != nullptr ||
-           x_.held(*k.table, k.bytes, k.lock) != nullptr;
-  };
+  const auto is_needless = std::bind_front(&ConflictProbe::is_at_hand, this);
   const Locking locking{.recalls = true, .absent_keys = true};
   std::erase_if(locks, is_needless);
   std::vector<std::string> in_the_way;
@@ -201,7 +227,7 @@ ConflictProbe::Forecast ConflictProbe::forecast(const ValueOf& row) {
 }
 
 bool ConflictProbe::has_parents(const ValueOf& row) const {
-  NDB_CHECK(ignores_);
+  NDB_CHECK(includes_parents_);
   for (KeyId key = own_keys(); key < own_keys() + parents_.size(); key++) {
     const std::optional<std::string> bytes = encode(key, row);
     if (!bytes) return false;

@@ -38,17 +38,21 @@ class ConflictProbe {
   // ---- many rows. REQUIRES: feature level 10, which can lock absent keys at every isolation level
   // The statement leaves duplicates and orphans out. Conflicting rows then get only shared locks, and so do parents.
   void expect_ignore();
+  void include_parents();  // expect_ignore() does that, too
   void add(const ValueOf& row);
   std::size_t added() const { return rows_.size(); }
   void drop_added() { rows_.clear(); }
   Failure lock_added();
+  // For plain inserts, whose keys may be wrong guesses: it locks the free keys and the existing parents, and stops at
+  // the first that another transaction has locked. It does nothing below meta::kLevelWithUnlock.
+  Failure reserve_added();
 
   struct Forecast {
     bool is_known = false;
     std::optional<KeyId> duplicate_key{};
   };
   Forecast forecast(const ValueOf& row);
-  // REQUIRES for both: expect_ignore().
+  // REQUIRES for both: include_parents().
   bool knows_all_parents() const { return knows_all_parents_; }
   bool has_parents(const ValueOf& row) const;  // false: one is missing, or not known
 
@@ -66,12 +70,13 @@ class ConflictProbe {
   Holders own_holders(KeyId key, Bytes encoded) const;
   std::optional<Holders> known_holders(KeyId key, Bytes encoded) const;
   Result<Holders> read_holders(KeyId key, const Search& search) const;
+  bool is_at_hand(const Transaction::Key& key) const;
   Failure plan_for_ignore(std::vector<Transaction::Key>* locks);
 
   Transaction& x_;
   const client::Table& table_;
   std::vector<KeyId> keys_;
-  bool ignores_ = false;
+  bool ignores_ = false, includes_parents_ = false;
   std::vector<Parent> parents_;
   bool knows_all_parents_ = true;
   std::vector<std::vector<std::string>> rows_;         // the keys of each added row

@@ -49,8 +49,13 @@ std::size_t IndexCopy::first_behind(store::SortPlace place, std::size_t from) co
   return from + static_cast<std::size_t>(std::partition_point(rest.begin(), rest.end(), precedes) - rest.begin());
 }
 
+IndexCopy::Rows IndexCopy::find(store::SortPlace first, store::SortPlace last) const {
+  const std::size_t begin = first_behind(first, 0);
+  return {begin, first_behind(last, begin)};
+}
+
 Bytes IndexCopy::between(store::SortPlace first, store::SortPlace last) const {
-  const std::size_t begin = first_behind(first, 0), end = first_behind(last, begin);
+  const auto [begin, end] = find(first, last);
   return rows_.view().substr(offsets_[begin], offsets_[end] - offsets_[begin]);
 }
 

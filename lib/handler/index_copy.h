@@ -17,6 +17,11 @@ class IndexCopy {
   // Takes all rows of a scan in that order. False: they do not fit, and the copy is useless.
   Result<bool> fill(client::Scan& scan, const std::function<bool()>& interrupted);
   Bytes between(store::SortPlace first, store::SortPlace last) const;  // each u32 bytes and image
+  struct Rows {                                                        // by their numbers
+    std::size_t begin = 0, end = 0;
+  };
+  Rows find(store::SortPlace first, store::SortPlace last) const;
+  Bytes image(std::size_t row) const { return Reader(rows_.view().substr(offsets_[row])).bytes32(); }
 
  private:
   std::size_t first_behind(store::SortPlace place, std::size_t from) const;

@@ -29,6 +29,17 @@ OwnRows::Keys OwnRows::keys() const {
   return Keys(rows_);
 }
 
+std::vector<std::string> OwnRows::primary_keys() const {
+  std::vector<std::string> keys;
+  store::KeyBuffer buffer;
+  for (const Row& row : all()) {
+    NDB_CHECK(row || !table_.shape().key_is_collated());
+    const auto number = static_cast<std::uint32_t>(keys.size());
+    keys.emplace_back(row ? table_.shape().key_of(*row, buffer) : rows_->identities.key(number));
+  }
+  return keys;
+}
+
 void OwnRows::set_for_good(Bytes key, Bytes image) {
   unread_.bytes16(key);
   unread_.bytes32(image);

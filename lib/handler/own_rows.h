@@ -71,6 +71,8 @@ class OwnRows {
   const Row* find(Bytes key) const;  // null: not changed
   const std::deque<Row>& all() const { return rows().images; }
   Keys keys() const;
+  // In the order of all(). REQUIRES: the primary key has no collation, or no row is removed.
+  std::vector<std::string> primary_keys() const;
   // The rows between two places of an ordered index; without an index, in the order of their identities. It takes
   // logarithmic time for itself, and for each change since the last call.
   Cursor scan(const store::SortOrder* order, store::SortPlace first, store::SortPlace last, bool descending);

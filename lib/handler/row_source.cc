@@ -46,6 +46,7 @@ void RowSource::nothing() {
   scan_over_ = true;
   counting_ = false;
   copy_ = nullptr;
+  reversed_rows_ = {};
   scanned_.clear();
   ready_.clear();
   ahead_.reset();
@@ -230,6 +231,15 @@ bool RowSource::preview(const std::function<bool(Bytes)>& each) const {
   return true;
 }
 
+bool RowSource::preview_locked(const EachImage& each) const {
+  NDB_CHECK(locks());
+  if (!locks_rows()) return preview(each);
+  for (Reader r(ready_.rest()); r.left() > 0;) {
+    if (!each(r.bytes32())) return false;
+  }
+  return scanned_.empty();
+}
+
 Failure RowSource::given(const std::vector<std::string>& images, client::ScanOptions options, bool sorted) {
   if (Failure f = set_options(std::move(options), sorted)) return f;
   own_keys_ = {};
@@ -262,6 +272,23 @@ Failure RowSource::scan_fetched(const client::ScanOptions& options, Bytes fetche
       rows.emplace_back(order_->sort_key(image, buffer), image);
   }
   return hand_out(std::move(rows));
+}
+
+Failure RowSource::scan_backwards(const IndexCopy& copy, const client::RangeOptions& range) {
+  NDB_CHECK(!locks());
+  nothing();
+  own_keys_ = {};
+  reversed_ = &copy;
+  reversed_rows_ = copy.find({range.first, range.behind_first}, {range.last, range.behind_last});
+  piece_ = 0;
+  return next();
+}
+
+void RowSource::take_backwards() {
+  piece_ = std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
+  ready_.clear();
+  while (reversed_rows_.begin != reversed_rows_.end && ready_.bytes() < piece_)
+    ready_.push(reversed_->image(--reversed_rows_.end));
 }
 
 Failure RowSource::sort_behind(std::size_t columns) {
@@ -387,12 +414,20 @@ Failure RowSource::next() {
       if (ahead_ != nullptr && ready_.empty()) ahead_.reset();
       if (ahead_ != nullptr && scan_ && ++returned_ % kLockedTogether == 0) scan_->keep_going();
       image_ = (ready_.empty() ? scanned_ : ready_).pop();
+      if (own_keys_.empty() && !x_.has_changes()) {
+        at_end_ = false;
+        return {};
+      }
       const Result<bool> exists = bring_up_to_date();
       if (exists && !*exists) continue;
       at_end_ = !exists;
       return exists.failure();
     }
     at_end_ = true;
+    if (reversed_rows_.begin != reversed_rows_.end) {
+      take_backwards();
+      continue;
+    }
     if (scanned_.empty() && scan_over_ && !merge_) return {};
     if (Failure f = scanned_.empty() ? more() : lock_some()) return f;
   }
@@ -400,7 +435,6 @@ Failure RowSource::next() {
 
 // The transaction may have changed the row since it was scanned, or have undone its change. False: the row is gone.
 Result<bool> RowSource::bring_up_to_date() {
-  if (own_keys_.empty() && !x_.has_changes()) return true;
   store::KeyBuffer buffer;
   const Bytes key = table_.shape().key_of(image_, buffer);
   const auto* mine = x_.own(table_.id(), key);

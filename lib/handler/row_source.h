@@ -15,6 +15,7 @@
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
 #include "store/filter.h"
+#include "handler/index_copy.h"
 
 namespace ndb::handler {
 
@@ -39,6 +40,8 @@ class RowSource {
   // scan fails with row_changed if a row has moved within the range when it is locked, and others were returned.
   Failure scan(client::ScanOptions options, bool sorted = false);
   Failure scan_fetched(const client::ScanOptions& options, Bytes fetched);  // a sorted one; the rows ascend
+  // REQUIRES: no locks, and no own writes in the table. The copy must last until the next positioning.
+  Failure scan_backwards(const IndexCopy& copy, const client::RangeOptions& range);
   // After such a scan: puts all its rows in the order of the index without its first columns.
   Failure sort_behind(std::size_t columns);
   // The rows that the data nodes count, without images. REQUIRES: no locks, and no own writes in the table.
@@ -57,6 +60,7 @@ class RowSource {
   Bytes image() const { return image_; }
   // The next rows that it has in memory, until `each` returns false, which it then returns. Some may not come.
   bool preview(const std::function<bool(Bytes)>& each) const;
+  bool preview_locked(const EachImage& each) const;  // the same, as far as it has locked them. REQUIRES: locks()
   // A TEXT or BLOB value of that row, in pieces.
   Failure read_value(const store::Value& value, const std::function<void(Bytes)>& take) const;
 
@@ -100,6 +104,7 @@ class RowSource {
   Failure hand_out(SortedRows rows);
   std::uint32_t following_copied(std::uint32_t row) const;
   void next_copied();
+  void take_backwards();
   Failure more();  // the next piece of the scan, into scanned_
   std::size_t lock_batch() const;
   std::vector<Bytes> keys_of_next(std::size_t most, Writer& room) const;
@@ -143,6 +148,8 @@ class RowSource {
   std::size_t granted_ = 0;    // rows of the scan that it has locked and found to match
   std::uint64_t counted_ = 0;  // rows of a count that were not returned yet
   std::uint64_t passed_ = 0;   // and those before the present one
+  const IndexCopy* reversed_ = nullptr;
+  IndexCopy::Rows reversed_rows_;  // that are not in ready_ yet
   TableCopy* copy_ = nullptr;
   std::uint32_t copied_row_ = 0;
   std::vector<std::uint16_t> equal_columns_;

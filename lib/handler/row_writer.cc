@@ -8,7 +8,8 @@ namespace ndb::handler {
 RowWriter::RowWriter(WriteBuffer& buffer, client::Table table, std::vector<TableId> read_tables)
     : buffer_(buffer),
       x_(buffer.transaction()),
-      table_(x_, std::move(table)),
+      shared_table_(std::make_shared<Table>(x_, std::move(table))),
+      table_(*shared_table_),
       read_tables_(std::move(read_tables)),
       refers_to_itself_(std::ranges::any_of(definition().foreign, [&](const meta::ForeignKey& key) {
         return same_name(key.parent, definition().name);
@@ -18,6 +19,9 @@ void RowWriter::set_policy(const WritePolicy& policy) {
   NDB_CHECK(policy.batches || !policy.late_inserts);
   NDB_CHECK(policy.batches || !policy.late_changes);
   NDB_CHECK(!policy.late_changes || !policy.skips_orphans);
+  NDB_CHECK(!policy.sure_inserts || !policy.late_inserts);
+  NDB_CHECK(!policy.outlasts || !policy.late_inserts);
+  NDB_CHECK(!policy.outlasts || !policy.late_changes);
   policy_ = policy;
   if (refers_to_itself_ && !BatchOrder::can_follow(definition())) policy_.late_inserts = policy_.late_changes = false;
 }
@@ -33,6 +37,7 @@ client::Lock RowWriter::conflict_lock() const {
 
 Write RowWriter::make(Write::Operation operation, Bytes before, const RowOrigin& origin) {
   Write write{.operation = operation, .table = &table_, .origin = origin};
+  if (policy_.outlasts) write.shared_table = shared_table_;
   store::KeyBuffer buffer;
   if (!before.empty()) write.old_key = table_.rows().shape().key_of(before, buffer);
   if (operation != Write::Operation::remove) write.conflict_lock = conflict_lock();
@@ -66,17 +71,59 @@ bool RowWriter::can_probe() const {
 
 // Only a race or an old block of numbers can give a generated one to another row. The first probe tests the block.
 ConflictProbe::ValueOf RowWriter::keys_of(const NewRow& row) const {
-  const bool number_is_free = row.origin.generated && has_probed_;
+  const bool number_is_free = row.origin.generated && (has_probed_ || (policy_.outlasts && policy_.sure_inserts));
   return [this, &row, number_is_free](std::uint16_t place) {
     const meta::Column& column = definition().columns[place];
-    if (column.hidden) return store::Value();
+    if (column.hidden || std::ranges::count(fresh_columns_, place) != 0) return store::Value();
     if (column.auto_increment && number_is_free) return store::Value();
     return table_.rows().shape().get(row.image, place);
   };
 }
 
-Result<ConflictProbe::Forecast> RowWriter::forecast(const NewRow& row, const NextRows& next) {
+Failure RowWriter::add_next_rows(const NextRows& next) {
   constexpr std::size_t kRowsProbedTogether = 1024;
+  ConflictProbe& probe = table_.conflicts();
+  return next([&](const ConflictProbe::ValueOf& later) {
+    probe.add(later);
+    return probe.added() < kRowsProbedTogether;
+  });
+}
+
+// Whether its keys are locked and free, and its parents are locked. The first row goes alone, as in forecast().
+Result<bool> RowWriter::is_sure(const NewRow& row, const NextRows& next) {
+  constexpr std::size_t kFutileProbesMax = 2;  // a trigger may change the keys that the statement gives
+  if (row.needs_verdict || !x_.options().lock_wait) return false;
+  if (definition().alteration.target || !definition().checks.empty()) return false;
+  if (!definition().foreign.empty()) {
+    if (!x_.checks_foreign_keys()) return false;
+    if (policy_.on_conflict == OnConflict::replace) return false;  // its probe would lock the parents exclusively
+  }
+  ConflictProbe& probe = table_.conflicts();
+  probe.include_parents();
+  if (!probe.knows_all_parents()) return false;
+  const ConflictProbe::ValueOf keys = keys_of(row);
+  const auto is_known_to_fit = [&] {
+    const ConflictProbe::Forecast fate = probe.forecast(keys);
+    if (!fate.is_known || fate.duplicate_key) return false;
+    return probe.has_parents([&](std::uint16_t column) { return table_.rows().shape().get(row.image, column); });
+  };
+  const bool is_first = !std::exchange(has_probed_, true);
+  if (is_known_to_fit()) {
+    futile_probes_ = 0;
+    return true;
+  }
+  if (policy_.on_conflict != OnConflict::fail) return false;  // forecast() has probed
+  if (is_first || !next || !policy_.inserts_many || futile_probes_ == kFutileProbesMax) return false;
+  probe.drop_added();
+  probe.add(keys);
+  if (Failure failure = add_next_rows(next)) return failure;
+  if (probe.added() == 1) return false;
+  futile_probes_++;
+  if (Failure failure = buffer_.attempt([&] { return probe.reserve_added(); })) return failure;
+  return is_known_to_fit();
+}
+
+Result<ConflictProbe::Forecast> RowWriter::forecast(const NewRow& row, const NextRows& next) {
   if (!can_probe()) return ConflictProbe::Forecast();
   const bool ignores = policy_.on_conflict == OnConflict::ignore;
   ConflictProbe& probe = table_.conflicts();
@@ -88,12 +135,8 @@ Result<ConflictProbe::Forecast> RowWriter::forecast(const NewRow& row, const Nex
   probe.drop_added();
   probe.add(keys);
   // The first row goes alone, so two statements with the same rows take turns instead of meeting in a deadlock.
-  if (next && policy_.late_inserts && !is_first) {
-    const Failure failure = next([&](const ConflictProbe::ValueOf& later) {
-      probe.add(later);
-      return probe.added() < kRowsProbedTogether;
-    });
-    if (failure) return failure;
+  if (next && (policy_.late_inserts || policy_.sure_inserts) && !is_first) {
+    if (Failure failure = add_next_rows(next)) return failure;
   }
   if (ignores && probe.added() == 1) return ConflictProbe::Forecast();  // an insert finds out as quickly
   if (Failure failure = buffer_.attempt([&] { return probe.lock_added(); })) return failure;
@@ -131,7 +174,9 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
     const Error error = *key == kPrimaryKeyId ? Error::row_exists : Error::unique_violation;
     return Verdict(Refusal{std::move(write), {error, {}}, key});
   }
-  write.kind = kind_of_insert(row, fate->is_known);
+  const Result<bool> sure = policy_.sure_inserts ? is_sure(row, next) : false;
+  if (!sure) return sure.failure();
+  write.kind = *sure ? WriteKind::independent : kind_of_insert(row, fate->is_known);
   write.image = std::move(row.image);
   return submit(std::move(write), {});
 }
@@ -139,13 +184,14 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
 // ---- updates and deletes
 
 // The statement must not read what the cascades have yet to change.
-WriteKind RowWriter::kind_with_cascades(Write::Operation operation) {
+WriteKind RowWriter::kind_with_cascades(Write::Operation operation, bool is_leaf) {
   if (!policy_.late_changes) return WriteKind::immediate;
-  const auto [known, is_new] = kinds_with_cascades_.try_emplace(operation, WriteKind::immediate);
+  const auto [known, is_new] = kinds_with_cascades_.try_emplace({operation, is_leaf}, WriteKind::immediate);
   if (!is_new) return known->second;
   const auto catalog = x_.cluster().catalog();
-  const auto reach_of = operation == Write::Operation::remove ? reach_of_deletes : reach_of_updates;
-  const Reach reach = reach_of(*catalog, newest(table_.rows(), *catalog));
+  const meta::Table& table = newest(table_.rows(), *catalog);
+  const Reach reach = operation == Write::Operation::remove ? reach_of_deletes(*catalog, table, is_leaf)
+                                                            : reach_of_updates(*catalog, table);
   if (reach && std::ranges::find_first_of(read_tables_, *reach) == read_tables_.end())
     known->second = WriteKind::cascading;
   return known->second;
@@ -178,11 +224,18 @@ Result<Verdict> RowWriter::update(Bytes before, Bytes after, const RowOrigin& or
   return submit(std::move(write), before);
 }
 
-Result<Verdict> RowWriter::remove(Bytes before, const RowOrigin& origin) {
+WriteKind RowWriter::kind_of_parent_delete(Bytes before, const NextImages& next_locked) {
+  const WriteKind kind = kind_with_cascades(Write::Operation::remove);
+  if (kind != WriteKind::immediate || !refers_to_itself_ || !next_locked) return kind;
+  const WriteKind of_leaf = kind_with_cascades(Write::Operation::remove, true);
+  return of_leaf != kind && leaves_.is_leaf(before, next_locked) ? of_leaf : kind;
+}
+
+Result<Verdict> RowWriter::remove(Bytes before, const RowOrigin& origin, const NextImages& next_locked) {
   NDB_CHECK(!before.empty());
   Write write = make(Write::Operation::remove, before, origin);
   if (!definition().children.empty()) {
-    write.kind = kind_with_cascades(write.operation);
+    write.kind = kind_of_parent_delete(before, next_locked);
   } else if (policy_.batches) {
     write.kind = definition().has_rules() ? WriteKind::independent : WriteKind::unconditional;
   }

@@ -19,12 +19,26 @@ std::optional<std::size_t> TextHits::place_of(Bytes image) const {
   return found->second;
 }
 
+const std::string& TextHits::searched_key(std::size_t place) const {
+  const auto moved = old_keys_.find(place);
+  return moved == old_keys_.end() ? hits_[place].key : moved->second;
+}
+
+Failure TextHits::fetch(std::span<const std::size_t> places) {
+  std::vector<std::string> keys;
+  for (const std::size_t place : places) keys.push_back(searched_key(place));
+  auto images = searched_.read_keys(table_, keys);
+  if (!images) return images.failure();
+  fetched_.clear();
+  for (std::size_t i = 0; i < images->size(); i++) fetched_[places[i]] = std::move((*images)[i]);
+  return {};
+}
+
 // Empty: the search has read no snapshot, and the row is gone.
 Result<std::string> TextHits::searched_row(std::size_t place) const {
-  const auto moved = old_keys_.find(place);
+  if (has_fetched(place)) return fetched_.at(place);
   std::string image;
-  const Result<bool> found =
-      searched_.read(table_, moved == old_keys_.end() ? hits_[place].key : moved->second, &image);
+  const Result<bool> found = searched_.read(table_, searched_key(place), &image);
   if (!found) return found.failure();
   return image;
 }

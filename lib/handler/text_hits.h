@@ -19,10 +19,13 @@ class TextHits {
   const TextSearch::Hit& operator[](std::size_t place) const { return hits_[place]; }  // with its present key
   std::optional<std::size_t> place_of(Bytes image) const;
   Result<bool> has_searched_text(std::size_t place, Bytes image) const;  // of a row that is locked or own
-  const CommittedRows& searched() const { return searched_; }
+  // The searched rows of these hits, together. It keeps only those of the last call.
+  Failure fetch(std::span<const std::size_t> places);
+  Result<std::string> searched_row(std::size_t place) const;
+  bool has_fetched(std::size_t place) const { return fetched_.contains(place); }
 
  private:
-  Result<std::string> searched_row(std::size_t place) const;
+  const std::string& searched_key(std::size_t place) const;
   Result<std::string> text_of(Bytes image, const CommittedRows& values) const;
   Failure follow_moved_rows(const OwnRows& own);
 
@@ -33,6 +36,7 @@ class TextHits {
   std::vector<TextSearch::Hit> hits_;
   std::unordered_map<std::string, std::size_t> places_;  // by the identities of the keys
   std::map<std::size_t, std::string> old_keys_;          // of the rows that have moved
+  std::unordered_map<std::size_t, std::string> fetched_;
 };
 
 }  // namespace ndb::handler

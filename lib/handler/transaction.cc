@@ -5,6 +5,7 @@
 #include "client/side_table.h"
 #include "handler/write_buffer.h"
 #include "meta/features.h"
+#include "wire/short_rows.h"
 
 namespace ndb::handler {
 
@@ -127,7 +128,9 @@ Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Byt
 Failure Transaction::add_patch(const client::Table& table, Bytes key, Bytes patch, Bytes image) {
   if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
-  if (Failure f = client_->add(wire::Op::update, table, key, patch)) return f;
+  const bool is_short = image.size() <= wire::kShortRowBytes && can_unlock();
+  static_assert(wire::kLevelWithShortRows == meta::kLevelWithUnlock);
+  if (Failure f = client_->add(wire::Op::update, table, key, patch, is_short ? wire::kShortRow : 0)) return f;
   note(table, key, image);
   return {};
 }

@@ -188,6 +188,10 @@ class Transaction {
   Failure collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking);
   Failure lock_together(std::span<const Key> keys, Locking locking,
                         const std::function<void(std::size_t, Bytes)>& each);
+  using EachResult = std::function<void(std::size_t place, Error, Bytes image)>;
+  Failure request_locks(std::span<const Key> keys, std::uint8_t flags, const EachResult& each);
+  Failure request_short_rows_first(std::span<const Key> keys, std::uint8_t flags, const EachResult& each);
+  bool expects_short_rows(std::span<const Key> keys, Locking locking) const;
   bool can_unlock() const;
   Failure name_anchor(const Key& first);
   void report(const client::Table& table, TakenLock taken);

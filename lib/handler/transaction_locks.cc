@@ -3,6 +3,7 @@
 #include "client/retry.h"
 #include "handler/transaction.h"
 #include "handler/write_buffer.h"
+#include "wire/short_rows.h"
 
 namespace ndb::handler {
 
@@ -59,9 +60,15 @@ Failure Transaction::lock(const client::Table& table, std::span<const Bytes> key
 Failure Transaction::lock(std::span<const Key> keys, Locking locking,
                           const std::function<void(std::size_t, Bytes)>& each) {
   constexpr std::size_t kKeysMax = 4096;
+  const bool are_short = expects_short_rows(keys, locking);
+  const auto bytes_of_row = [&](const Key& key) -> std::size_t {
+    if (locking.row_bytes != 0) return locking.row_bytes;
+    const std::size_t longest = key.table->shape().image_bytes_max();
+    return are_short ? std::min(longest, wire::kShortRowBytes) : longest;
+  };
   for (std::size_t first = 0, last = 0; first < keys.size(); first = last) {
     for (std::size_t bytes = 0; last < keys.size() && last - first < kKeysMax && bytes < limits::kReadBytesMax; last++)
-      bytes += locking.row_bytes != 0 ? locking.row_bytes : keys[last].table->shape().image_bytes_max();
+      bytes += bytes_of_row(keys[last]);
     const auto take = [&](std::size_t i, Bytes image) { each(first + i, image); };
     if (Failure f = lock_together(keys.subspan(first, last - first), locking, take)) return f;
   }
@@ -79,6 +86,48 @@ Failure Transaction::name_anchor(const Key& first) {
                       client::key_beside(*table, first.table->definition(), first.table->shape().hash(first.bytes)));
 }
 
+bool Transaction::expects_short_rows(std::span<const Key> keys, Locking locking) const {
+  if (keys.size() <= wire::kLongRowsTogether || locking.row_bytes > wire::kShortRowBytes) return false;
+  const auto may_be_long = [](const Key& key) { return key.table->shape().image_bytes_max() > wire::kShortRowBytes; };
+  return std::ranges::any_of(keys, may_be_long) && can_unlock();
+}
+
+Failure Transaction::request_locks(std::span<const Key> keys, std::uint8_t flags, const EachResult& each) {
+  const std::size_t earlier = client_->collected();
+  for (const Key& key : keys) {
+    const wire::Op op = key.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
+    if (Failure f = client_->add(op, *key.table, key.bytes, {}, flags)) return f;
+  }
+  std::size_t results = 0;
+  return client_->execute([&](Error e, Bytes image) {
+    if (const std::size_t place = results++ - earlier; place < keys.size()) each(place, e, image);
+  });
+}
+
+// The first request takes all locks, in their order. A second one fetches the rows that it has withheld.
+Failure Transaction::request_short_rows_first(std::span<const Key> keys, std::uint8_t flags, const EachResult& each) {
+  std::map<std::size_t, std::pair<Error, std::string>> delayed;  // the results from the first withheld row on
+  std::vector<Key> withheld;
+  std::vector<std::size_t> places;
+  const auto take_short = [&](std::size_t place, Error e, Bytes image) {
+    if (wire::is_withheld(e, image)) {
+      withheld.push_back(keys[place]);
+      places.push_back(place);
+    } else if (withheld.empty()) {
+      each(place, e, image);
+    } else {
+      delayed[place] = {e, std::string(image)};
+    }
+  };
+  if (Failure f = request_locks(keys, flags | wire::kShortRow, take_short)) return f;
+  if (withheld.empty()) return {};
+  const auto take_long = [&](std::size_t i, Error e, Bytes image) { delayed[places[i]] = {e, std::string(image)}; };
+  if (Failure f = request_locks(withheld, flags, take_long)) return f;
+  if (Failure f = unlock(withheld)) return f;  // they are locked twice
+  for (const auto& [place, result] : delayed) each(place, result.first, result.second);
+  return {};
+}
+
 // Deferred writes change no other row, so they travel along.
 Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
                                    const std::function<void(std::size_t, Bytes)>& each) {
@@ -86,20 +135,13 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
   if (Failure f = flush_for_locks()) return f;
   if (Failure f = has_deferred_ ? client_->await() : client_->execute()) return f;
   if (Failure f = name_anchor(keys.front())) return f;
-  const std::size_t earlier = client_->collected();
+
   const auto flags =
       static_cast<std::uint8_t>(client_->flags_of_lock(locking.wait) | (locking.absent_keys ? wire::kAbsent : 0));
-  for (const Key& key : keys) {
-    const wire::Op op = key.lock == client::Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
-    if (Failure f = client_->add(op, *key.table, key.bytes, {}, flags)) return f;
-  }
-  std::size_t results = 0;
   bool refused = false;
   std::vector<Key> behind_refusal;  // the owner may go on to wait for the refused key, and must not hold these then
   const bool keeps_order = locking.wait == client::Wait::refuse && can_unlock();
-  Failure failure = client_->execute([&](Error e, Bytes image) {
-    const std::size_t i = results++ - earlier;
-    if (i >= keys.size()) return;
+  const auto take = [&](std::size_t i, Error e, Bytes image) {
     if (e == Error::lock_timeout && locking.wait == client::Wait::refuse) refused = true;
     if (e != Error::ok && e != Error::no_such_row) return;
     if (refused && keeps_order) {
@@ -109,7 +151,9 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
     locking.lock = keys[i].lock;
     note_lock(*keys[i].table, keys[i].bytes, image, locking);
     each(i, image);
-  });
+  };
+  Failure failure = expects_short_rows(keys, locking) ? request_short_rows_first(keys, flags, std::ref(take))
+                                                      : request_locks(keys, flags, std::ref(take));
   if (failure || !refused) return failure;
   if (Failure f = unlock(behind_refusal)) return f;
   return {Error::row_locked, {}};

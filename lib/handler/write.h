@@ -36,6 +36,7 @@ struct Write {
   RowOrigin origin{};
   // If another row has one of its keys: an exclusive lock is for that row, and a shared one only for the key.
   client::Lock conflict_lock = client::Lock::none;
+  std::shared_ptr<Table> shared_table{};  // `table`, if the write may outlast its writer
 
   bool is_insert() const { return operation == Operation::insert; }
   bool is_ordered() const { return kind == WriteKind::ordered || kind == WriteKind::cascading; }

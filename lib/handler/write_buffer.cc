@@ -13,6 +13,7 @@ void add_to_footprint(const Write& write, Footprint* footprint) {
   const std::size_t hidden_rows = table.unique.size() + static_cast<std::size_t>(directories) + words;
   const std::size_t copies = 1 + table.copies.size();
   footprint->rows += copies + hidden_rows;
+  if (!write.is_insert()) footprint->updated_bytes += copies * write.image.size();
   footprint->bytes += copies * write.image.size() + hidden_rows * kHiddenRowBytes;
 }
 
@@ -216,7 +217,8 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   NDB_CHECK(write.is_insert() == before.empty());
   NDB_CHECK(write.is_insert() || write.kind != WriteKind::skippable);
   if (x_.has_snapshot()) return Error::read_only_snapshot;
-  if (write.has_long_values()) log_.abandon();  // a transaction that fails gives them up
+  if (write.has_long_values()) log_.abandon();        // a transaction that fails gives them up
+  if (write.shared_table != nullptr) log_.abandon();  // it would keep a table for each row
   add_to_footprint(write, &footprint_);
   const bool is_immediate = write.kind == WriteKind::immediate;
   if (is_immediate || state_ != State::filling || !order_.admits(write, before)) {
@@ -225,6 +227,7 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   if (is_immediate) return send_alone(std::move(write));
 
   order_.add(write, before);
+  if (write.shared_table != nullptr) has_outlasting_write_ = true;
   batch_.push_back(std::move(write));
   enter(State::filling);
   Failure failure = apply(batch_.back(), true);
@@ -326,6 +329,7 @@ void WriteBuffer::drop_batch() {
   batch_.clear();
   batch_savepoint_ = 0;
   order_.clear();
+  has_outlasting_write_ = false;
   culprit_.reset();
   enter(State::empty);
 }

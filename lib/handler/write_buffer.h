@@ -24,6 +24,7 @@ namespace ndb::handler {
 // What a statement has written since it began or last committed, with an estimate for the rows of hidden tables.
 struct Footprint {
   std::uint64_t rows = 0, bytes = 0;
+  std::uint64_t updated_bytes = 0;  // among these
 };
 
 class WriteBuffer {
@@ -58,6 +59,7 @@ class WriteBuffer {
   Failure check_foreign_keys(bool on);  // for the writes that follow
   bool has_batch() const { return !batch_.empty() && state_ != State::failed; }
   bool has_batch_for(const Table& table) const;
+  bool has_outlasting_write() const { return has_outlasting_write_; }  // WritePolicy::outlasts
   bool has_ordered_write_to(const Table& table) const { return order_.has_ordered_write_to(table); }
   void forget(const Table& table) noexcept;  // before it is destroyed; its buffered writes fail the statement
   const Verdict& culprit() const { return culprit_; }
@@ -106,6 +108,7 @@ class WriteBuffer {
   Savepoint statement_savepoint_ = 0, batch_savepoint_ = 0;  // 0 = none
   std::vector<Write> batch_;
   BatchOrder order_;
+  bool has_outlasting_write_ = false;
   ReplayLog log_;
   bool is_replaying_ = false;
   std::uint64_t replays_ = 0;

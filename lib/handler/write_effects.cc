@@ -9,6 +9,18 @@ namespace {
 
 using Columns = std::vector<std::uint16_t>;
 
+// Empty: the image is as cheap to send.
+std::string patch_if_shorter(const store::RowShape& shape, Bytes before, Bytes after) {
+  constexpr std::size_t kCheapImageBytes = 512;
+  if (after.size() <= kCheapImageBytes) return {};
+  Writer patch;
+  for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++) {
+    if (same_value(shape, before, after, c)) continue;
+    if (shape.encode_patch(c, shape.get(after, c), patch) != Error::ok) return {};
+  }
+  return std::string(2 * patch.size() < after.size() ? patch.view() : Bytes());
+}
+
 // Whether two rows of the child could collide, or one break a rule, only until a later parent changes.
 bool may_break_briefly(const meta::Table& child, const meta::ForeignKey& key) {
   const auto changed_in = [&](const Columns& columns) {
@@ -26,8 +38,10 @@ bool may_break_briefly(const meta::Table& child, const meta::ForeignKey& key) {
 
 UpdateEffect effect_of_update(Transaction& x, const client::Table& table, Bytes before, Bytes after) {
   const store::RowShape& shape = table.shape();
-  if (store::KeyBuffer a, b; !table.definition().has_rules())
-    return {shape.key_of(before, a) == shape.key_of(after, b) ? Effect::none : Effect::refusable};
+  if (store::KeyBuffer a, b; !table.definition().has_rules()) {
+    if (shape.key_of(before, a) != shape.key_of(after, b)) return {Effect::refusable};
+    return {Effect::none, patch_if_shorter(shape, before, after)};
+  }
   const client::TableRules* rules = x.rules_of(table);
   if (rules == nullptr || rules->table.alteration.target) return {Effect::unknown};
   Effect effect = rules->table.checks.empty() ? Effect::none : Effect::refusable;
@@ -54,7 +68,7 @@ bool may_move_in_index(const client::Table& table, Bytes before, Bytes after) {
   });
 }
 
-Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table) {
+Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table, bool are_leaves) {
   std::map<TableId, meta::Action> actions;
   std::set<TableId> changed;
   for (std::vector<const meta::Table*> parents{&table}; !parents.empty();) {
@@ -65,7 +79,9 @@ Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table) {
       if (child == nullptr || child->alteration.target) return std::nullopt;
       for (const meta::ForeignKey& key : child->foreign) {
         if (!same_name(key.parent, parent.name)) continue;
-        const meta::Action action = std::max(key.on_delete, meta::Action::restrict);
+        const bool finds_no_child = are_leaves && child->id == table.id;
+        const meta::Action action =
+            finds_no_child ? meta::Action::restrict : std::max(key.on_delete, meta::Action::restrict);
         if (child->id == table.id &&
             (parent.id != table.id || action != meta::Action::restrict || !BatchOrder::can_follow(table)))
           return std::nullopt;

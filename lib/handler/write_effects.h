@@ -30,7 +30,7 @@ bool may_move_in_index(const client::Table& table, Bytes before, Bytes after);
 // The other tables that deletes or updates may change. Nothing: the outcome can depend on the order of the rows, in a
 // way that BatchOrder does not notice.
 using Reach = std::optional<std::set<TableId>>;
-Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table);
+Reach reach_of_deletes(const meta::Catalog& catalog, const meta::Table& table, bool are_leaves);  // leaf_probe.h
 Reach reach_of_updates(const meta::Catalog& catalog, const meta::Table& table);
 
 }  // namespace ndb::handler

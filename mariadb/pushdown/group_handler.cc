@@ -173,7 +173,10 @@ group_by_handler* create_group_handler(THD* thd, Query* query) {
       table->s->tmp_table != NO_TMP_TABLE || !is_ours(table->file->ht))
     return nullptr;
   const Binding* binding = static_cast<ha_ndb*>(table->file)->binding_without_locks();
-  if (binding == nullptr || !handler::may_aggregate(Session::of(thd).transaction(), binding->table())) return nullptr;
+  const JOIN_TAB* tab = table->reginfo.join_tab;
+  if (binding == nullptr || tab == nullptr) return nullptr;
+  const auto rows = static_cast<double>(tab->found_records);
+  if (!handler::may_aggregate_with_own_rows(Session::of(thd).transaction(), binding->table(), rows)) return nullptr;
   auto planned = group_query(*query, *table, *binding);
   if (!planned || !GroupOrder::can_sort(query->order_by)) return nullptr;
   auto groups = std::make_unique<GroupHandler>(thd, *table, *binding, std::move(*planned));

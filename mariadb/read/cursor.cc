@@ -70,21 +70,41 @@ Failure Cursor::ask(const client::ScanOptions& scan) {
   return arrive(session_.attempt([&] { return rows_.scan(scan, true); }));
 }
 
+Fetched Cursor::part_of_group(const client::RangeOptions& range) const {
+  if (key_ == MAX_KEY || rows_.locks()) return {};
+  const std::string place = place_of_group(binding_, key_, range_);
+  const Fetched group = place.empty() ? Fetched() : prefetcher_->known(place);
+  if (!group) return {};
+  std::size_t begin = 0, end = 0;
+  store::SortBuffer buffer;
+  for (Reader r(*group); r.left() > 0;) {
+    const Bytes sort_key = binding_.key(key_).order->sort_key(r.bytes32(), buffer);
+    if (!store::SortPlace{range.last, range.behind_last}.follows(sort_key)) break;
+    end = group->size() - r.left();
+    if (store::SortPlace{range.first, range.behind_first}.follows(sort_key)) begin = end;
+  }
+  return group->substr(begin, end - begin);
+}
+
 Result<Fetched> Cursor::prefetched(const client::RangeOptions& range, const Options& options) {
   constexpr std::size_t kSortedBytesMax = 32u << 10;  // more take longer than a round trip
   if (const handler::IndexCopy* copy = prefetcher_->copy()) {
     const Bytes rows = copy->between({range.first, range.behind_first}, {range.last, range.behind_last});
-    const bool needs_sort = backwards_ || session_.transaction().changed(binding_.table().id()) != nullptr;
+    const bool needs_sort = session_.transaction().changed(binding_.table().id()) != nullptr;
     return needs_sort && rows.size() > kSortedBytesMax ? Fetched() : Fetched(rows);
   }
   Result<Fetched> rows = Fetched();
-  if (loose_ || !range_.is_value()) return rows;
+  if (loose_) return rows;
+  if (!range_.is_value()) return part_of_group(range);
   if (Failure f = session_.attempt([&] { return (rows = options.ahead->rows_of(range.first)).failure(); })) return f;
   return rows;
 }
 
 Failure Cursor::start(client::RangeOptions range, const Options& options) {
   range.descending = backwards_;
+  const handler::IndexCopy* copy = prefetcher_ != nullptr ? prefetcher_->copy() : nullptr;
+  if (copy != nullptr && backwards_ && session_.transaction().changed(binding_.table().id()) == nullptr)
+    return arrive(rows_.scan_backwards(*copy, range));
   const Result<Fetched> rows = prefetcher_ != nullptr ? prefetched(range, options) : Fetched();
   if (!rows) return rows.failure();
   if (!*rows) return ask(scan_of(std::move(range), options));

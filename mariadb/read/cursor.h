@@ -37,6 +37,7 @@ class Cursor {
   bool at_end() const { return rows_.at_end(); }
   Bytes image() const { return completed_ ? Bytes(whole_) : rows_.image(); }
   bool preview(const std::function<bool(Bytes)>& each) const { return rows_.preview(each); }
+  bool preview_locked(const handler::EachImage& each) const { return rows_.locks() && rows_.preview_locked(each); }
   // A scan without locks fetches only the fields that the statement reads. Now and then MariaDB wants more later on.
   bool lacks_fields() const { return !fetched_.empty() && !binding_.covers(fetched_); }
   Failure complete_row();  // reads it again; image() is empty if it is gone
@@ -51,6 +52,7 @@ class Cursor {
   Failure point(const Options& options);
   client::ScanOptions scan_of(std::optional<client::RangeOptions> range, const Options& options);
   Result<handler::RowSource::Fetched> prefetched(const client::RangeOptions& range, const Options& options);
+  handler::RowSource::Fetched part_of_group(const client::RangeOptions& range) const;
   Failure start(client::RangeOptions range, const Options& options);
   Failure ask(const client::ScanOptions& scan);
   Failure arrive(Failure failure);

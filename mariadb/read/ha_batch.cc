@@ -22,13 +22,16 @@ bool wants_join_buffer(const JOIN_TAB* tab, const TableReader& reader, uint key)
 
 // MariaDB asks for its default implementation in every statement that writes, because its other one reorders the rows.
 // Batches keep the order, and show the statement's own writes.
-bool ha_ndb::takes_batches(RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) {
+bool ha_ndb::takes_batches(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) {
   if ((flags & HA_MRR_USE_DEFAULT_IMPL) != 0 && ha_thd()->lex->sql_command == SQLCOM_SELECT) return false;
   bool values = read_ahead() != nullptr;
   KEY_MULTI_RANGE range;
   uint seen = 0;
-  for (range_seq_t at = ranges->init(parameter, count, flags); values && !ranges->next(at, &range); seen++)
-    values = (range.range_flag & EQ_RANGE) != 0;
+  for (range_seq_t at = ranges->init(parameter, count, flags); values && !ranges->next(at, &range); seen++) {
+    if ((range.range_flag & EQ_RANGE) != 0) continue;
+    if (reader().row_lock() != client::Lock::none) return false;
+    values = !place_of_group(*binding_, key, {KeyBound::of(range.start_key), KeyBound::of(range.end_key)}).empty();
+  }
   return values && seen > 1;
 }
 

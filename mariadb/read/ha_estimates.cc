@@ -70,6 +70,17 @@ bool has_large_groups(const Binding& binding, const Estimates& summary) {
   return false;
 }
 
+// SELECT .. FROM one table ORDER BY its key LIMIT .., with no condition that an index could serve.
+bool pages_by_primary_key(const Binding& binding) {
+  const TABLE& form = binding.form();
+  const JOIN_TAB* tab = form.reginfo.join_tab;
+  if (tab == nullptr || tab->join == nullptr || form.s->primary_key == MAX_KEY) return false;
+  const JOIN& join = *tab->join;
+  if (join.table_count != 1 || join.order == nullptr || join.group_list != nullptr) return false;
+  if (!has_limit(join) || !tab->const_keys.is_clear_all() || tab->keyuse != nullptr) return false;
+  return binding.field_of(*join.order->item) == binding.bound(*form.key_info[form.s->primary_key].key_part[0].field);
+}
+
 // MariaDB asks for the statistics before it plans a statement.
 void restrict_plans(const Binding& binding, const Estimates& summary, const TableReader* reader) {
   TABLE& form = binding.form();
@@ -204,7 +215,11 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
 }
 
 // A scan is the last resort even for a small table: it asks every fragment, and locks more rows.
-double ha_ndb::scan_cost() { return 4 * kRoundTripCost + static_cast<double>(stats.records) * kRowCost; }
+double ha_ndb::scan_cost() {
+  constexpr double kSortedRowCost = 1;  // MariaDB charges nothing for a sort, and this much for a row in index order
+  const bool needs_sort = read_ahead() != nullptr && pages_by_primary_key(*binding_);
+  return 4 * kRoundTripCost + static_cast<double>(stats.records) * (needs_sort ? kSortedRowCost : kRowCost);
+}
 
 double ha_ndb::read_cost(uint key, uint ranges, ha_rows rows) {
   const double trips = read_ahead() != nullptr && binding_->key(key).primary && ranges >= rows ? 1 : ranges;

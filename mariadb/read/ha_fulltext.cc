@@ -4,6 +4,8 @@
 #include "ha_ndb.h"
 #include "handler/text_hits.h"
 #include "shortcuts.h"
+#include "plan.h"
+#include <numeric>
 
 namespace ndb::mariadb {
 
@@ -17,10 +19,7 @@ class TextMatches final : public FT_INFO {
   TextMatches(TableReader& reader, Binding& binding, Session& session, ndb::handler::TextHits hits)
       : FT_INFO{&calls_}, reader_(reader), binding_(binding), session_(session), hits_(std::move(hits)) {}
 
-  void rewind() {
-    next_ = 0;
-    fetched_.clear();
-  }
+  void rewind() { next_ = 0; }
 
   int read(uchar* record) {
     while (next_ < hits_.size()) {
@@ -33,45 +32,69 @@ class TextMatches final : public FT_INFO {
   }
 
  private:
-  static constexpr std::size_t kFirstFetched = 16, kMostFetched = 64;
+  static constexpr std::size_t kFirstFetched = 16, kMostFetched = 512;
 
-  bool reads_other_rows() const {
-    return reader_.row_lock() != client::Lock::none || session_.transaction().changed(binding_.table().id()) != nullptr;
+  // The statement may see another version of this row than the search has.
+  bool may_differ(std::size_t place) const {
+    if (reader_.row_lock() != client::Lock::none) return true;
+    return session_.transaction().own(binding_.table().id(), hits_[place].key) != nullptr;
+  }
+
+  // UPDATE and DELETE scan the table, and ask for the rank of each row.
+  Failure fetch_hits_of_scan(std::size_t place) {
+    if (hits_.has_fetched(place) || reader_.read_ahead() == nullptr || reader_.row_lock() == client::Lock::none)
+      return {};
+    std::vector<std::size_t> places{place};
+    reader_.read_ahead()->preview_locked([&](Bytes image) {
+      if (const std::optional<std::size_t> later = hits_.place_of(image)) places.push_back(*later);
+      return places.size() < kMostFetched;
+    });
+    return hits_.fetch(places);
+  }
+
+  // The transaction then has these rows at hand. A statement with a LIMIT may not want them all, and one that meets
+  // another transaction's lock waits for that row alone.
+  Failure lock_hits(std::size_t end) {
+    ndb::handler::Locking locking = reader_.cursor_options(TableReader::Extent::whole).locking;
+    if (locking.lock == client::Lock::none || locking.wait != client::Wait::wait) return {};
+    if (!locking.to_end || has_limit(*binding_.form().in_use->lex)) return {};
+    locking.wait = client::Wait::refuse;
+    std::vector<Bytes> keys;
+    for (std::size_t place = next_; place < end; place++) keys.emplace_back(hits_[place].key);
+    return session_.attempt([&] {
+      const Failure failure = session_.transaction().lock(binding_.table(), keys, locking, [](std::size_t, Bytes) {});
+      return failure.error == Error::row_locked ? Failure{} : failure;
+    });
   }
 
   // Empty: the row is gone.
   Result<std::string> take_next() {
-    if (reads_other_rows() || reader_.read_ahead() == nullptr) {
-      fetched_.clear();
-      Cursor row(binding_, session_);
-      if (Failure f = row.by_primary_key(hits_[next_++].key, reader_.cursor_options(TableReader::Extent::whole)))
-        return f;
-      return std::string(row.at_end() ? Bytes() : row.image());
+    const bool reads_ahead = reader_.read_ahead() != nullptr;
+    if (reads_ahead && !hits_.has_fetched(next_)) {
+      const std::size_t end = std::min(hits_.size(), next_ + std::clamp(3 * next_, kFirstFetched, kMostFetched));
+      if (Failure f = lock_hits(end)) return f;
+      std::vector<std::size_t> places(end - next_);
+      std::iota(places.begin(), places.end(), next_);
+      if (Failure f = hits_.fetch(places)) return f;
     }
-    if (fetched_.empty()) {
-      const std::size_t end = std::min(hits_.size(), next_ + std::clamp(next_, kFirstFetched, kMostFetched));
-      std::vector<std::string> keys;
-      for (std::size_t i = next_; i < end; i++) keys.push_back(hits_[i].key);
-      auto images = hits_.searched().read_keys(binding_.table(), keys);
-      if (!images) return images.failure();
-      fetched_.assign(std::move_iterator(images->begin()), std::move_iterator(images->end()));
-    }
-    next_++;
-    std::string image = std::move(fetched_.front());
-    fetched_.pop_front();
-    return image;
+    const std::size_t place = next_++;
+    if (reads_ahead && !may_differ(place)) return hits_.searched_row(place);
+    Cursor row(binding_, session_);
+    if (Failure f = row.by_primary_key(hits_[place].key, reader_.cursor_options(TableReader::Extent::whole))) return f;
+    return std::string(row.at_end() ? Bytes() : row.image());
   }
 
   Result<bool> has_searched_text(std::size_t place, Bytes image) const {
     if (image.empty()) return false;
-    return reads_other_rows() ? hits_.has_searched_text(place, image) : true;
+    return may_differ(place) ? hits_.has_searched_text(place, image) : true;
   }
 
-  float rank_of_current_row() const {
+  float rank_of_current_row() {
     if (reader_.current().empty()) return 0;
     const std::optional<std::size_t> place = hits_.place_of(reader_.current());
     if (!place) return 0;
-    const Result<bool> counts = has_searched_text(*place, reader_.current());
+    const Failure failure = fetch_hits_of_scan(*place);
+    const Result<bool> counts = failure ? failure : has_searched_text(*place, reader_.current());
     if (!counts) session_.fail(counts.failure());
     return counts && *counts ? hits_[*place].rank : 0;
   }
@@ -85,9 +108,8 @@ class TextMatches final : public FT_INFO {
   TableReader& reader_;
   Binding& binding_;
   Session& session_;
-  const ndb::handler::TextHits hits_;
+  ndb::handler::TextHits hits_;
   std::size_t next_ = 0;
-  std::deque<std::string> fetched_;  // the rows of the next hits
 };
 
 std::string in_lower_case(Bytes word) {

@@ -117,4 +117,19 @@ bool set_places(const Binding& binding, uint key, const KeyRange& range, client:
   return is_exact;
 }
 
+std::string place_of_group(const Binding& binding, uint key, const KeyRange& range) {
+  constexpr ulong kGroupRowsMax = 100;
+  if (binding.key(key).order == nullptr) return {};
+  const KEY& info = binding.form().key_info[key];
+  const auto common = std::ranges::mismatch(range.first.key, range.last.key).in1 - range.first.key.begin();
+  uint parts = 0, bytes = 0;
+  while (parts < info.user_defined_key_parts && bytes + info.key_part[parts].store_length <= common)
+    bytes += info.key_part[parts++].store_length;
+  if (parts == 0 || info.rec_per_key[parts - 1] > kGroupRowsMax) return {};
+  const std::string values = range.first.key.substr(0, bytes);
+  client::RangeOptions places;
+  if (!set_places(binding, key, {{values, false}, {values, true}}, &places)) return {};
+  return std::move(places.first);
+}
+
 }  // namespace ndb::mariadb

@@ -25,5 +25,8 @@ struct KeyRange {
 bool is_point(const Binding& binding, uint key, const KeyRange& range);
 // False: *places is wider than the range. REQUIRES: the key has an order.
 bool set_places(const Binding& binding, uint key, const KeyRange& range, client::RangeOptions* places);
+// If both bounds begin with the same values, and few rows have these, a look-up can fetch that whole group instead of
+// the range. Returns its key for the look-up, or an empty one.
+std::string place_of_group(const Binding& binding, uint key, const KeyRange& range);
 
 }  // namespace ndb::mariadb

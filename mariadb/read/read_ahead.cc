@@ -158,7 +158,31 @@ bool ReadAhead::next_rows(const std::function<bool()>& each) {
   });
 }
 
+void ReadAhead::preview_locked(const handler::EachImage& each) const {
+  if (!cursor_ || !cursor_->preview_locked(each) || present_ == nullptr) return;
+  for (const Listed& next : listed_) {
+    for (Reader r(present_->rows->known(next.key).value_or(Bytes())); r.left() > 0;) {
+      if (!each(r.bytes32())) return;
+    }
+  }
+}
+
 // ---- fetching
+
+Failure ReadAhead::read_value(const handler::CommittedRows& rows, std::uint16_t column, const store::Value& value,
+                              std::string* whole) {
+  constexpr std::size_t kPreviewedRowsMax = 1024;
+  const auto next = [&](const handler::ValuePrefetcher::EachReference& each) {
+    if (is_previewing_) return;
+    std::size_t seen = 0;
+    next_rows([&] {
+      if (previewed_.empty() || ++seen > kPreviewedRowsMax) return false;
+      const store::Value later = binding_.table().shape().get(previewed_, column);
+      return !later.reference || each(later.bytes);
+    });
+  };
+  return long_values_.try_emplace(column, binding_.table()).first->second.read(rows, value, next, whole);
+}
 
 ReadAhead::Index ReadAhead::open(uint key, client::Access::Way way, const Cursor::Options& options) const {
   const TABLE& form = binding_.form();
@@ -230,7 +254,12 @@ Failure ReadAhead::fetch_listed(uint key, const Cursor::Options& options) {
   std::vector<std::string> keys;
   std::vector<store::Value> values;
   for (Listed& next : listed_) {
-    if (!next.range.is_value() || is_point(binding_, key, next.range) != points) continue;
+    if (is_point(binding_, key, next.range) != points) continue;
+    if (!next.range.is_value()) {
+      if (options.locking.lock == client::Lock::none) next.key = place_of_group(binding_, key, next.range);
+      if (!next.key.empty()) keys.push_back(next.key);
+      continue;
+    }
     const auto* tuple = reinterpret_cast<const uchar*>(next.range.first.key.data());
     client::RangeOptions places;
     if (points ? binding_.values_of(key, tuple, &values) && rows->lookups().encode(values, &places.first)

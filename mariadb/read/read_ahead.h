@@ -9,6 +9,7 @@
 #include <list>
 
 #include "cursor.h"
+#include "handler/value_prefetcher.h"
 
 namespace ndb::mariadb {
 
@@ -38,6 +39,11 @@ class ReadAhead {
   void will_look_up(uint key, const uchar* tuple);      // as the plan says, or otherwise
   bool reads_one_value() const { return is_planned_; }  // so MariaDB wants no row beyond that look-up
   void note_row() { last_row_ = session_.count_row(); }
+  void preview_locked(const handler::EachImage& each) const;  // the next rows, as far as they are locked
+  // A long value of the present row.
+  Failure read_value(const handler::CommittedRows& rows, std::uint16_t column, const store::Value& value,
+                     std::string* whole);
+
   // Ranges that the statement is sure to read, in this order.
   struct Listed {
     range_id_t id;
@@ -79,6 +85,7 @@ class ReadAhead {
   const TABLE_REF* ref_ = nullptr;  // of the present look-up, if it has sources
   std::vector<Source> sources_;     // for each of its parts
   std::list<Listed> listed_;
+  std::map<std::uint16_t, handler::ValuePrefetcher> long_values_;  // by column
   std::unique_ptr<handler::Prefetcher> by_position_;
   Writer positions_;  // u16 bytes and key
   std::size_t positions_fetched_ = 0;

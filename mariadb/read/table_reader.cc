@@ -5,6 +5,7 @@
 #include "os/files.h"
 #include "plan.h"
 #include "table_copy.h"
+#include "handler/aggregate.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -132,9 +133,9 @@ int TableReader::take(Bytes image, uchar* record) {
   list_.rows++;
   const bool changes = lock_.is_for_writes();
   if (changes) owner_.writer().will_change(position_.image);
-  const Failure failure =
-      binding_.decode(position_.image, {record, changes, owner_.active_index, lock_.mode != client::Lock::none},
-                      session_.transaction());
+  const Failure failure = binding_.decode(
+      position_.image, {record, changes, owner_.active_index, lock_.mode != client::Lock::none, ahead_.get()},
+      session_.transaction());
   return failure ? session_.fail(failure) : 0;
 }
 
@@ -204,10 +205,13 @@ ha_rows TableReader::count() {
   if (session_.copy() != nullptr) return owner_.stats.records;  // for its progress
   if (form_.reginfo.join_tab != nullptr || !allows(form_.in_use, Shortcut::pushed_count)) return HA_POS_ERROR;
   handler::Transaction& x = session_.transaction();
-  if (x.changed(binding_.table().id()) != nullptr || row_lock() != client::Lock::none)
-    return HA_POS_ERROR;  // MariaDB then reads the rows
+  if (row_lock() != client::Lock::none) return HA_POS_ERROR;  // MariaDB then reads the rows
+  if (x.changed(binding_.table().id()) != nullptr) {
+    const double estimate = binding_.known().statistics->get(binding_.table())->rows;
+    if (!handler::may_aggregate_with_own_rows(x, binding_.table(), estimate)) return HA_POS_ERROR;
+  }
   counters.scans++;
-  const Result<std::uint64_t> rows = x.committed().count(binding_.table());
+  const Result<std::uint64_t> rows = handler::count_visible_rows(x, binding_.table());
   return rows ? *rows : HA_POS_ERROR;
 }
 

@@ -32,7 +32,7 @@ int ha_ndb::update_row(const uchar* before, const uchar* after) {
   return writer().update(position_.image, before, after);
 }
 
-int ha_ndb::delete_row(const uchar*) { return writer().remove(position_.image); }
+int ha_ndb::delete_row(const uchar*) { return writer().remove(position_.image, read_ahead()); }
 
 // It runs here, because MariaDB can still read the row itself if the data node cannot compute a value.
 int ha_ndb::direct_update_rows_init(List<Item>* fields) {

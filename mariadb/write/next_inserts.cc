@@ -13,6 +13,23 @@ bool is_in_constraint(const meta::Table& t, std::uint16_t column) {
          std::ranges::any_of(t.foreign, has_it);
 }
 
+bool is_uuid_call(Item* item) {
+  const Item_func* call = item->type() == Item::FUNC_ITEM ? item->get_item_func() : nullptr;
+  if (call == nullptr || call->functype() != Item_func::UNKNOWN_FUNC) return false;
+  return std::string_view(call->func_name()) == "uuid";
+}
+
+// Whether the column and its unique keys hold all of such a value.
+bool keeps_whole_uuids(const meta::Table& t, const Binding::BoundField& f) {
+  constexpr uint32 kUuidCharacters = 36;
+  const bool is_text = f.codec.form() == Form::padded || f.codec.form() == Form::varying;
+  const bool is_uuid = std::string_view(f.field->type_handler()->name().ptr()) == "uuid";
+  if (!is_uuid && (!is_text || f.field->char_length() < kUuidCharacters)) return false;
+  const auto has_it = [&](const auto& key) { return std::ranges::count(key.columns, f.column) != 0; };
+  if (std::ranges::any_of(t.foreign, has_it)) return false;
+  return std::ranges::none_of(t.unique, [&](const auto& key) { return has_it(key) && !key.prefixes.empty(); });
+}
+
 }  // namespace
 
 NextInserts::NextInserts(Binding& binding) : binding_(binding), scratch_(binding.table().shape().columns()) {
@@ -30,9 +47,30 @@ NextInserts::NextInserts(Binding& binding) : binding_(binding), scratch_(binding
   }
   if (statement.sql_command == SQLCOM_INSERT || statement.sql_command == SQLCOM_REPLACE)
     rows_ = items_of(statement.many_values);
+  if (form.triggers != nullptr || statement.query_tables->view != nullptr || statement.sql_command == SQLCOM_LOAD)
+    return;
+  for (const Field* field : std::span(form.field, form.s->fields)) {
+    const Binding::BoundField* bound = binding.bound(*field);
+    if (bound == nullptr || !gets_new_uuids(*bound)) continue;
+    fresh_.push_back(bound->column);
+    std::ranges::replace(targets_, bound, nullptr);
+  }
+}
+
+bool NextInserts::gets_new_uuids(const Binding::BoundField& field) const {
+  const meta::Table& table = binding_.table().definition();
+  if (!is_in_constraint(table, field.column) || !keeps_whole_uuids(table, field)) return false;
+  if (field.field->vcol_info != nullptr || field.field->compression_method() != nullptr) return false;
+  const auto target = std::ranges::find(targets_, &field);
+  if (target == targets_.end())
+    return field.field->default_value != nullptr && is_uuid_call(field.field->default_value->expr);
+  const auto place = static_cast<uint>(target - targets_.begin());
+  const auto calls_uuid = [&](List_item& row) { return place < row.elements && is_uuid_call(row.elem(place)); };
+  return !rows_.empty() && std::ranges::all_of(rows_, calls_uuid);
 }
 
 store::Value NextInserts::in_record(std::uint16_t column) {
+  if (std::ranges::count(fresh_, column) != 0) return {};
   const Binding::BoundField* field = binding_.field_at(column);
   if (field == nullptr || field->field->vcol_info != nullptr) return {};
   const store::Value value = binding_.value_in_record(*field, &scratch_[column]);

@@ -15,7 +15,11 @@ class NextInserts {
   explicit NextInserts(Binding& binding);  // it must outlive this
   Failure preview(const Each& each);       // REQUIRES: the present row is in record[0]
 
+  // The columns of keys in which each row gets a whole new UUID(). Previews show them as null.
+  const std::vector<std::uint16_t>& fresh_columns() const { return fresh_; }
+
  private:
+  bool gets_new_uuids(const Binding::BoundField& field) const;
   void preview_values(const Each& each);
   bool preview_columns(const Each& each);  // false: the keys are not just columns of the cluster's tables
   Failure preview_computed(JOIN& join, const Each& each);
@@ -26,6 +30,7 @@ class NextInserts {
   std::vector<std::reference_wrapper<List_item>> rows_;
   std::size_t previewed_ = 0, futile_previews_ = 0;
   bool gives_number_ = false;
+  std::vector<std::uint16_t> fresh_;
   std::vector<std::string> scratch_;  // by column
 };
 

@@ -11,6 +11,7 @@ handler::RowOrigin RowNumbering::origin() const {
 
 bool RowNumbering::needs_verdict(const handler::NewRow& row, const handler::WritePolicy& policy) const {
   constexpr std::uint64_t kExactRows = 64;  // of a load with IGNORE; a later row uses up its number even if skipped
+  if (policy.sure_inserts) return row.origin.generated && source().has_blocks();  // these may have taken numbers
   if (form_.found_next_number_field == nullptr || !policy.late_inserts) return false;
   if (policy.on_conflict != handler::OnConflict::fail) {
     const bool decides_insert_id = row.origin.generated && row.origin.insert_id == 0;

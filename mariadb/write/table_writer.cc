@@ -6,6 +6,7 @@
 #include "os/files.h"
 #include "partitions.h"
 #include "settings.h"
+#include <sql_trigger.h>
 
 namespace ndb::mariadb {
 namespace {
@@ -44,6 +45,18 @@ bool TableWriter::may_report_late() const {
   return !rows_.refers_to_itself() || traits.allows(Shortcut::late_verdict);
 }
 
+// For RETURNING and triggers, which see each row before the next one.
+bool TableWriter::has_sure_inserts() const {
+  if (may_report_late()) return false;
+  if (handles_duplicates_) {  // its probe waits for the keys of later rows, so no trigger may change these
+    if (thd_->in_sub_stmt != 0) return false;
+    if (form_.triggers != nullptr && form_.triggers->has_triggers(TRG_EVENT_INSERT, TRG_ACTION_BEFORE)) return false;
+  }
+  if (thd_->in_sub_stmt != 0) return session_.shares_batch_with_triggers() && allows(thd_, Shortcut::foreseen_conflict);
+  const StatementTraits traits = StatementTraits::of(thd_);
+  return traits.sure_inserts && (!traits.calls_routines || session_.shares_batch_with_triggers());
+}
+
 // A verdict can wait only if end_bulk(), end_changes() or the commit comes before MariaDB's answer.
 Failure TableWriter::prepare_row() {
   if (session_.transaction().has_snapshot()) return {Error::read_only_snapshot, {}};
@@ -62,6 +75,8 @@ Failure TableWriter::prepare_row() {
     policy.late_inserts = policy.inserts_many || traits.commits_one_row;
     policy.late_changes = traits.late_changes && (policy.inserts_many || is_scanning);
   }
+  policy.sure_inserts = has_sure_inserts();
+  policy.outlasts = thd_->in_sub_stmt != 0 && session_.shares_batch_with_triggers();
   rows_.set_policy(policy);
   return buffer_.check_foreign_keys((thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0);
 }
@@ -85,7 +100,8 @@ void TableWriter::blame(const handler::Refusal& refusal) {
   NDB_CHECK(has_made(refusal.write));
   thd_->get_stmt_da()->set_current_row_for_warning(static_cast<long>(refusal.write.origin.row));
   Failure failure = numbering_.return_to(refusal);
-  const bool was_probed = refusal.write.is_insert() && refusal.write.is_ordered();
+  const bool is_sure = rows_.policy().sure_inserts && handles_duplicates_;
+  const bool was_probed = refusal.write.is_insert() && (refusal.write.is_ordered() || is_sure);
   const bool would_go_on = handler::is_duplicate(refusal.failure.error) || rows_.policy().skips_orphans;
   if (!failure && was_probed && would_go_on) {
     dictionary().refresh_if_in_contact(os::monotonic_now());
@@ -127,7 +143,7 @@ int TableWriter::await_verdicts() {
 }
 
 void TableWriter::close() {
-  if (!buffer_.has_batch_for(rows_.table())) return;
+  if (!rows_.must_flush()) return;
   if (const Failure failure = buffer_.flush()) session_.fail(failure);
 }
 
@@ -146,7 +162,9 @@ int TableWriter::insert(const uchar* record) {
   // MariaDB opens the children of a table as it does the tables of a trigger, and then announces no bulk insert.
   const bool may_be_unannounced = bulk_ == Bulk::none && thd_->locked_tables_mode > LTM_LOCK_TABLES;
   if (may_be_unannounced) {
-    if (StatementTraits::of(thd_).inserts_many && may_report_late()) begin_bulk(Bulk::assumed);
+    const StatementTraits traits = StatementTraits::of(thd_);
+    const bool has_batches = may_report_late() ? traits.inserts_many : traits.sure_inserts && has_sure_inserts();
+    if (has_batches) begin_bulk(Bulk::assumed);
   }
   if (const Failure failure = prepare_row()) return session_.fail(failure);
   if (form_.found_next_number_field != nullptr) return insert_numbered(record);
@@ -187,7 +205,9 @@ int TableWriter::insert_numbered(const uchar* record) {
 
 // If a buffered row is refused, the statement ends before it draws more.
 Result<AutoIncrement::Interval> TableWriter::draw_numbers(std::uint64_t wanted) {
-  if (!handles_duplicates_ || buffer_.has_ordered_write_to(rows_.table())) {
+  const bool may_be_refused =
+      handles_duplicates_ ? buffer_.has_ordered_write_to(rows_.table()) : !rows_.policy().sure_inserts;
+  if (may_be_refused) {
     if (Failure failure = flush()) return failure;
   }
   return numbering_.counter().draw(numbering_.source(), form_, wanted);
@@ -203,7 +223,11 @@ Result<handler::Verdict> TableWriter::insert_image(const handler::RowOrigin& ori
       if (Failure failure = flush()) return failure;
     }
     Result<handler::Verdict> verdict = rows_.insert(std::move(row), [this](const handler::RowWriter::EachRow& each) {
-      return (next_inserts_ ? *next_inserts_ : next_inserts_.emplace(binding_)).preview(each);
+      if (thd_->in_sub_stmt != 0) return Failure{};
+      if (!next_inserts_) {
+        rows_.set_fresh_columns(next_inserts_.emplace(binding_).fresh_columns());
+      }
+      return next_inserts_->preview(each);
     });
     if (!verdict || verdict->has_value()) return verdict;
   }
@@ -230,7 +254,11 @@ int TableWriter::end_bulk() {
 }
 
 void TableWriter::end_inserts() {
-  if (bulk_ == Bulk::assumed) report_late(end_bulk());
+  if (bulk_ == Bulk::assumed) {
+    report_late(end_bulk());
+  } else if (must_send_for_triggers()) {
+    report_late(await_verdicts());
+  }
 }
 
 // Only MariaDB can compare the virtual columns of a replaced row.
@@ -294,15 +322,18 @@ int TableWriter::update(Bytes old_image, const uchar* before, const uchar* after
   return failure ? session_.fail(failure) : 0;
 }
 
-int TableWriter::remove(Bytes old_image) {
+int TableWriter::remove(Bytes old_image, const ReadAhead* ahead) {
   if (const Failure failure = prepare_row()) return session_.fail(failure);
   binding_.known().statistics->count_change();
-  return status_of(rows_.remove(old_image, numbering_.origin()));
+  handler::NextImages next;
+  if (ahead != nullptr && thd_->lex->sql_command == SQLCOM_DELETE)
+    next = [ahead](const handler::EachImage& each) { ahead->preview_locked(each); };
+  return status_of(rows_.remove(old_image, numbering_.origin(), next));
 }
 
 int TableWriter::end_changes() {
   if (handles_duplicates_) return 0;
-  int status = buffer_.has_ordered_write_to(rows_.table()) ? await_verdicts() : 0;
+  int status = buffer_.has_ordered_write_to(rows_.table()) || must_send_for_triggers() ? await_verdicts() : 0;
   if (const Failure failure = numbering_.raise_counter()) status = session_.fail(failure);
   report_late(status);
   return status;

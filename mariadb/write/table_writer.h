@@ -24,7 +24,7 @@ class TableWriter {
   int insert(const uchar* record);
   void will_change(Bytes image) { rows_.table().will_change(image); }  // the statement has read and locked this row
   int update(Bytes old_image, const uchar* before, const uchar* after);
-  int remove(Bytes old_image);
+  int remove(Bytes old_image, const ReadAhead* ahead);
   Result<AutoIncrement::Interval> draw_numbers(std::uint64_t wanted);
   Result<DirectUpdate::Counts>& direct_counts() { return direct_counts_; }  // between MariaDB's two calls
 
@@ -46,6 +46,8 @@ class TableWriter {
   enum class Bulk : std::uint8_t { none, announced, assumed };
 
   bool may_report_late() const;
+  bool has_sure_inserts() const;
+  bool must_send_for_triggers() const { return thd_->in_sub_stmt == 0 && buffer_.has_outlasting_write(); }
   Failure prepare_row();
   int status_of(const Result<handler::Verdict>& verdict);
   void report_late(int status);

@@ -183,6 +183,16 @@ CASES
   ndb-sql -e "DELETE FROM t WHERE id = 60" -e 'DROP TABLE fat'
 }
 
+@test "the rows that a large update holds count against DataMemory" {
+  ndb-sql -e 'CREATE TABLE wide (id INT PRIMARY KEY, n INT, a VARBINARY(4000))' -e 'WITH RECURSIVE c(i) AS
+    (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 5000) INSERT INTO wide SELECT i, 0, zeroblob(3900) FROM c'
+  run ndb-sql -e 'UPDATE wide SET n = n + 1'
+  [[ $output == "ndb-sql: error 827: "* ]]
+  for half in 0 1; do ndb-sql -e "UPDATE wide SET n = n + 1 WHERE id % 2 = $half"; done
+  [ "$(ndb-sql --format=csv -e 'SELECT sum(n) FROM wide' | tail -n 1 | tr -d '\r')" = 5000 ]
+  ndb-sql -e 'DROP TABLE wide'
+}
+
 @test "Ctrl-C ends it with 130 and undoes what was open" {
   local before
   before=$(count)

@@ -78,10 +78,10 @@ rows_read() {
 
 @test "writes to tables with constraints go in batches" {
   writes_within 20 'UPDATE orders SET total = total + 1 WHERE id <= 1000'
-  writes_within 80 'UPDATE orders SET user = user + 1 WHERE id <= 1000' # a request reads few parents that may be wide
+  writes_within 25 'UPDATE orders SET user = user + 1 WHERE id <= 1000'
   writes_within 5 'INSERT INTO users (id) SELECT seq FROM seq_3001_to_4000'
   writes_within 30 'UPDATE orders SET total = -1 WHERE total >= 0 ORDER BY id LIMIT 1000'
-  writes_within 80 "UPDATE users SET email = concat('x', email) WHERE id <= 500"
+  writes_within 20 "UPDATE users SET email = concat('x', email) WHERE id <= 500"
   writes_within 40 'UPDATE users u JOIN orders o ON o.user = u.id SET total = -u.id WHERE u.id <= 300'
   writes_within 30 'DELETE FROM orders WHERE id <= 500'
 }
@@ -91,7 +91,7 @@ rows_read() {
   writes_within 6 "UPDATE orders SET total = 0 WHERE id IN ($keys)"
   writes_within 20 "DELETE FROM orders WHERE id IN ($keys)"
   writes_within 20 "UPDATE orders SET total = 0 WHERE user IN ($(seq -s , 200))"
-  writes_within 40 "UPDATE users SET n = 1 WHERE email IN ($(seq -f "'u%g'" -s , 200))" # TEXT makes batches small
+  writes_within 10 "UPDATE users SET n = 1 WHERE email IN ($(seq -f "'u%g'" -s , 200))"
 }
 
 @test "a list of keys goes in batches also backwards, and with a LIMIT" {
@@ -234,4 +234,55 @@ loads_in_batches() {
   on 1 'CREATE TABLE local (KEY (user)) ENGINE=InnoDB SELECT * FROM orders LIMIT 500'
   gives 1 "SELECT @@join_cache_level, @@optimizer_switch LIKE '%,mrr=off,%'" '2 1'
   [[ $(on 1 'EXPLAIN SELECT * FROM users u STRAIGHT_JOIN local l ON l.user = u.n') != *'join buffer'* ]]
+}
+
+@test "a TEXT column does not shrink the batches, and long values come together" {
+  keys=$(seq -s , 1 3 1500)
+  within 3 "SELECT max(note) FROM users WHERE id IN ($keys)"
+  writes_within 8 "UPDATE users SET n = n + 1 WHERE id IN ($keys)"
+  on 1 'CREATE TABLE scans (id INT PRIMARY KEY, n INT, t MEDIUMTEXT); INSERT INTO scans SELECT seq, 0, repeat(md5(seq), 1000) FROM seq_1_to_40'
+  within 8 'SELECT sum(crc32(t)) FROM scans'
+  writes_within 8 'UPDATE scans SET n = n + 1'
+}
+
+@test "long rows among short ones are locked and unlocked like them" {
+  on 1 "CREATE TABLE mixed (id INT PRIMARY KEY, t TEXT); INSERT INTO mixed SELECT seq, repeat('x', seq % 2 * 29000) FROM seq_1_to_200"
+  open_session 2
+  say "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN;
+       SELECT id FROM mixed FORCE INDEX (PRIMARY) WHERE id IN ($(seq -s , 200)) AND sqrt(id) < 4 FOR UPDATE"
+  gives 1 'SELECT min(id + 0), count(*) FROM mixed FOR UPDATE SKIP LOCKED' '16 185'
+}
+
+@test "aggregates after a write, ranges in a list and deep pages read little" {
+  write='BEGIN; UPDATE orders SET total = 1 WHERE id = 5'
+  (($(rows_read "$write; SELECT count(*) FROM orders") < 5))
+  [ "$(on 1 "$write; FLUSH STATUS; SELECT sum(total) FROM orders; SHOW STATUS LIKE 'Handler_read_rnd_next'" | tail -n 1 | cut -f 2)" = 0 ]
+  within 4 "SELECT * FROM items WHERE ord IN ($(seq -s , 50)) AND line > 1"
+  [ "$(rows_read 'SELECT * FROM orders ORDER BY id LIMIT 3000, 5')" = 3005 ]
+}
+
+@test "triggers, RETURNING, UUIDs, leaves and matches of a word go in batches" {
+  on 1 "CREATE TABLE watched (id INT PRIMARY KEY, u CHAR(36) UNIQUE); CREATE TABLE tokens LIKE watched; CREATE TABLE trail (id INT);
+        CREATE TRIGGER watch AFTER INSERT ON watched FOR EACH ROW INSERT INTO trail VALUES (NEW.id);
+        CREATE TABLE twigs (id INT PRIMARY KEY, up INT, FOREIGN KEY (up) REFERENCES twigs (id) ON DELETE CASCADE);
+        INSERT INTO twigs SELECT seq, nullif(seq DIV 4, 0) FROM seq_1_to_400;
+        CREATE TABLE posts (id INT PRIMARY KEY, n INT, t TEXT, FULLTEXT (t)); INSERT INTO posts SELECT seq, 0, 'word' FROM seq_1_to_200"
+  writes_within 12 "INSERT INTO watched VALUES $(seq -f '(%g, NULL)' -s , 200)"
+  writes_within 12 "INSERT INTO items VALUES $(seq -f '(%g, 9)' -s , 200) RETURNING ord"
+  writes_within 12 "INSERT INTO tokens VALUES $(seq -f '(%g, uuid())' -s , 200) ON DUPLICATE KEY UPDATE u = NULL"
+  writes_within 12 "REPLACE INTO watched VALUES $(seq -f '(%g, NULL)' -s , 200) RETURNING id"
+  writes_within 20 'DELETE FROM twigs WHERE id > 200'
+  writes_within 20 "UPDATE posts SET n = 1 WHERE MATCH (t) AGAINST ('word')"
+}
+
+@test "a trigger's write that waits in vain fails its statement, or reaches the trigger's handler" {
+  on 1 'CREATE TABLE cause (id INT PRIMARY KEY, n INT); INSERT INTO cause VALUES (1, 0); CREATE TABLE effect (id SERIAL);
+        CREATE TRIGGER follows AFTER UPDATE ON cause FOR EACH ROW INSERT INTO effect VALUES ()'
+  open_session 2
+  say 'BEGIN; SELECT * FROM effect FOR UPDATE'
+  update='SET innodb_lock_wait_timeout = 1; UPDATE cause SET n = n + 1'
+  fails 1 "$update" 1205
+  on 1 'CREATE OR REPLACE TRIGGER follows AFTER UPDATE ON cause FOR EACH ROW
+        BEGIN DECLARE EXIT HANDLER FOR 1205 SET @late = 1; INSERT INTO effect VALUES (); END' --delimiter=//
+  gives 1 "$update; SELECT @late, n FROM cause" '1 1'
 }

@@ -12,7 +12,7 @@ COLLATIONS = ["utf8mb4_general_ci", "latin1_swedish_ci", "utf8mb4_bin", "utf8mb4
 LEVELS = ["READ UNCOMMITTED", "READ COMMITTED", "REPEATABLE READ", "REPEATABLE READ", "SERIALIZABLE"]
 PIECES = ["a", "B", "ä", "ss", "ß", " ", "1", "%", "%", "%", "_", "\\\\%", "\\\\_"]
 COLUMNS = {"owner": "id, code, boss, name", "item": "id, owner, kind, n, u, big, price, day, made, word",
-           "part": "item, line, n", "tag": "id, name, n"}
+           "part": "item, line, n", "tag": "id, name, n", "trail": "n"}
 FILL = [
     "INSERT IGNORE INTO owner SELECT seq, nullif(seq * 2, 14), nullif(seq DIV 4, 0), concat('n', seq % 90) FROM seq_1_to_300",
     "INSERT IGNORE INTO item SELECT seq, nullif(seq * 7 % 250, 0), seq % 9 = 0, nullif(crc32(seq) % 400, 5) - 20.0, seq % 13, "
@@ -35,6 +35,11 @@ def tables(r):
            f"ON DELETE {r.choice(['CASCADE', 'CASCADE', 'RESTRICT'])} ON UPDATE CASCADE)")
     yield f"CREATE TABLE tag (id INT PRIMARY KEY, name VARCHAR(9) {text} UNIQUE, n INT)"
     yield from contexts.TABLES + FILL
+    yield "CREATE TABLE trail (id INT PRIMARY KEY AUTO_INCREMENT, n INT)"
+    if r.random() < 0.5:
+        for table, event in r.sample([(t, e) for t in ("tag", "part", "item") for e in ("INSERT", "UPDATE", "DELETE")], 4):
+            yield (f"CREATE TRIGGER {table}_{event} AFTER {event} ON {table} FOR EACH ROW "
+                   f"INSERT INTO trail (n) VALUES ({'OLD' if event == 'DELETE' else 'NEW'}.n)")
     if r.random() < 0.3:  # the data nodes leave these to MariaDB
         yield "UPDATE item SET day = elt(1 + id % 2, '0000-00-00', '1970-01-00') WHERE id IN (70, 71)"
 
@@ -112,6 +117,7 @@ def joined(r):
         digest(f"owner o WHERE {span(r, 'id')}", "id, (SELECT sum(item) FROM part WHERE n = o.id)"),
         digest(f"owner o WHERE {span(r, 'id')}", "id, (SELECT count(*) FROM owner b WHERE b.name = o.name)"),
         digest(f"item i WHERE id < 500 AND n {r.choice(['', 'NOT '])}IN (SELECT code FROM owner WHERE boss > i.u)", "id"),
+        digest(f"item WHERE {span(r, 'owner')} AND made {r.choice('<>')} '2021-01-20'", "id, word") + lock,
         digest(f"owner WHERE boss = {r.randint(1, 70)} OR code = {r.randint(1, 99)}", "id, name") + lock,
         f"SELECT * FROM owner WHERE code = {r.randint(1, 99)}",
         "WITH RECURSIVE t AS (SELECT id FROM owner WHERE id = 2 UNION SELECT o.id FROM owner o JOIN t ON o.boss = t.id) "

@@ -29,14 +29,16 @@ class StatementRun {
   StatementRun(FrontEnd& front, const client::Table& table, const RowStatement& statement, bool buffers)
       : front_(front), table_(table), statement_(statement), writer_(front.buffer, table, {}) {
     const bool ignores = statement.on_conflict == handler::OnConflict::ignore;
+    const bool needs_verdicts = statement.verb <= Verb::upsert && statement.returns_rows;
     writer_.set_policy(
         {.on_conflict = statement.verb == Verb::upsert ? handler::OnConflict::replace : statement.on_conflict,
          .skips_orphans = ignores,
          .inserts_many = statement.verb <= Verb::load,
          .batches = buffers,
-         .late_inserts = buffers,
-         .late_changes = buffers && !ignores,
-         .probes = buffers});
+         .late_inserts = buffers && !needs_verdicts,
+         .late_changes = buffers && !ignores && !needs_verdicts,
+         .probes = buffers,
+         .sure_inserts = buffers && needs_verdicts});
     for (const RowStatement::Row& row : statement.rows) rows_.push_back({image_of(table, row), {rows_.size() + 1}});
   }
 
@@ -56,6 +58,7 @@ class StatementRun {
     return outcome;
   }
   std::string answer() const { return fmt::format("{}{} rows", warnings_, affected_); }
+  bool is_sure() const { return writer_.policy().sure_inserts; }
   static bool has_ended(const Outcome& outcome) { return !outcome || outcome->has_value(); }
 
  private:
@@ -111,7 +114,10 @@ class StatementRun {
 
   Outcome remove(Bytes before) {
     affected_++;
-    return writer_.remove(before, rows_[present_].origin);
+    if (statement_.verb != Verb::remove) return writer_.remove(before, rows_[present_].origin);
+    return writer_.remove(before, rows_[present_].origin, [this](const handler::EachImage& each) {
+      for (const handler::NewRow& later : std::span(rows_).subspan(present_ + 1)) each(later.image);
+    });
   }
 
   std::string stepped(Bytes image) const {
@@ -180,6 +186,7 @@ Result<std::string> FrontEnd::run(const client::Table& table, const RowStatement
   StatementRun run(*this, table, statement, buffers_);
   StatementRun::Outcome outcome = run.write_rows();
   if (!StatementRun::has_ended(outcome)) outcome = commits ? commit_for_sure() : buffer.end_statement();
+  if (run.is_sure() && buffer.culprit()) return {Error::internal, "a sure insert was refused"};
   const handler::Verdict refusal = outcome ? *outcome : buffer.culprit();
   if (refusal && !commits) buffer.roll_back_statement();
   const Failure failure = refusal ? Failure{} : buffer.explain(outcome.failure());

@@ -13,6 +13,7 @@ struct RowStatement {
   handler::OnConflict on_conflict = handler::OnConflict::fail;  // of an insert or a load
   std::uint16_t column = 0;                                     // an update or upsert adds `step` to it
   std::int64_t step = 0;
+  bool returns_rows = false;  // an insert or upsert then needs each verdict at once
 };
 
 class FrontEnd {

@@ -48,6 +48,7 @@ RowStatement draw_statement(Prng& prng, std::uint64_t keys) {
     s.on_conflict = static_cast<handler::OnConflict>(prng.between(0, 2));
   s.column = static_cast<std::uint16_t>(prng.between(0, 3));
   s.step = prng.chance(0.5) ? 1 : -1;
+  s.returns_rows = prng.chance(0.3);
   const std::int64_t stride = prng.chance(0.5) ? 1 : -1;
   std::int64_t key = value();
   for (std::uint64_t rows = prng.between(1, prng.chance(0.5) ? 4 : 14); rows > 0; rows--) {

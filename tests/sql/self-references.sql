@@ -25,3 +25,21 @@ DELETE FROM tree WHERE id IN (401, 802, 803) ORDER BY id DESC;
 --error 1451
 DELETE FROM tree WHERE id > 2000 ORDER BY id;
 SELECT * FROM tree ORDER BY id;
+
+--for action in CASCADE | SET NULL
+--case a DELETE does not meet the rows that its cascades have changed: ${action}
+CREATE TABLE tree (id INT PRIMARY KEY, up INT, twin INT, FOREIGN KEY (up) REFERENCES tree (id) ON DELETE ${action},
+  FOREIGN KEY (twin) REFERENCES tree (id) ON DELETE ${action});
+CREATE TABLE pin (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES tree (id));
+INSERT INTO tree SELECT seq, nullif(seq DIV 3, 0), if(seq % 20, NULL, seq - 2) FROM seq_1_to_120; INSERT INTO pin VALUES (120);
+--for level in READ COMMITTED | REPEATABLE READ
+--for rows in id BETWEEN 41 AND 110 | id BETWEEN 14 AND 38 OR id BETWEEN 50 AND 99 | id IN (5, 44, 45, 46, 50, 51, 70) | id > 99
+--for order in id | id DESC
+SET TRANSACTION ISOLATION LEVEL ${level}; BEGIN; UPDATE tree SET up = 44 WHERE id = 70;
+--error 0 1451
+DELETE FROM tree WHERE (${rows}) AND up + 0 > 0 ORDER BY ${order};
+SELECT count(*), sum(id), sum(up), sum(twin) FROM tree; ROLLBACK;
+--end
+--end
+--end
+--end

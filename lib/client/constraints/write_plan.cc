@@ -7,6 +7,7 @@
 #include "client/constraints/plan_flags.h"
 #include "wire/operation_list.h"
 #include "store/long_value.h"
+#include "wire/short_rows.h"
 
 namespace ndb::client {
 
@@ -90,10 +91,15 @@ WritePlan::Need WritePlan::advance() {
   }
   request_.clear();
   request_operations_ = 0;
+  const bool expects_short_rows = wanted_.size() > wire::kLongRowsTogether && intent_ < Intent::fill &&
+                                  rules_->catalog().feature_level >= wire::kLevelWithShortRows;
   for (std::size_t i = 0; i < std::min(wanted_.size(), kReadsTogether); i++) {
     const RowName& name = wanted_[i];
     const bool skips = intent_ >= Intent::fill && requested_.size() > 1 && rows_.contains(name);
-    add(reads_[name].lock, name, {}, skips ? wire::kNoWait : wire::kPlanned);
+    const Read& read = reads_[name];
+    std::uint8_t flags = skips ? wire::kNoWait : wire::kPlanned;
+    if (expects_short_rows && !read.is_long) flags |= wire::kShortRow;
+    add(read.lock, name, {}, flags);
   }
   return Need::rows;
 }
@@ -110,6 +116,11 @@ void WritePlan::take_rows(Bytes results) {
     const auto head = r.get<wire::OpResult>();
     const Bytes image = r.raw(head.bytes);
     Read& read = reads_[wanted_[i]];
+    if (!read.answered && wire::is_withheld(head.error, image)) {
+      read.is_long = true;
+      wanted_.push_back(RowName(wanted_[i]));
+      continue;
+    }
     if (std::exchange(read.answered, true)) continue;
     read.busy = head.error == Error::lock_timeout;
     read.image = image;

@@ -95,6 +95,7 @@ class WritePlan {
     wire::Op lock = wire::Op::read;
     bool answered = false, busy = false;
     std::string image{};
+    bool is_long = false;  // wire/short_rows.h
   };
   struct Row {  // empty images: there is no such row
     const TableRules* rules = nullptr;

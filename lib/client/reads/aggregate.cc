@@ -29,6 +29,8 @@ Result<Aggregates> Aggregates::compute(const Table& t, const AggregateOptions& o
     if (result.groups_->is_undecided()) return Error::value_out_of_range;
     if (result.groups_->too_large()) return Error::too_many_groups;
   }
+  for (const Bytes& row : options.more_rows) result.groups_->add({&row, 1});
+  if (result.groups_->is_undecided()) return Error::value_out_of_range;
   result.groups_->finish();
   return result;
 }

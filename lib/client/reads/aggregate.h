@@ -29,6 +29,7 @@ struct AggregateOptions {
   std::function<bool()> interrupted{};           // asked now and then; if true, the call fails with `cancelled`
   // As in store::Aggregation. The call fails with value_out_of_range if one is undecided for some row.
   std::vector<std::string> expressions{};
+  std::vector<Bytes> more_rows{};  // images that count as well, whatever the filter and the range say
 };
 
 // The groups, in no order. Without group_by there is exactly one. `n` is a place in AggregateOptions::aggregates.

@@ -56,8 +56,7 @@ Result<std::vector<Lookups::Rows>> Lookups::find(std::span<const std::string> ke
 // An image for each key; empty if there is no such row.
 Result<std::vector<std::string>> Lookups::read(const Table& t, std::span<const std::string> keys,
                                                Snapshot* snapshot) const {
-  const std::size_t most =
-      std::clamp<std::size_t>(limits::kReadBytesMax / t.shape().image_bytes_max(), 1, wire::kLookupKeysMax);
+  const std::size_t most = wire::kLookupKeysMax;  // both ways of reading divide larger answers themselves
   std::vector<std::string> images;
   while (images.size() < keys.size()) {
     const auto some = keys.subspan(images.size(), std::min(most, keys.size() - images.size()));

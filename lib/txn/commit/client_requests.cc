@@ -9,6 +9,7 @@
 #include "txn/commit/operation_input.h"
 #include "txn/locks/fences.h"
 #include "txn/locks/table_gate.h"
+#include "wire/short_rows.h"
 
 namespace ndb::txn {
 
@@ -39,7 +40,8 @@ Error ClientRequests::authorise(const Clients::Client& client, const Execute& he
   for (std::uint16_t i = 0; i < head.operations && next_operation(operations, &op, &key, &payload); last = op, i++) {
     if (const TableState* t = reader && op.table != last.table ? replicas_.table(op.table) : nullptr)
       row_bytes = t->shape.image_bytes_max();
-    if ((bytes += row_bytes) > limits::kReadBytesMax) return Error::result_too_large;
+    bytes += wire::has_short_row(op) ? std::min(row_bytes, wire::kShortRowBytes) : row_bytes;
+    if (bytes > limits::kReadBytesMax) return Error::result_too_large;
     if (op.table == last.table && op.kind == last.kind) continue;
     if (op.kind >= Op::read_exclusive ? !clients_.allows(client, env::Right::write, op.table)
                                       : op.kind == Op::read_shared && !clients_.may_share_lock(client, op.table))

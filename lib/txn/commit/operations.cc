@@ -6,6 +6,8 @@
 #include "base/prefetch.h"
 #include "base/probe.h"
 #include "base/work.h"
+#include "wire/short_rows.h"
+#include "store/update_allowance.h"
 
 namespace ndb::txn {
 
@@ -33,6 +35,13 @@ std::size_t bytes_of_moving_entry(Branch& branch) {
   return store::Tree::kNodeBytes;
 }
 
+// Beyond this span, Operations::charge() counts all changes.
+bool is_charged_early(const Branch& branch, const Operation& op) {
+  const std::size_t bytes = branch.changes.size();
+  if (bytes <= store::kUnchargedUpdateBytes || bytes > limits::kRedoUnderWayMax) return false;
+  return op.kind == Op::update || op.kind == Op::replace;
+}
+
 LockMode mode_of(const Operation& op) { return op.kind == Op::read_shared ? LockMode::shared : LockMode::exclusive; }
 
 void add_result(Branch& branch, Error e, Bytes image) {
@@ -50,6 +59,13 @@ Progress succeed(Branch& branch, Bytes image = {}) {
 Progress found(Branch& branch, Bytes image) {
   add_result(branch, image.empty() ? Error::no_such_row : Error::ok, image);
   return Progress::done;
+}
+
+// Removes the image of the last result, which begins at `at`, unless it is short.
+[[gnu::noinline]] void withhold_long_row(Branch& branch, std::size_t at) {
+  if (branch.results.size() - at <= sizeof(OpResult) + wire::kShortRowBytes) return;
+  branch.results.truncate(at);
+  branch.results.put(OpResult{Error::ok, 0, 0});
 }
 
 Progress fail(Branch& branch, Error e) {
@@ -336,7 +352,9 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   std::size_t i = 0;
   if (const Progress p = lock(id, ref, mode, &i); p != Progress::done) return p;
   branch.touched[i].hash = op.hash;
+  const std::size_t result_at = branch.results.size();
   const Progress progress = read_held(id, branch.touched[i], op.hash);
+  if (wire::has_short_row(op)) withhold_long_row(branch, result_at);
   if (progress == Progress::pending) branch.touched[i].grants.cancel(mode);  // the read will lock the row again
   return progress;
 }
@@ -402,6 +420,10 @@ Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, 
     stored = cold->stored_form(image);
   }
   if (!reserve(branch, t, stored, image)) return fail(branch, Error::memory_full);
+  if (is_charged_early(branch, op)) [[unlikely]] {
+    if (!replicas_.room_for_writes()) return fail(branch, Error::memory_full);
+    promise(branch, 2 * image.size(), image.size());
+  }
   t.hash = op.hash;
   record_change(branch, t, op, ChangeKind::put, before_image(branch, t), image);
   return succeed(branch, (branch.flags & kBranchWantImages) != 0 ? image : Bytes{});
