@@ -1,9 +1,8 @@
 """The schema of a lending library, for wide.tsv: rows with TEXT and JSON, UUIDs, triggers, routines and full text."""
-import glob
-import os
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 from harness import Database, Session
 
@@ -57,7 +56,7 @@ def load(database: Database) -> None:
 def processor_clock(database: Database) -> Callable[[], float]:
     """Counts the seconds that all servers of the database's sandbox have run."""
     own = Session(database).rows("SELECT @@pid_file")[0][0]
-    others = glob.glob(os.path.join(glob.escape(os.path.dirname(own)), "../ndb_*.pid"))
+    others = [path for folder in list(Path(own).parents)[:3] for path in folder.glob("ndb_*.pid")]
     if not others:
         sys.exit("the part 'wide' measures processor time, and needs a server of ndb-sandbox")
     clocks = []
