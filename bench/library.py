@@ -26,8 +26,8 @@ CREATE TABLE abstracts (id INT PRIMARY KEY, hits INT, content TEXT, FULLTEXT (co
 CREATE SEQUENCE receipts;
 INSERT INTO members SELECT seq, uuid(), concat('card', seq), seq % 200, 0, json_object('mail', seq % 2), repeat('ok ', seq % 60)
   FROM seq_1_to_5000;
-INSERT INTO books SELECT seq, if(seq % 2, 0, seq DIV 2 % 100), 1 + seq * 37 % 5000, seq % 400, if(seq % 25, 'in', 'lent'), seq % 4,
-  '2020-01-01' + INTERVAL seq HOUR, 0, sha(seq), repeat(md5(seq), 6 + seq % 32),
+INSERT INTO books SELECT seq, if(seq % 2, 0, seq DIV 2 % 100), 1 + seq * 37 % 5000, seq % 400, if(seq % 25, 'in', 'lent'),
+  seq % 4, '2020-01-01' + INTERVAL seq HOUR, 0, sha(seq), repeat(md5(seq), 6 + seq % 32),
   json_object('cover', if(seq % 450, 'paper', 'cloth'), 'pages', seq % 700) FROM seq_1_to_20000;
 INSERT INTO reviews SELECT sha(seq), 1 + seq % 10000, '2020-01-01' + INTERVAL seq DIV 30 DAY, repeat('fine ', 10 + seq % 60)
   FROM seq_1_to_30000;
@@ -37,12 +37,14 @@ INSERT INTO shelves SELECT seq * 10, seq % 40 FROM seq_0_to_2999;
 INSERT INTO fees SELECT seq, 50, 'eur' FROM seq_1_to_5000;
 INSERT INTO chapters SELECT seq, 0, repeat(sha(seq), 1200) FROM seq_1_to_200;
 INSERT INTO recordings VALUES (1, repeat('la', 7 << 20));
-INSERT INTO abstracts SELECT seq, 0, concat('study of field', seq % 7, ' by author', seq % 2000, if(seq % 2, ' theory', ' practice'))
+INSERT INTO abstracts
+  SELECT seq, 0, concat('study of field', seq % 7, ' by author', seq % 2000, if(seq % 2, ' theory', ' practice'))
   FROM seq_1_to_10000;
 CREATE TRIGGER spell BEFORE INSERT ON fees FOR EACH ROW SET NEW.currency = lower(NEW.currency);
 CREATE TRIGGER record AFTER UPDATE ON fees FOR EACH ROW INSERT INTO journal (fee, cents) VALUES (NEW.id, NEW.cents - OLD.cents);
 CREATE FUNCTION card_of(member INT) RETURNS VARCHAR(200) READS SQL DATA RETURN (SELECT card FROM members WHERE id = member);
-CREATE PROCEDURE charge() BEGIN START TRANSACTION; FOR i IN 1..200 DO INSERT INTO journal (fee) VALUES (i); END FOR; COMMIT; END;
+CREATE PROCEDURE charge()
+  BEGIN START TRANSACTION; FOR i IN 1..200 DO INSERT INTO journal (fee) VALUES (i); END FOR; COMMIT; END;
 ANALYZE TABLE members, books, reviews, copies, subjects, shelves, fees, chapters, abstracts
 """
 

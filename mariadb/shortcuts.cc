@@ -86,10 +86,9 @@ bool is_plain_insert(const THD& thd) {
 
 // It may say yes in vain. The second word is that of sql_mode = ORACLE.
 bool may_handle_errors(const Trigger& trigger) {
-  const auto has = [text = view_of(trigger.definition)](std::string_view word) {
-    return !std::ranges::search(text, word, {}, [](char c) { return static_cast<char>(c | ('a' - 'A')); }).empty();
-  };
-  return has("handler") || has("exception");
+  std::string text(view_of(trigger.definition));
+  for (char& c : text) c = static_cast<char>(c | ('a' - 'A'));
+  return text.find("handler") != std::string::npos || text.find("exception") != std::string::npos;
 }
 
 bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
