@@ -379,7 +379,9 @@ class IsolatedSession : public sim::Actor {
 Verdict run_isolation_with(std::uint64_t seed, Flaw flaw) {
   const bool moves = seed % 2 == 0;
   Prng drawn(seed);
-  ClusterRun run(seed, moves ? growing_cluster(seed) : sim::ClusterSettings::draw(drawn));
+  sim::ClusterSettings settings = moves ? growing_cluster(seed) : sim::ClusterSettings::draw(drawn);
+  if (seed % 8 == 7) settings.groups = 9 / settings.replicas + 1;  // so that keepers have delegates
+  ClusterRun run(seed, settings);
   run.orders_value = run.indexes_value = run.redefines_table = true;
   IsolationModel model{run, flaw, seed % 6 == 1, run.prng.between(4, 30)};
   Management management(run, seed % 4 == 0 ? Management::Kind::drain : Management::Kind::move);
