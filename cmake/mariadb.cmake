@@ -21,7 +21,7 @@ target_include_directories(ha_ndb SYSTEM PRIVATE ${server}/dev/usr/include/maria
                            ${server}/source/include ${server}/source/wsrep-lib/include ${server}/source/wsrep-lib/wsrep-API
                            ${server}/source/wsrep-lib/wsrep-API/v26)
 file(GLOB services ${server}/dev/usr/lib/*/libmysqlservices.a)
-target_link_libraries(ha_ndb PRIVATE ndb_sql ndb_servers ndb_admin ndb_compat ZLIB::ZLIB ${services})
+target_link_libraries(ha_ndb PRIVATE ${engine_libraries} ZLIB::ZLIB ${services})
 target_link_options(ha_ndb PRIVATE -Wl,--version-script=${CMAKE_SOURCE_DIR}/mariadb/exports.map)
 
 configure_file(mariadb/ndb.cnf mariadb/ndb.cnf COPYONLY)

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
 
 #include "base/hash.h"
@@ -24,13 +25,23 @@ struct Installation {
   std::string plugins, options;
 };
 
-// The build tree's server, else the system's with the installed engine.
+bool is_complete(const Installation& i) {
+  return os::exists(i.prefix + "/sbin/mariadbd") && os::exists(i.plugins + "/ha_ndb.so");
+}
+
+Installation built_in(const std::string& folder) { return {folder + "/server/usr", folder, folder + "/ndb.cnf"}; }
+
+// The server that the environment names, else the build tree's, else the system's with the installed engine.
 Result<Installation> find_installation() {
+  if (const char* named = std::getenv("NDB_SANDBOX_MARIADB"); named != nullptr && *named != '\0') {
+    if (*named == '/' && is_complete(built_in(named))) return built_in(named);
+    return Failure{Error::os_failed,
+                   "NDB_SANDBOX_MARIADB must be an absolute path that has ha_ndb.so and server/usr/sbin/mariadbd"};
+  }
   const std::string built = os::beside_this_program("mariadb"), installed = os::parent_of(os::parent_of(built));
-  for (const Installation& i :
-       {Installation{built + "/server/usr", built, built + "/ndb.cnf"},
-        Installation{"/usr", installed + "/lib/mysql/plugin", installed + "/share/ndb-tools/ndb.cnf"}}) {
-    if (os::exists(i.prefix + "/sbin/mariadbd") && os::exists(i.plugins + "/ha_ndb.so")) return i;
+  const Installation system{"/usr", installed + "/lib/mysql/plugin", installed + "/share/ndb-tools/ndb.cnf"};
+  for (const Installation& i : {built_in(built), system}) {
+    if (is_complete(i)) return i;
   }
   return Failure{
       Error::os_failed,

@@ -66,3 +66,14 @@ teardown() {
     grep -oP '\]\(\K[^)#: ]+(?=[)#])' "$page" | (cd "$(dirname "$page")" && xargs -r ls -d >/dev/null)
   done
 }
+
+@test "every link to a section finds its heading" {
+  cd "$ROOT" || return 1
+  grep -oP '\]\(\K[^)#: ]*#[^)]+' ./*.md docs/*.md docs/*/*.md {ansible,mariadb}/README.md >"$DIR/links"
+  while IFS=':#' read -r page target section; do
+    sed -nE '/^#+ /{ s/^#+ //; s/[^[:alnum:] _-]//g; s/ /-/g; p }' "${page%/*}/${target:-${page##*/}}" |
+      grep -qixFe "$section" || echo "$page: $target#$section"
+  done <"$DIR/links" | diff /dev/null -
+}
+
+@test "the table of maxima is that of the code" { "$ROOT/scripts/maxima"; }

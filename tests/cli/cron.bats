@@ -20,7 +20,7 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
 }
 
 @test "jobs print nothing when all is well" {
-  [ -z "$(job check)" ]
+  [ -z "$(job 'mgm check')" ]
   [ -z "$(job ndb-import)" ]
   [ -z "$(job ndb-import)" ]
   [ -z "$(job ndb-reorg)" ]
@@ -60,5 +60,5 @@ job() { # the one whose line has this word, as cron runs it: with sh, in the tes
   [[ $(NDB_CONNECTSTRING=127.0.0.1:$(free_port) job ndb-config) == *"no management server answers"* ]]
   [ "$(cat "$DIR"/saved/*.ini)" = kept ]
   ndb-mgm stop 2 --wait
-  [[ $(job check) == *2*down* ]]
+  [[ $(job 'mgm check') == *2*down* ]]
 }

@@ -32,6 +32,7 @@ ndb_environment_file: /etc/default/ndb-server
 
 # The hosts of the group sql_servers run MariaDB with the storage engine.
 ndb_sql_package_file: ""  # mariadb-plugin-ndb on the control machine, if no repository has it
+ndb_sql_build_host: ""  # has mariadb-plugin-ndb-source, and builds the engine for the playbook upgrade
 ndb_sql_options: {}  # of the server, such as {default_storage_engine: NDBCLUSTER, default_tmp_storage_engine: InnoDB}
 ndb_sql_role: application  # of its certificate; REORGANIZE PARTITION needs operator
 ndb_sql_tables: ["*"]  # which an application may read, write and define, such as shop.*

@@ -1,0 +1,21 @@
+# The component plugin-source: the part of this tree from which ndb-mariadb-build makes the package of the storage engine.
+set(tree lib/ndb-tools/plugin-source)
+set(component COMPONENT plugin-source EXCLUDE_FROM_ALL)
+
+set(libraries "")
+foreach(library IN LISTS engine_libraries)
+  ndb_add_library(${library} libraries)
+endforeach()
+install(TARGETS ${libraries} ARCHIVE DESTINATION ${tree}/lib ${component})
+install(DIRECTORY lib DESTINATION ${tree} ${component} FILES_MATCHING PATTERN *.h PATTERN *.def)
+install(DIRECTORY mariadb DESTINATION ${tree} USE_SOURCE_PERMISSIONS ${component}
+        PATTERN ndb-mariadb-build EXCLUDE PATTERN CMakeLists.txt EXCLUDE)
+install(FILES mariadb/package/CMakeLists.txt CMakePresets.json DESTINATION ${tree} ${component})
+install(FILES cmake/compiler.cmake cmake/mariadb.cmake DESTINATION ${tree}/cmake ${component})
+install(FILES scripts/lib.sh scripts/install.sh DESTINATION ${tree}/scripts ${component})
+install(PROGRAMS scripts/mariadb DESTINATION ${tree}/scripts ${component})
+install(FILES debian/changelog debian/control debian/copyright debian/mariadb-plugin-ndb.install
+        DESTINATION ${tree}/debian ${component})
+install(PROGRAMS debian/rules debian/mariadb-plugin-ndb.postrm debian/mariadb-plugin-ndb.preinst
+        DESTINATION ${tree}/debian ${component})
+install(PROGRAMS mariadb/package/ndb-mariadb-build DESTINATION bin ${component})

@@ -1,0 +1,308 @@
+#!/usr/bin/python3
+"""Estimates the DataMemory for databases of a MariaDB server, and lists what the engine NDB would refuse.
+
+It only reads, but it scans every table once. Options after -- go to the mariadb client.
+Exit status: 0 the report is complete, 1 the server could not be read, 2 usage.
+"""
+import argparse
+import json
+import math
+import re
+import signal
+import subprocess
+import sys
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import Any, Iterator
+
+# CMake fills these in.
+VERSION = "@PROJECT_VERSION@"
+COLLATIONS = "@collations@".split(";")
+COLUMNS_MAX, FOREIGN_KEYS_MAX, ROW_MAX = map(int, ("@kColumnsMax@", "@kConstraintsMax@", "@kRowBytesMax@"))
+FULLTEXT_MAX = int("@kFullTextIndexesMax@")
+
+# Bytes; docs/SIZING.md explains them.
+MIB = 1 << 20
+ROW_HEADER, HASH_ENTRY, TREE_ENTRY, HIDDEN_KEY, DIGEST, DISK_LOCATOR = 16, 15, 13, 16, 16, 15
+HASH_SEGMENT = 4096
+FIXED = {"tinyint": 1, "smallint": 2, "mediumint": 3, "int": 4, "bigint": 8, "float": 4, "double": 8, "year": 2, "date": 4,
+         "time": 8, "datetime": 8, "timestamp": 8, "inet4": 4, "inet6": 16, "uuid": 16}
+HEADROOM = 1.25
+SAMPLED_TEXTS, SAMPLED_CHARACTERS = 500, 200_000
+
+
+def quoted(name: str) -> str:
+    return "`" + name.replace("`", "``") + "`"
+
+
+def literal(text: str) -> str:
+    return f"_utf8 x'{text.encode(errors='replace').hex()}'"
+
+
+class Server:
+    def __init__(self, options: list[str]) -> None:
+        self.command = ["mariadb", *options, "--batch", "--raw", "--skip-column-names", "--skip-force", "--binary-mode",
+                        "--skip-reconnect", "--default-character-set=utf8mb4"]
+
+    def run(self, statement: str) -> str:
+        settings = "SET SESSION TRANSACTION READ ONLY; SET sql_mode = '', sql_quote_show_create = ON, sql_select_limit = ~0;"
+        try:
+            done = subprocess.run(self.command, input=(settings + statement).encode(), capture_output=True)
+        except OSError as error:
+            sys.exit(f"ndb-size: cannot run mariadb: {error.strerror}")
+        if done.returncode != 0:
+            sys.exit("ndb-size: " + done.stderr.decode(errors="replace").strip().rpartition("\n")[2])
+        return done.stdout.decode(errors="replace")
+
+    def select(self, columns: str, source: str) -> list[Any]:
+        return [json.loads(line) for line in self.run(f"SELECT json_array({columns}) FROM {source}").split("\n") if line]
+
+
+@dataclass
+class Column:
+    name: str
+    type: str
+    nullable: bool
+    collation: str | None
+    precision: int
+    length: int
+    virtual: bool
+    expression: str
+    mean_bytes: float = 0  # over all rows
+    values: int = 0  # that are not NULL
+    bad_dates: int = 0
+
+    def fixed_bytes(self) -> int | None:
+        if self.type == "decimal":
+            return (int(self.precision * math.log2(10)) + 9) // 8
+        if self.type == "bit":
+            return (self.precision + 7) // 8
+        return self.length if self.type == "binary" else FIXED.get(self.type)
+
+    def bytes_sql(self) -> str:
+        value = f"convert({quoted(self.name)} USING utf8mb4)" if self.collation else quoted(self.name)
+        return str(self.fixed_bytes() or f"2 + coalesce(length({value}), 0)")
+
+    def bad_date_sql(self, indexed: bool) -> str:
+        name = quoted(self.name)
+        if self.type not in ("date", "datetime"):
+            return "0"
+        impossible = f"day({name}) > day(last_day(concat(left({name}, 8), '01')))"
+        return f"{impossible} OR ({name} + 0 <> 0 AND month({name}) * day({name}) = 0)" if indexed else impossible
+
+    def has_foreign_collation(self) -> bool:
+        return self.collation not in (None, *COLLATIONS) and self.type not in ("enum", "set")
+
+
+@dataclass
+class Index:
+    name: str
+    unique: bool
+    kind: str
+    prefixes: dict[str, int | None] = field(default_factory=dict)  # by column
+
+
+@dataclass
+class Table:
+    database: str
+    name: str
+    engine: str
+    definition: str
+    columns: dict[str, Column]
+    indexes: dict[str, Index]
+    rows: int = 0
+
+    def sql(self) -> str:
+        return f"{quoted(self.database)}.{quoted(self.name)}"
+
+    def is_indexed(self, column: Column) -> bool:
+        return any(column.name in index.prefixes for index in self.indexes.values())
+
+    def stored(self) -> list[Column]:
+        return [c for c in self.columns.values() if not c.virtual or self.is_indexed(c)]
+
+    def has_hidden_key(self) -> bool:
+        key = self.indexes.get("PRIMARY")
+        return key is None or any(cut or self.columns[name].has_foreign_collation() for name, cut in key.prefixes.items())
+
+
+def read_tables(server: Server, database: str) -> Iterator[Table]:
+    server.run(f"SHOW CREATE DATABASE {quoted(database)}")  # fails if there is none
+    here = f"WHERE table_schema = {literal(database)}"
+    tables = {name: Table(database, name, engine, "", {}, {}) for name, engine in server.select(
+        "table_name, engine", f"information_schema.tables {here} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')")}
+    for name, *column in server.select(
+            "table_name, column_name, data_type, is_nullable = 'YES', collation_name, numeric_precision, "
+            "character_octet_length, extra LIKE 'VIRTUAL%', coalesce(generation_expression, '')",
+            f"information_schema.columns {here}"):
+        if name in tables:
+            tables[name].columns[column[0]] = Column(*column)
+    for name, part, prefix, *index in server.select(
+            "table_name, column_name, sub_part, index_name, non_unique = 0, index_type",
+            f"information_schema.statistics {here}"):
+        if name in tables and part in tables[name].columns:
+            tables[name].indexes.setdefault(index[0], Index(*index)).prefixes[part] = prefix
+    for table in tables.values():
+        table.definition = server.run(f"SHOW CREATE TABLE {table.sql()}").removeprefix(table.name)
+        scan(server, table)
+        yield table
+
+
+def scan(server: Server, table: Table) -> None:
+    sums = [f"json_array(avg({c.bytes_sql()}), count({quoted(c.name)}), sum({c.bad_date_sql(table.is_indexed(c))}))"
+            for c in table.stored()]
+    table.rows, *results = server.select(", ".join(["count(*)", *sums]), table.sql())[0]
+    for column, result in zip(table.stored(), results):
+        column.mean_bytes, column.values, column.bad_dates = (number or 0 for number in result)
+
+
+def row_bytes(image: float) -> float:
+    """With the header, the mean loss to size classes, and the entry in the hash index."""
+    return ROW_HEADER + image + (4 if image < 1024 else image / 16) + HASH_ENTRY
+
+
+def key_bytes(table: Table, index: Index) -> float:
+    total = 0.0
+    for name, prefix in index.prefixes.items():
+        column = table.columns[name]
+        mean = column.fixed_bytes() or 2 + (column.mean_bytes - 2) * table.rows / max(column.values, 1)
+        total += DIGEST if is_digest(table, index, column) else min(mean, 2 + (prefix or mean))
+    return total
+
+
+def is_digest(table: Table, index: Index, column: Column) -> bool:
+    is_long_unique = index.kind == "HASH" and table.engine != "MEMORY"
+    return column.has_foreign_collation() or (is_long_unique and not column.fixed_bytes())
+
+
+def fulltext_bytes(server: Server, table: Table, index: Index, primary_key: float) -> float:
+    text = f"left(convert(concat_ws(' ', {', '.join(map(quoted, index.prefixes))}) USING utf8mb4), {SAMPLED_CHARACTERS})"
+    sample = server.select(text, f"{table.sql()} WHERE rand(1) * {table.rows} < {SAMPLED_TEXTS}")
+    words = (word for text, in sample for word in set(re.findall(r"\b\w{3,84}\b", text.lower())))
+    total = sum(row_bytes(2 * len(word) + primary_key + 8) + TREE_ENTRY for word in words)
+    return total * table.rows / max(len(sample), 1)
+
+
+def table_bytes(server: Server, table: Table) -> tuple[int, int]:
+    """The memory of one replica: with all columns there, and with STORAGE DISK."""
+    hidden = table.has_hidden_key()
+    primary_key = HIDDEN_KEY if hidden else key_bytes(table, table.indexes["PRIMARY"])
+    staying = (sum(c.nullable for c in table.stored()) + 7) // 8 + hidden * HIDDEN_KEY
+    indexes = float(hidden * TREE_ENTRY * table.rows)
+    for index in table.indexes.values():
+        if index.kind == "FULLTEXT":
+            indexes += fulltext_bytes(server, table, index, primary_key)
+            continue
+        columns = [table.columns[name] for name in index.prefixes]
+        staying += DIGEST * sum(is_digest(table, index, c) for c in columns)
+        indexes += TREE_ENTRY * table.rows
+        if index.unique and (hidden or index.name != "PRIMARY"):
+            indexes += min(c.values for c in columns) * row_bytes(key_bytes(table, index) + primary_key)
+    whole = staying + sum(c.mean_bytes for c in table.stored())
+    remnant = staying + sum(c.mean_bytes for c in table.stored() if table.is_indexed(c)) + DISK_LOCATOR
+    return round(indexes + table.rows * row_bytes(whole)), round(indexes + table.rows * row_bytes(min(whole, remnant)))
+
+
+def foreign_key_refusals(table: Table) -> Iterator[str]:
+    name = r"`(?:[^`]|``)*`"
+    keys = re.findall(rf"(?m)^  CONSTRAINT {name} FOREIGN KEY \(((?:{name}|, )+)\).*\)(.*)", table.definition)
+    if len(keys) > FOREIGN_KEYS_MAX:
+        yield f"more than {FOREIGN_KEYS_MAX} foreign keys"
+    for names, actions in keys:
+        changes = re.search("SET NULL|ON UPDATE CASCADE", actions)
+        for column in (c for c in table.columns.values() if quoted(c.name) in re.findall(name, names)):
+            if column.virtual:
+                yield f"a foreign key on the virtual column {column.name}"
+            if column.has_foreign_collation():
+                yield f"the collation {column.collation} in the foreign key on {column.name}"
+            feeds = any(c.virtual and quoted(column.name) in c.expression for c in table.stored())
+            digested = any(column.name in i.prefixes and is_digest(table, i, column) for i in table.indexes.values())
+            if changes and (feeds or digested):
+                yield f"a foreign key that changes {column.name}, from which an index is computed"
+
+
+def refusals(table: Table) -> Iterator[str]:
+    definition = re.sub(r"(?i)`ENCRYPTED`='?YES'?", "ENCRYPTED=YES", table.definition)
+    keywords = re.sub(r"`[^`]*`|'(?:\\.|[^'\\])*'", "", definition).partition("\n PARTITION BY")[0]
+    for clause in ("WITH SYSTEM VERSIONING", "WITHOUT OVERLAPS", "DATA DIRECTORY", "INDEX DIRECTORY", "ENCRYPTED=YES"):
+        if clause in keywords:
+            yield clause
+    if table.name.endswith("#sql-copy"):
+        yield "a name that ends in #sql-copy"
+    if not table.stored():
+        yield "only virtual columns"
+    if len(table.stored()) + table.has_hidden_key() > COLUMNS_MAX:
+        yield f"more than {COLUMNS_MAX} columns"
+    if sum(c.fixed_bytes() or 0 for c in table.stored()) > ROW_MAX:
+        yield f"more than {ROW_MAX} bytes in columns of a fixed size"
+    if sum(index.kind == "FULLTEXT" for index in table.indexes.values()) > FULLTEXT_MAX:
+        yield f"more than {FULLTEXT_MAX} full-text indexes"
+    for index in table.indexes.values():
+        if index.kind in ("SPATIAL", "VECTOR"):
+            yield f"the {index.kind.lower()} index {index.name}"
+        if index.kind == "FULLTEXT" and any(table.columns[name].has_foreign_collation() for name in index.prefixes):
+            yield f"the collation of the full-text index {index.name}"
+    yield from foreign_key_refusals(table)
+    yield from (f"impossible or incomplete dates in {c.name} ({c.bad_dates})" for c in table.stored() if c.bad_dates)
+
+
+def make_report(server: Server, options: argparse.Namespace) -> dict[str, Any]:
+    databases = sorted(set(options.databases))
+    tables = [table for database in databases for table in read_tables(server, database)]
+    spellings = Counter([*(name.lower() for name in databases), *(table.sql().lower() for table in tables)])
+    lines: list[dict[str, Any]] = []
+    for table in tables:
+        memory, rest = table_bytes(server, table)
+        refused = list(refusals(table))
+        if max(spellings[table.sql().lower()], spellings[table.database.lower()]) > 1:
+            refused.append("a name that differs from another only in case")
+        lines.append({"name": f"{table.database}.{table.name}", "rows": table.rows, "bytes": memory, "bytes_with_disk": rest,
+                      "disk": memory - rest > max(rest, options.disk_saving * MIB), "refused": refused})
+    share: float = options.replicas / options.nodes
+    # A node has about as many fragments of a table as there are replicas, and each begins with one segment.
+    base: int = sum(HASH_SEGMENT * options.replicas for table in tables if table.rows)
+
+    def data_memory(sizes: list[int]) -> int:
+        needed = HEADROOM * (base + share * (sum(sizes) + max(sizes, default=0)))
+        return (math.ceil(needed / (32 * MIB)) + 1) * 32 * MIB  # one more unit for pages that are partly used
+
+    sizes = [line["bytes"] for line in lines]
+    return {"nodes": options.nodes, "replicas": options.replicas, "used_bytes": round(base + share * sum(sizes)),
+            "data_memory": data_memory(sizes),
+            "data_memory_with_disk": data_memory([line["bytes_with_disk" if line["disk"] else "bytes"] for line in lines]),
+            "tables": sorted(lines, key=lambda line: (-line["bytes"], line["name"]))}
+
+
+def report_lines(report: dict[str, Any]) -> Iterator[str]:
+    yield f"{'rows':>12} {'MiB':>10}  table"
+    for table in report["tables"]:
+        advice = f" (STORAGE DISK leaves {table['bytes_with_disk'] / MIB:.1f} MiB)" if table["disk"] else ""
+        yield f"{table['rows']:>12} {table['bytes'] / MIB:>10.1f}  {table['name']}{advice}"
+    yield f"With {report['nodes']} data nodes and {report['replicas']} replicas, each has {report['used_bytes'] / MIB:.1f} MiB."
+    yield f"DataMemory={report['data_memory'] // MIB}M"
+    if any(table["disk"] for table in report["tables"]):
+        yield f"With the marked tables on disk: DataMemory={report['data_memory_with_disk'] // MIB}M"
+    yield from (f"refused: {table['name']}: {reason}" for table in report["tables"] for reason in table["refused"])
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser("ndb-size", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("databases", nargs="+", metavar="DATABASE")
+    parser.add_argument("--nodes", type=int, default=2, metavar="N", help="data nodes (2)")
+    parser.add_argument("--replicas", type=int, default=2, choices=(1, 2, 3, 4), help="replicas of each row (2)")
+    parser.add_argument("--disk-saving", type=int, default=256, metavar="MIB", help="what STORAGE DISK must save (256)")
+    parser.add_argument("--format", choices=("table", "json"), default="table", help="output format")
+    parser.add_argument("--version", action="version", version=f"ndb-size {VERSION}")
+    own = [*sys.argv, "--"].index("--")
+    options = parser.parse_args(sys.argv[1:own])
+    if options.nodes < 1 or options.nodes % options.replicas != 0:
+        parser.error("--nodes must be a positive multiple of --replicas")
+    report = make_report(Server(sys.argv[own + 1:]), options)
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    for line in [json.dumps(report)] if options.format == "json" else report_lines(report):
+        print("".join(c if c.isprintable() else ascii(c)[1:-1] for c in line))
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    main()

@@ -1,0 +1,133 @@
+#!/usr/bin/env bats
+# ndb-size against the truth: each database is measured in InnoDB, and then moved into the cluster.
+load ../cli/cluster
+load ../cli/pages
+load engine
+load engine_applications
+
+setup_file() {
+  start_sql --sql-servers=1 --set=DataMemory=512M
+  on 1 'SET GLOBAL default_storage_engine = InnoDB, GLOBAL innodb_flush_log_at_trx_commit = 0'
+}
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  cd "$BATS_TEST_TMPDIR" || return 1
+}
+teardown() { on 1 "DROP DATABASE $DB"; }
+
+used() { on 1 'SELECT max(used) FROM ndbinfo.memoryusage'; }
+is_empty() { [ "$(used)" -lt 1000000 ]; }
+within_a_quarter() {
+  echo "# estimated $1, used $2" >&3
+  ((4 * $1 >= 3 * $2 && 4 * $1 <= 5 * $2))
+}
+estimate_holds() {
+  until_true is_empty
+  ndb-size --format=json "$DB" >report
+  jq -e '[.tables[].refused[]] == []' report
+  mariadb-dump --hex-blob --skip-triggers "$DB" | sed -E 's/^\) ENGINE=[A-Za-z]+/) ENGINE=NDB/' >dump
+  on 1 "DROP DATABASE $DB; CREATE DATABASE $DB"
+  mariadb "$DB" <dump
+  within_a_quarter "$(jq .used_bytes report)" "$(used)"
+}
+# application ROWS FILE..
+application() {
+  zcat -f "${@:2}" | mariadb --init-command="SET sql_mode = ''" "$DB"
+  on 1 "SET @rows = $1; $(cat "$BATS_TEST_DIRNAME/fill_tables.sql")" >inserts
+  mariadb --init-command='SET foreign_key_checks = 0' "$DB" <inserts
+  estimate_holds
+}
+
+@test "the manual's example prints what it shows and is true, also on disk; its event expires rows" {
+  block_of SIZING sql | mariadb
+  DB=shop
+  diff <(block_of SIZING text) <(block_of SIZING sh | bash)
+  estimate_holds
+  ndb-size --nodes=6 --replicas=3 --format=json shop | jq -e ".used_bytes / $(jq .used_bytes report) * 100 | round == 50"
+  on 1 'ALTER TABLE message STORAGE DISK; OPTIMIZE TABLE message'
+  within_a_quarter "$(jq '[.tables[].bytes_with_disk] | add' report)" "$(used)"
+  on 1 'SET GLOBAL event_scheduler = ON'
+  block_of SIZING sql 2 | mariadb
+  until_true gives 1 'SELECT count(*) IN (2159, 2160) FROM message' 1
+}
+
+@test "long values, full-text indexes, NULLs and tables without a key" {
+  for table in "(id INT KEY, b LONGBLOB) SELECT seq id, repeat('x', 1000 * seq) b FROM seq_1_to_200" \
+    "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq % 999 id, group_concat(left(md5(seq), 7)) b FROM seq_1_to_50000 GROUP BY 1" \
+    "($(printf 'n%s BIGINT, ' {1..40}) u CHAR(99) UNIQUE) SELECT seq FROM seq_1_to_20000"; do
+    on 1 "CREATE TABLE t $table"
+    estimate_holds
+    on 1 'DROP TABLE t'
+  done
+}
+
+@test "it names exactly the tables that the engine refuses" {
+  czech='VARCHAR(9) COLLATE utf8mb4_czech_ci'
+  on 1 "SET sql_mode = ALLOW_INVALID_DATES;
+    CREATE TABLE a (id INT KEY, s $czech UNIQUE, g POINT, d DATE, z DATE, KEY (z)) COMMENT 'WITH SYSTEM VERSIONING';
+    INSERT INTO a (id, d, z) VALUES (1, '2020-00-01', 0);
+    CREATE TABLE child (p INT REFERENCES a (id) ON UPDATE CASCADE, \`WITHOUT OVERLAPS\` TEXT UNIQUE);
+    CREATE TABLE widest (id INT KEY $(printf ', c%s INT' {2..512}));
+    CREATE TABLE no_spatial (g POINT NOT NULL, SPATIAL (g));
+    CREATE TABLE no_versions (n INT KEY) WITH SYSTEM VERSIONING;
+    CREATE TABLE no_period (n INT, s DATE, e DATE, PERIOD FOR p (s, e), UNIQUE (n, p WITHOUT OVERLAPS));
+    CREATE TABLE no_directory (n INT) DATA DIRECTORY '$PWD';
+    CREATE TABLE no_words (s $czech, FULLTEXT (s));
+    CREATE TABLE no_collation (s $czech REFERENCES a (s));
+    CREATE TABLE no_cascade (p INT REFERENCES a (id) ON UPDATE CASCADE, v INT AS (p + 1), KEY (v));
+    CREATE TABLE no_keys (n INT $(printf ', c%s INT REFERENCES a (id)' {1..33}));
+    CREATE TABLE no_columns (n INT $(printf ', c%s INT' {2..512}));
+    CREATE TABLE no_room (n INT $(printf ', c%s BINARY(255)' {1..120})) ENGINE=MyISAM;
+    CREATE TABLE no_stored (n INT AS (1));
+    CREATE TABLE no_date (d DATE) SELECT '2021-02-30' d;
+    CREATE TABLE no_month (d DATE KEY) SELECT '2021-00-01' d; CREATE DATABASE moved"
+  for table in $(on 1 'SHOW TABLES'); do
+    mariadb-dump --compact "$DB" "$table" |
+      mariadb --init-command='SET ndb_local_tables = NDB, sql_mode = ALLOW_INVALID_DATES' moved || echo "$table"
+  done >refused
+  diff refused <(on 1 "SHOW TABLES LIKE 'no%'")
+  diff <(sort refused) <(ndb-size "$DB" | sed -nE 's/^refused: [^.]*\.(\w+):.*/\1/p' | sort -u)
+  on 1 'DROP DATABASE moved; CREATE TABLE A (n INT)'
+  ndb-size "$DB" | grep 'refused: .*A: .*only in case'
+}
+
+@test "it needs only SELECT, takes names as text, and explains bad input" {
+  on 1 "CREATE TABLE \`é'; \`\`x\\\\! y\` (\`a\`\`\"b\` TEXT) SELECT 1; CREATE VIEW v AS SELECT 1;
+        CREATE USER reader@localhost; GRANT SELECT ON $DB.* TO reader@localhost"
+  ndb-size --format=json "$DB" -- --user=reader | jq -e '[.tables[].rows] == [1]'
+  run ndb-size nowhere
+  [[ $status == 1 && $output == 'ndb-size: '*"Unknown database 'nowhere'" ]]
+  run ndb-size --nodes=3 "$DB"
+  [[ $status == 2 && $output == *'multiple of --replicas' ]]
+}
+
+# bats test_tags=long
+@test "MediaWiki" {
+  unpack mediawiki
+  application 2000 usr/share/mediawiki/maintenance/tables{,-generated}.sql
+}
+
+# bats test_tags=long
+@test "Zabbix, with its own rows" {
+  unpack zabbix-server-mysql
+  application 10 usr/share/zabbix-server-mysql/{schema,images,data}.sql.gz
+}
+
+# bats test_tags=long
+@test "Roundcube" {
+  unpack roundcube-core
+  application 5000 usr/share/roundcube/SQL/mysql.initial.sql
+}
+
+# bats test_tags=long
+@test "Cacti" {
+  unpack cacti
+  application 1500 usr/share/doc/cacti/cacti.sql
+}
+
+# bats test_tags=long
+@test "Icinga Director, with many NULL columns" {
+  unpack icingaweb2-module-director
+  application 1500 usr/share/icingaweb2/modules/director/schema/mysql.sql
+}
