@@ -5,6 +5,7 @@
 #
 #   examples/hosts.sh up [N]              start N hosts (6), named h1, h2, ..
 #   examples/hosts.sh run HOST COMMAND..  run a command on a host, or on the machine named control
+#   examples/hosts.sh offer HOST PACKAGE..  let apt on a host find these packages of Debian, and remove its MariaDB
 #   examples/hosts.sh crash HOST          a power failure: all processes end, the disk stays
 #   examples/hosts.sh boot HOST           start it again, or another host
 #   examples/hosts.sh loss PERCENT        from now on, every host loses that part of the packets it receives
@@ -167,17 +168,32 @@ delay() { # every host's link goes through a wire that holds each packet for hal
   done
 }
 
+# The hosts cannot reach Debian, so this computer downloads for them.
+offer() {
+  local host=$1 packages
+  "$0" run "$host" apt-get purge --yes -qq 'mariadb-server*' 'mariadb-client*' >/dev/null
+  packages=$("$0" run "$host" apt-get install --simulate --reinstall --no-install-recommends "${@:2}" |
+    sed -nE 's/^Inst ([^ ]*) [^(]*\(([^ ]*).*/\1=\2/p')
+  mkdir -p "$dir/debian"
+  # shellcheck disable=SC2086
+  (cd "$dir/debian" && apt-get -qq -o APT::Sandbox::User=root download $packages && dpkg-scanpackages . >Packages)
+  tar -C "$dir" -c debian | "$0" run "$host" tar -C /var/tmp -x
+  "$0" run "$host" sh -c 'rm -f /etc/apt/sources.list.d/*
+    echo "deb [trusted=yes] file:/var/tmp/debian ./" >/etc/apt/sources.list; apt-get -qq update'
+}
+
 command=${1:-help}
 [ $# -eq 0 ] || shift
 case $command in
   help | -h | --help) sed -n '2,25s/^# \{0,1\}//p' "$0"; exit 0 ;;
   init | control) "$command" "$@"; exit 0 ;;
-  up | run | crash | boot | loss | delay | down) ;;
+  up | run | offer | crash | boot | loss | delay | down) ;;
   *) echo "hosts.sh: '$command' is not known; see --help" >&2; exit 2 ;;
 esac
 [ "$(id -u)" -eq 0 ] || fail "this needs root"
 if [ "$command" = up ]; then up "$@"; exit 0; fi
 [ -s "$dir/control.pid" ] || fail "no hosts are running in $dir; start them with: $0 up"
+if [ "$command" = offer ]; then offer "$@"; exit 0; fi
 if [ "$command" = down ]; then
   for host in "$dir"/h*.pid; do [ ! -e "$host" ] || "$0" crash "$(basename "$host" .pid)"; done
   kill -KILL "$(cat "$dir/control.pid")"
