@@ -40,7 +40,7 @@ function(ndb_tests_together result target)
 endfunction()
 
 # A test that only computes. It gives way to clusters of processes, whose leases may last 200 ms, and takes one of ctest's slots.
-# Other tests take three: scripts/test has room for three of those and two of these on two processors.
+# Other tests take three: scripts/test has room for five of those and two of these on two processors.
 function(ndb_background_test name)
   add_test(NAME ${name} COMMAND nice -n 5 ${ARGN})
   set_tests_properties(${name} PROPERTIES TIMEOUT 3600)

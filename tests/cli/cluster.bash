@@ -19,18 +19,19 @@ write_config() {
 
 # free_ports N: so many ports that nobody listens on now, all different.
 free_ports() {
-  python3 -c 'import socket, sys
+  python3 -S -c 'import socket, sys
 held = [socket.socket() for _ in range(int(sys.argv[1]))]
 for s in held: s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])' "$1"
 }
 free_port() { free_ports 1; }
 
-# until_true COMMAND..: again and again until it succeeds, for half a minute, or $PATIENCE seconds.
+# until_true COMMAND..: again and again until it succeeds, for half a minute, or $PATIENCE seconds. A long wait asks less
+# often, because each try starts processes.
 until_true() {
-  local end=$((SECONDS + ${PATIENCE:-30}))
+  local end=$((SECONDS + ${PATIENCE:-30})) slow_from=$((SECONDS + 2))
   while [ "$SECONDS" -lt "$end" ]; do
     "$@" && return 0
-    sleep 0.05
+    if ((SECONDS < slow_from)); then sleep 0.05; else sleep 0.2; fi
   done
   "$@"
 }
@@ -147,7 +148,7 @@ tree_state() { (cd "$1" && find . ! -type f -printf '%p %y %m\n' | sort && find 
 
 # json EXPRESSION: of the JSON on standard input, called j
 json() {
-  python3 -c 'import json, sys; j = json.load(sys.stdin); print(eval(sys.argv[1]))' "$1"
+  python3 -S -c 'import json, sys; j = json.load(sys.stdin); print(eval(sys.argv[1]))' "$1"
 }
 
 # refused_by_stock LINE..: each is refused with status 1, because the management server is NDB's own.

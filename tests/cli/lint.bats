@@ -39,14 +39,15 @@ CPP
   [ "$(cut -d : -f 1,2 <<<"$output" | xargs)" = "$(echo lib/base/{first.cc:{1,2,3},second.cc:{1,2}})" ]
 }
 
-@test "a Failure or a Result is dropped only with a cast" {
+@test "a Failure or a Result is dropped only with a cast, and no name is a reserved one" {
   cat >lib/base/fresh.cc <<'CPP'
 #include "base/errors.h"
 void failure(ndb::Failure (*f)()) { f(); }
 void result(ndb::Result<int> (*f)()) { f(); }
 void meant(ndb::Failure (*f)()) { (void)f(); }
+int _Reserved;
 CPP
   run scripts/lint lib/base/fresh.cc
   [ "$status" -eq 1 ]
-  [ "$(cut -d : -f 2 <<<"$output" | xargs)" = '2 3' ]
+  [ "$(cut -d : -f 2 <<<"$output" | xargs)" = '2 3 5' ]
 }
