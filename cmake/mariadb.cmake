@@ -15,7 +15,7 @@ set_target_properties(ha_ndb PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY maria
                       UNITY_BUILD ${NDB_UNITY} UNITY_BUILD_BATCH_SIZE ${NDB_UNITY_FILES})
 target_precompile_headers(ha_ndb PRIVATE mariadb/mariadb_headers.h)
 target_include_directories(ha_ndb PRIVATE mariadb mariadb/catalog mariadb/ddl mariadb/hooks mariadb/objects mariadb/pushdown
-                           mariadb/membership mariadb/read mariadb/write)
+                           mariadb/binlog mariadb/membership mariadb/read mariadb/write)
 target_compile_definitions(ha_ndb PRIVATE MYSQL_DYNAMIC_PLUGIN DBUG_OFF NDEBUG)
 target_include_directories(ha_ndb SYSTEM PRIVATE ${server}/dev/usr/include/mariadb/server ${server}/source/sql
                            ${server}/source/include ${server}/source/wsrep-lib/include ${server}/source/wsrep-lib/wsrep-API

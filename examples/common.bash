@@ -11,6 +11,22 @@ trap 'exit 130' INT TERM
 step() { printf '\n%s\n' "$*"; }
 run() { printf '$ %s\n' "$*"; "$@"; }
 kill_servers() { find "$1" -name '*.pid' -exec awk 'FNR == 1' {} + | xargs -r kill -9 2>/dev/null || true; }
+patiently() {
+  for _ in $(seq 1200); do "$@" >/dev/null 2>&1 && return 0 || sleep 0.1; done
+  "$@"
+}
+
+# start_mariadb NAME OPTION..: a server without the plugin, in the directory NAME and at the socket NAME.sock.
+start_mariadb() {
+  local server options
+  server=$(dirname "$(command -v ndb-sandbox)")/mariadb/server/usr
+  [ -d "$server" ] || server=/usr
+  options=(--no-defaults --basedir="$server" --datadir="$dir/$1" --tmpdir="$dir" --skip-name-resolve --innodb-log-file-size=16M)
+  "$server/bin/mariadb-install-db" "${options[@]}" --skip-test-db --force --auth-root-authentication-method=normal >"$1.log" 2>&1
+  "$server/sbin/mariadbd" "${options[@]}" --user="$(id -un)" --socket="$dir/$1.sock" --pid-file="$dir/$1.pid" "${@:2}" >>"$1.log" 2>&1 &
+  disown
+  patiently mariadb --no-defaults --socket="$dir/$1.sock" --user=root -e 'DO 1'
+}
 
 # start_cluster NAME DATA-NODES REPLICAS: starts one in the directory NAME, and prints its connect string.
 start_cluster() {

@@ -6,23 +6,11 @@
 trap 'touch stop; wait "${application:-}" 2>/dev/null || true; kill_servers .; cd / && rm -rf "$dir"' EXIT
 old() { mariadb --no-defaults --socket="$dir/old.sock" --user=root --batch --skip-column-names "$@"; }
 new() { mariadb --no-defaults --socket="${sockets[$1]}" --user=root --batch --skip-column-names "${@:2}"; }
-patiently() {
-  for _ in $(seq 1200); do "$@" >/dev/null 2>&1 && return 0 || sleep 0.1; done
-  "$@"
-}
 catch_up() { [ "$(new 0 -e "SELECT master_gtid_wait('$(old -e 'SELECT @@gtid_binlog_pos')', 120)")" = 0 ]; }
 
 step "1. The old server has a shop in InnoDB, and an application that keeps writing."
-server=$(dirname "$(command -v ndb-sandbox)")/mariadb/server/usr
-[ -d "$server" ] || server=/usr
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
-"$server/bin/mariadb-install-db" --no-defaults --basedir="$server" --datadir="$dir/old" --tmpdir="$dir" --skip-test-db --force \
-  --auth-root-authentication-method=normal --skip-name-resolve --innodb-log-file-size=16M >old.log 2>&1
-"$server/sbin/mariadbd" --no-defaults --basedir="$server" --datadir="$dir/old" --tmpdir="$dir" --user="$(id -un)" \
-  --socket="$dir/old.sock" --pid-file="$dir/old.pid" --bind-address=127.0.0.1 --port="$port" --skip-name-resolve \
-  --innodb-log-file-size=16M --server-id=100 --log-bin=log --binlog-format=ROW >>old.log 2>&1 &
-disown
-patiently old -e 'DO 1'
+start_mariadb old --bind-address=127.0.0.1 --port="$port" --server-id=100 --log-bin=log --binlog-format=ROW
 old <<'END'
 GRANT REPLICATION SLAVE ON *.* TO mover@'127.0.0.1' IDENTIFIED BY 'example';
 CREATE DATABASE shop;

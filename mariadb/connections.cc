@@ -116,6 +116,12 @@ client::ClientOptions options_for_clone(const client::Cluster& other) {
   return options;
 }
 
+Result<std::shared_ptr<client::Cluster>> private_connection() {
+  const auto model = connections().get();
+  if (!model) return model.failure();
+  return client::Cluster::connect(options_for_clone(**model), admin::loop_host());
+}
+
 Connections& connections() {
   static Connections instance;
   return instance;

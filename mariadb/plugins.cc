@@ -14,6 +14,8 @@
 #include "ha_ndb.h"
 #include "info_engine.h"
 #include "innodb_options.h"
+#include "log_settings.h"
+#include "log_thread.h"
 #include "logins.h"
 #include "mysql_collations.h"
 #include "named_locks.h"
@@ -36,6 +38,8 @@ using Mark = ndb::handler::Transaction::Mark;
 void set_transaction_calls(handlerton* engine) {
   engine->prepare = transaction_call([](THD* thd, bool all) { return Session::of(thd).prepare(all); });
   engine->commit = transaction_call([](THD* thd, bool all) { return Session::of(thd).commit(all); });
+  if (opt_bin_log)
+    engine->commit_ordered = transaction_call([](THD* thd, bool) { Session::of(thd).log_position().note_logged(); });
   engine->rollback = transaction_call([](THD* thd, bool all) { return Session::of(thd).roll_back(all); });
   // A savepoint is not released: MariaDB may release one and keep later ones.
   engine->savepoint_offset = sizeof(Mark);
@@ -77,12 +81,14 @@ void set_calls(handlerton* engine) {
 }
 
 void join_cluster() {
+  log_thread().start();
   object_thread().start();
   duty_thread().start();
   membership().start();
 }
 
 void leave_cluster() {
+  log_thread().stop();
   duty_thread().stop();
   object_thread().stop();
   membership().stop();
@@ -112,6 +118,7 @@ int start_ndb(void* handle) {
   set_calls(ndb_hton);
   guard_engine(ndb_hton);
   const auto start = [] {
+    silence_new_sessions();
     add_mysql_collations();
     report_partitioned_tables(true);
     list_disk_files(true);

@@ -56,8 +56,16 @@ inline void forget_cached_queries(THD* thd, const LEX_CSTRING& database) { query
 inline Table_type type_in_frm(THD* thd, char* path, LEX_CSTRING* engine) {
   return dd_frm_type(thd, path, engine, nullptr, nullptr);
 }
-inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
-  init_tmp_table_share(thd, share, as.db.str, 0, as.table_name.str, as.normalized_path.str);
+inline void name_share(THD* thd, TABLE_SHARE* share, const char* database, const char* table, const char* path) {
+  init_tmp_table_share(thd, share, database, 0, table, path);
+}
+inline void note_snapshot_position(THD* thd) { binlog_hton->start_consistent_snapshot(binlog_hton, thd); }
+inline bool log_table_map(TABLE& table) { return !table.in_use->binlog_write_table_map(&table); }
+inline int log_row(TABLE& table, const uchar* before, const uchar* after) {
+  THD* thd = table.in_use;
+  if (before == nullptr) return thd->binlog_write_row(&table, true, after);
+  if (after == nullptr) return thd->binlog_delete_row(&table, true, before);
+  return thd->binlog_update_row(&table, true, before, after);
 }
 // The account that a login would get; without a host, a role. `found` points into the arguments.
 inline bool find_account(Security_context* found, const char* user, const char* host, const char* ip,
@@ -139,8 +147,18 @@ inline void forget_cached_queries(THD* thd, const LEX_CSTRING& database) { query
 inline Table_type type_in_frm(THD* thd, char* path, LEX_CSTRING* engine) {
   return dd_frm_type(thd, path, engine, nullptr);
 }
-inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
-  init_tmp_table_share(thd, share, as.db.str, 0, as.table_name.str, as.normalized_path.str, true);
+inline void name_share(THD* thd, TABLE_SHARE* share, const char* database, const char* table, const char* path) {
+  init_tmp_table_share(thd, share, database, 0, table, path, true);
+}
+inline void note_snapshot_position(THD* thd) { binlog_tp.start_consistent_snapshot(thd); }
+inline bool log_table_map(TABLE& table) { return !mysql_bin_log.write_table_map(table.in_use, &table); }
+inline int log_row(TABLE& table, const uchar* before, const uchar* after) {
+  THD* thd = table.in_use;
+  Event_log* log = mysql_bin_log.as_event_log();
+  binlog_cache_data* cache = binlog_get_cache_data(thd->binlog_get_cache_mngr(), true);
+  if (before == nullptr) return thd->binlog_write_row(&table, log, cache, true, after);
+  if (after == nullptr) return thd->binlog_delete_row(&table, log, cache, true, BINLOG_ROW_IMAGE_FULL, before);
+  return thd->binlog_update_row(&table, log, cache, true, BINLOG_ROW_IMAGE_FULL, before, after);
 }
 inline bool find_account(Security_context* found, const char* user, const char* host, const char* ip,
                          const char* database) {
@@ -189,6 +207,10 @@ class CostedHandler : public ::handler, protected Costs {
 };
 
 #endif
+
+inline void name_share(THD* thd, TABLE_SHARE* share, const TABLE_SHARE& as) {
+  name_share(thd, share, as.db.str, as.table_name.str, as.normalized_path.str);
+}
 
 // 11.8 has MySQL's collations as other names of its own.
 inline std::string_view canonical_name(CHARSET_INFO& collation) {

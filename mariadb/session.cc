@@ -92,11 +92,12 @@ void Session::begin_snapshot(handlerton* engine) {
   snapshot_failure_ = connections().in_contact() ? connect() : Failure{Error::unreachable, connections().trouble()};
   if (snapshot_failure_) return;
   choose_isolation();
-  if (!x_.options().lock_wait) {
-    snapshot_failure_ = x_.begin_snapshot().failure();
-  } else if (thd_->tx_isolation == ISO_REPEATABLE_READ) {
-    snapshot_failure_ = x_.fix_moment().failure();
-  }
+  const bool has_levels = x_.options().lock_wait.has_value();
+  if (has_levels && thd_->tx_isolation != ISO_REPEATABLE_READ) return;
+  snapshot_failure_ = log_position_.begin_snapshot([&] {
+    x_.end_snapshot();
+    return has_levels ? x_.fix_moment() : x_.begin_snapshot();
+  });
 }
 
 // ---- table locks
@@ -228,6 +229,7 @@ void Session::end_transaction() {
   buffer_.end_transaction();
   x_.end_snapshot();
   snapshot_failure_ = {};
+  log_position_.end_transaction();
   has_level_ = false;
   used_.clear();
   writes_ = false;

@@ -8,6 +8,7 @@
 #include "handler/write_buffer.h"
 #include "held_answer.h"
 #include "late_error.h"
+#include "log_position.h"
 #include "session_locks.h"
 #include "statement_change.h"
 #include "tested_bounds.h"
@@ -35,6 +36,7 @@ class Session {
   void add_writer(TableWriter* writer) { writers_.push_back(writer); }
   void remove_writer(TableWriter* writer) noexcept { std::erase(writers_, writer); }
   void begin_snapshot(handlerton* engine);
+  LogPosition& log_position() { return log_position_; }
 
   Result<std::shared_ptr<client::Cluster>> connection();
   void will_lock();                    // the statement may wait for locks
@@ -84,6 +86,7 @@ class Session {
   THD* thd_;
   std::optional<HeldAnswer> held_answer_;
   LateError late_error_;
+  LogPosition log_position_{thd_};
   std::shared_ptr<client::Cluster> cluster_;
   std::uint64_t pool_generation_ = 0;
   Version known_version_ = 0;

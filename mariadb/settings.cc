@@ -4,6 +4,7 @@
 
 #include "durability.h"
 #include "ignored_settings.h"
+#include "log_settings.h"
 #include "object_statements.h"
 #include "table_copy.h"
 #include <thread>
@@ -106,6 +107,7 @@ ulonglong value_in_innodb(THD* thd, std::string_view name, ulonglong otherwise) 
 
 st_mysql_sys_var** variables() {
   static std::vector<st_mysql_sys_var*> all = ignored_variables();
+  if (all.back() != nullptr) all.push_back(log_bin_variable());
   if (all.back() != nullptr) std::ranges::copy(durability::variables(), std::back_inserter(all));
   if (all.back() != nullptr)
     all.insert(all.end(), {MYSQL_SYSVAR(connectstring),      MYSQL_SYSVAR(tls_search_path),

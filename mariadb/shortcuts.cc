@@ -2,6 +2,7 @@
 
 #include <sql_select.h>
 
+#include "log_settings.h"
 #include "settings.h"
 #include "used_tables.h"
 #include <sql_trigger.h>
@@ -127,7 +128,7 @@ StatementTraits StatementTraits::compute(THD* thd) {
   LEX& statement = *thd->lex;
   StatementTraits traits;
   traits.calls_routines = statement.uses_stored_routines();
-  traits.is_logged = mysql_bin_log.is_open();
+  traits.is_logged = logs_own_writes();
   traits.is_load = loads_rows(statement.sql_command);
   if (!settings::takes_shortcuts(thd)) return traits;
   for (unsigned shortcut = 0; shortcut <= static_cast<unsigned>(Shortcut::direct_update); shortcut++) {

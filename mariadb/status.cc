@@ -2,6 +2,7 @@
 
 #include "connections.h"
 #include "guard.h"
+#include "log_thread.h"
 #include "membership.h"
 #include "settings.h"
 #include "statistics.h"
@@ -24,6 +25,8 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
     sum.links_lost += counts.links_lost;
   }
   return {{"batched_reads", counters.batched_reads},
+          {"binlog_epoch", log_thread().epoch()},
+          {"binlog_lag_ms", log_thread().lag_ms()},
           {"catalog_checks", sum.catalog_answers},
           {"connected", can_serve() ? 1 : 0},
           {"connections", pool.size()},

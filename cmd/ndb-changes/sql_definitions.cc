@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/names.h"
+#include "schema/database_statement.h"
 #include "schema/key_order.h"
 #include "schema/mariadb_dialect.h"
 #include "schema/server_image.h"
@@ -79,17 +80,7 @@ Failure Translation::add(const feed::Event& e) {
 }
 
 void Translation::change_database(const feed::Event& e) {
-  const std::optional<meta::Database>& d = e.database_after ? e.database_after : e.database_before;
-  if (!d || d->name == "mysql") return;
-  const std::string name = quoted_name(d->name);
-  if (!e.database_after) return statements_.push_back("DROP DATABASE IF EXISTS " + name);
-  std::string options = " COMMENT " + schema::string_literal(d->details.comment);
-  if (!d->details.server_collation.empty()) {
-    options += " COLLATE " + quoted_name(d->details.server_collation);
-  } else if (d->collation != meta::Collation::none) {
-    options += fmt::format(" COLLATE {}", name_of(d->collation));
-  }
-  statements_.push_back((e.database_before ? "ALTER DATABASE " : "CREATE DATABASE IF NOT EXISTS ") + name + options);
+  if (std::string text = schema::database_statement(e); !text.empty()) statements_.push_back(std::move(text));
 }
 
 // InnoDB's constraints have one name space for each database, so a copy gets its own when it replaces the table.

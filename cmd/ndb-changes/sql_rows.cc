@@ -39,42 +39,27 @@ std::string uuid_from_stored(Bytes stored) {
 }  // namespace
 
 Failure SqlRows::print(const feed::Batch& batch) {
-  std::map<TableId, Rows> tables;
+  feed::NetChanges changes(nullptr);
   for (const feed::Change& c : batch.changes) {
-    if (c.operation >= feed::Operation::define || c.repeated) continue;
     const meta::Table& t = *c.table->definition;
-    if (t.purpose == meta::Purpose::side) keep_part(c);
-    if (t.owner != 0) continue;
-    store::KeyBuffer buffer;
-    const Bytes key = c.key(buffer);
-    tables[t.id].try_emplace(c.table->shape.identity(key), Row{&c, &c, std::string(key)}).first->second.last = &c;
+    if (t.purpose == meta::Purpose::side) parts_.add(c);
+    if (t.owner == 0 && c.operation < feed::Operation::define) changes.add(c, batch.epoch);
   }
   facts_.clear();
-  for (const auto& [id, rows] : tables) {
-    const feed::Table& table = *rows.begin()->second.last->table;
+  while (changes.front() != nullptr) {
+    const feed::Table& table = *changes.front()->table;
+    Rows rows;
+    for (; changes.front() != nullptr && changes.front()->table == &table; changes.pop())
+      rows.push_back(*changes.front());
     if (Failure f = reaches_sql(*table.definition) ? print_table(table, rows) : Failure{}) return f;
   }
-  for (const std::uint64_t id : std::exchange(taken_, {}))
-    parts_.erase(parts_.lower_bound({id, 0}), parts_.upper_bound({id, UINT64_MAX}));
+  parts_.forget(batch.epoch);
   return {};
-}
-
-void SqlRows::keep_part(const feed::Change& c) {
-  constexpr std::uint16_t kData = 2;
-  store::KeyBuffer buffer;
-  Reader key(c.key(buffer));
-  const std::uint64_t id = key.u64(), part = key.u32();
-  if (id == 0 || part == 0) return;
-  if (c.after.empty()) {
-    taken_.insert(id);
-  } else {
-    parts_[{id, part}] = c.table->shape.stored(c.after, kData);
-  }
 }
 
 Failure SqlRows::print_table(const feed::Table& table, const Rows& rows) {
   const meta::Table& t = *table.definition;
-  for (const auto& [identity, row] : rows) {
+  for (const Row& row : rows) {
     if (Failure f = remove(table, row)) return f;
   }
   Clauses names = t.names(shown_columns(t));
@@ -87,9 +72,9 @@ Failure SqlRows::print_table(const feed::Table& table, const Rows& rows) {
     out_.flush_if_large();
     variables_ = 0;
   };
-  for (const auto& [identity, row] : rows) {
-    if (row.last->after.empty()) continue;
-    const Result<std::string> values = tuple(table, row.key, row.last->after);
+  for (const Row& row : rows) {
+    if (row.after.empty()) continue;
+    const Result<std::string> values = tuple(table, row.key, row.after);
     if (!values) return values.failure();
     statement += (statement.empty() ? head : ",") + *values;
     if (statement.size() > kStatementBytes || variables_ != 0) finish();
@@ -102,12 +87,12 @@ Failure SqlRows::print_table(const feed::Table& table, const Rows& rows) {
 Failure SqlRows::remove(const feed::Table& table, const Row& row) {
   const meta::Table& t = *table.definition;
   if (t.hidden_key() < 0) {
-    if (row.last->after.empty())
+    if (row.after.empty())
       out_.put(fmt::format("DELETE FROM {} WHERE {};\n", sql_name(t), key_condition(table, row.key)));
     return {};
   }
-  if (row.first->operation == feed::Operation::insert || is_sequence(t)) return {};
-  if (row.first->before.empty()) {
+  if (!row.existed || is_sequence(t)) return {};
+  if (row.before.empty()) {
     return {Error::no_feed, fmt::format("table '{}' has no primary key, so its changes need the old rows; 'ndb-config "
                                         "set FeedBeforeImages=1' records them from now on",
                                         t.name)};
@@ -115,7 +100,7 @@ Failure SqlRows::remove(const feed::Table& table, const Row& row) {
   Clauses same;
   for (const std::uint16_t n : shown_columns(t)) {
     const meta::Column& c = t.columns[n];
-    const store::Value value = table.shape.get(row.first->before, n);
+    const store::Value value = table.shape.get(row.before, n);
     if (value.reference)
       return {Error::no_feed,
               fmt::format("table '{}' has long values but no primary key, so a changed row cannot be found", t.name)};
@@ -208,12 +193,8 @@ Result<std::string> SqlRows::long_literal(const feed::Table& table, Bytes key, s
 
 Result<std::string> SqlRows::long_bytes(const meta::Table& t, const store::Value& value) {
   const store::LongValue reference = store::LongValue::of(value.bytes).value();
-  taken_.insert(reference.id);
   std::string bytes;
-  for (auto part = parts_.lower_bound({reference.id, 0}); part != parts_.end() && part->first.first == reference.id;
-       ++part)
-    bytes += part->second;
-  if (bytes.size() == reference.bytes) return bytes;
+  if (parts_.use(reference, &bytes)) return bytes;
   bytes.clear();
   const auto now = cluster_.catalog();
   const meta::Table* same = now->table(t.id);

@@ -3,12 +3,12 @@
 // A feed orders only the changes of each row, so states in between could violate unique keys. Each changed row is
 // therefore written once, as it is at the end of the batch.
 #pragma once
-#include <map>
 #include <set>
 #include <string>
 
 #include "client/cluster.h"
-#include "feed/batch.h"
+#include "feed/net_changes.h"
+#include "feed/value_parts.h"
 #include "output.h"
 #include "store/long_value.h"
 
@@ -20,13 +20,9 @@ class SqlRows {
   Failure print(const feed::Batch& batch);
 
  private:
-  struct Row {
-    const feed::Change *first, *last;
-    std::string key;  // in any of its spellings
-  };
-  using Rows = std::map<std::string, Row>;  // by the identity of the key
+  using Row = feed::NetChange;
+  using Rows = std::vector<Row>;
 
-  void keep_part(const feed::Change& c);
   Failure print_table(const feed::Table& table, const Rows& rows);
   Failure remove(const feed::Table& table, const Row& row);
   std::string key_condition(const feed::Table& table, Bytes key);
@@ -39,10 +35,9 @@ class SqlRows {
 
   client::Cluster& cluster_;
   Output& out_;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> parts_;  // of long values that no row has taken yet
-  std::set<std::uint64_t> taken_;                                         // in this batch
-  std::set<std::string> facts_;                                           // the variables that this batch has set
-  std::size_t variables_ = 0;                                             // for the long values of one statement
+  feed::ValueParts parts_{nullptr};
+  std::set<std::string> facts_;  // the variables that this batch has set
+  std::size_t variables_ = 0;    // for the long values of one statement
 };
 
 }  // namespace ndb::changes

@@ -52,6 +52,10 @@ bool FeedReader::begin(Time now, Time deadline, ClientMachine& m) {
 
 const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
   if (failure_ || !m.catalog()) return nullptr;
+  if (slicer_) {
+    batch_.events.clear();
+    return build();
+  }
   poll_state(now, m);
   if (!begun_ || failure_ || m.catalog()->view < state_.view) return nullptr;
   if (!follow_definitions(now, m)) return nullptr;
@@ -212,7 +216,7 @@ void FeedReader::read(Source& s, Time now, ClientMachine& m) {
   if (s.gaps.contains(s.node()) || has_left(s, s.node(), *m.catalog())) return next_member(s, 0, m);
   const meta::Node* node = m.catalog()->node(s.node());
   if (s.logs.empty()) {
-    for (WorkerId w = 0; w < node->workers; w++) s.logs.push_back({feed::RedoCursor(through_)});
+    for (WorkerId w = 0; w < node->workers; w++) s.logs.push_back({feed::RedoCursor(through_, options_.spill)});
     s.incarnation = node->incarnation;
     s.progress = 0;
   }
@@ -270,9 +274,10 @@ const feed::Batch* FeedReader::deliver() {
   }
   if (upto <= through_) return nullptr;
   entries_.clear();
+  auto slicer = options_.spill != nullptr ? std::make_unique<feed::Slicer>(*options_.spill) : nullptr;
   bool read_any = false;
   for (auto& [id, s] : sources_) {
-    for (Log& log : s.logs) log.cursor.take(upto, &entries_);
+    for (Log& log : s.logs) slicer ? log.cursor.take(upto, slicer.get()) : log.cursor.take(upto, &entries_);
     read_any = read_any || !s.logs.empty();
     s.gaps.clear();
     s.progress = 0;
@@ -282,7 +287,14 @@ const feed::Batch* FeedReader::deliver() {
   batch_.after = std::exchange(batch_.epoch, upto);
   batch_.time_ms = time_ms;
   if (definitions_) definitions_->begin_batch(first, &batch_);
-  failure_ = builder_.build(entries_.view(), &batch_);
+  slicer_ = std::move(slicer);
+  return build();
+}
+
+const feed::Batch* FeedReader::build() {
+  if (slicer_ && !slicer_->take(&entries_)) slicer_.reset();
+  if (options_.spill != nullptr) failure_ = options_.spill->failure();
+  if (!failure_) failure_ = builder_.build(entries_.view(), &batch_);
   delivered_ = true;
   trouble_.clear();
   return failure_ ? nullptr : &batch_;

@@ -29,6 +29,9 @@ struct FeedOptions {
   bool definitions = false;
   // Leave runs of transactions with one change each packed (Change::run). That saves a busy reader time and memory.
   bool runs = false;
+  // Bounds the reader's memory, and must outlive it. A large batch then comes in slices (FeedReader::has_more_slices),
+  // which need FeedBeforeImages for the order of a row's changes, and lack Change::applied.
+  feed::SpillSpace* spill = nullptr;
 };
 
 class FeedReader {
@@ -50,6 +53,7 @@ class FeedReader {
     state_outdated_ = state_call_ != 0;
     next_state_ = 0;
   }
+  bool has_more_slices() const { return slicer_ != nullptr; }  // of the same epochs; only the first has their events
   Epoch head() const { return head_; }
   Epoch position() const { return batch_.epoch; }  // REQUIRES: it has had a head
   Epoch durable() const { return state_.durable; }
@@ -84,6 +88,7 @@ class FeedReader {
   void on_gap(Epoch available_after);
   bool follow_definitions(Time now, ClientMachine& m);
   const feed::Batch* deliver();
+  const feed::Batch* build();
 
   const FeedOptions options_;
   feed::BatchBuilder builder_;
@@ -104,6 +109,7 @@ class FeedReader {
   int head_rounds_ = 0;
 
   std::map<std::pair<Version, GroupId>, Source> sources_;
+  std::unique_ptr<feed::Slicer> slicer_;
   Writer entries_;
   feed::Batch batch_;
 };

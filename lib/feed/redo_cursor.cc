@@ -13,6 +13,7 @@ using store::RedoBlockHead;
 namespace {
 constexpr std::uint32_t kProbeBytes = limits::kRedoBlockBytes + (32u << 10);  // nearly always has the head of a block
 constexpr std::uint64_t kNearEnough = 4096;
+constexpr std::size_t kOverflowBytes = 64 << 10;
 }  // namespace
 
 // ---- finding the place
@@ -82,7 +83,7 @@ void RedoCursor::align(Bytes bytes) {
 }
 
 void RedoCursor::start_over(std::uint64_t margin) {
-  *this = RedoCursor(through_);
+  *this = RedoCursor(through_, space_);
   margin_ = margin;
 }
 
@@ -107,16 +108,11 @@ void RedoCursor::advance(Epoch durable, const meta::History& history) {
     if (is_mark) on_mark(e, mark);
     if (e.kind == store::RedoKind::record) on_record(e);
     if (e.kind == store::RedoKind::writes && e.epoch > through_) {
-      put_entry(entries_,
-                {.kind = EntryKind::writes, .fragment = e.ref.fragment, .table = e.ref.table, .epoch = e.epoch},
+      add_entry({.kind = EntryKind::writes, .fragment = e.ref.fragment, .table = e.ref.table, .epoch = e.epoch},
                 e.record);
     }
     if (e.kind == store::RedoKind::dropped) pieces_.erase(e.ref);
-    if (Reader state(e.record); e.kind == store::RedoKind::state) {
-      store::read_prepared(state, &pieces_[e.ref], [&](const TxnId& t, const auto&, Bytes changes) {
-        prepared_[{t, e.ref}] = changes;
-      });
-    }
+    if (e.kind == store::RedoKind::state) on_state(e);
   }
 }
 
@@ -139,6 +135,7 @@ bool RedoCursor::open_block() {
   }
   if ((h.flags & RedoBlockHead::kFirstOfLife) != 0) {  // what the last life left after its last mark is void
     entries_.clear();
+    overflow_.clear();
     prepared_.clear();
     pieces_.clear();
     unprepared_ = UINT64_MAX;
@@ -159,34 +156,57 @@ void RedoCursor::on_mark(const store::RedoEntry& e, const store::EpochMark& mark
   time_ms_ = mark.time_ms;
 }
 
+Spool RedoCursor::spooled(Bytes changes) const {
+  Spool spool(space_);
+  spool.append(changes);
+  return spool;
+}
+
+void RedoCursor::on_state(const store::RedoEntry& e) {
+  Reader state(e.record);
+  store::Pieces pieces;
+  store::read_prepared(state, &pieces, [&](const TxnId& t, const auto&, Bytes changes) {
+    prepared_[{t, e.ref}] = spooled(changes);
+  });
+  pieces_[e.ref] = spooled(pieces.view());
+}
+
+// As in store::Pieces, it is ignored if one before it is missing.
+void RedoCursor::on_piece(FragmentRef fragment, Bytes body) {
+  Spool& pieces = pieces_.try_emplace(fragment, space_).first->second;
+  Reader in(body);
+  const std::uint32_t before = in.u32();
+  if (before != pieces.size()) pieces.clear();
+  if (before == pieces.size()) pieces.append(in.raw(in.left()));
+}
+
 void RedoCursor::on_record(const store::RedoEntry& e) {
   Bytes record = e.record, changes;
   store::RecordHead h;
   if (!next_record(record, &h, &changes)) return lacks(extent_.durable);
   const std::pair key{h.txn(), e.ref};
-  decltype(prepared_)::node_type prepared;
-  store::SharedBuffer pieces;
+  const EntryHead head{
+      .fragment = e.ref.fragment, .table = e.ref.table, .epoch = h.epoch, .session = h.session, .number = h.number};
+  const Bytes own = store::own_changes(h, changes);
+  Spool pieces;
   if (h.pieced != 0) {
-    const bool complete = pieces_[e.ref].complete(h, changes);
-    pieces = pieces_[e.ref].take();
+    if (auto seen = pieces_.extract(e.ref)) pieces = std::move(seen.mapped());
+    const bool complete = Reader(own).u32() == pieces.size();
     if (!complete && h.kind != RecordKind::prepare && h.epoch > through_) unprepared_ = std::min(unprepared_, +h.epoch);
     if (!complete) return;
   }
-  const Bytes own = h.pieced != 0 ? pieces.view() : store::own_changes(h, changes);
   switch (h.kind) {
     case RecordKind::piece:
-      return pieces_[e.ref].add(changes);
+      return on_piece(e.ref, changes);
     case RecordKind::write:
     case RecordKind::decide:
-      changes = own;
-      break;
+      return h.pieced != 0 ? add_entries(head, pieces) : add_entry(head, own);
     case RecordKind::commit:
-      prepared = prepared_.extract(key);
-      changes = prepared ? Bytes(prepared.mapped()) : Bytes();
-      if (!prepared && h.epoch > through_) unprepared_ = std::min(unprepared_, +h.epoch);
-      break;
+      if (const auto prepared = prepared_.extract(key)) return add_entries(head, prepared.mapped());
+      if (h.epoch > through_) unprepared_ = std::min(unprepared_, +h.epoch);
+      return;
     case RecordKind::prepare:
-      prepared_[key] = own;
+      prepared_[key] = h.pieced != 0 ? std::move(pieces) : spooled(own);
       return;
     case RecordKind::abort:
       prepared_.erase(key);
@@ -194,11 +214,35 @@ void RedoCursor::on_record(const store::RedoEntry& e) {
     default:
       return;  // rows that move or fill a replica are no changes
   }
-  if (changes.empty() || h.epoch <= through_) return;
-  put_entry(
-      entries_,
-      {.fragment = e.ref.fragment, .table = e.ref.table, .epoch = h.epoch, .session = h.session, .number = h.number},
-      changes);
+}
+
+void RedoCursor::add_entry(const EntryHead& head, Bytes changes) {
+  if (changes.empty() || head.epoch <= through_) return;
+  put_entry(entries_, head, changes);
+  if (space_ == nullptr || entries_.size() < kOverflowBytes) return;
+  overflow_.append_record(entries_.view());
+  entries_ = {};
+}
+
+void RedoCursor::add_entries(const EntryHead& head, const Spool& changes) {
+  if (!changes.has_spilled()) return add_entry(head, changes.view());
+  for (SpoolReader reader(changes); !reader.peek(1).empty();) {
+    const auto next = Reader(reader.peek(sizeof(store::Change))).get<store::Change>();
+    add_entry(head, reader.take(sizeof next + next.key_bytes + next.image_bytes));
+  }
+}
+
+void RedoCursor::take(Epoch upto, Slicer* entries) {
+  Spool all = std::exchange(overflow_, Spool(space_));
+  all.append_record(entries_.view());
+  entries_.clear();
+  SpoolReader reader(all);
+  for (Bytes rest, changes; reader.take_record(&rest);) {
+    for (EntryHead h; next_entry(rest, &h, &changes);) {
+      const Bytes entry(changes.data() - sizeof h, h.bytes);
+      h.epoch > upto ? overflow_.append_record(entry) : entries->add(entry);
+    }
+  }
 }
 
 void RedoCursor::take(Epoch upto, Writer* entries) {

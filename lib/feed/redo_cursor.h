@@ -2,7 +2,7 @@
 // It does no input or output: its owner fetches what wanted() names and passes it to on_bytes().
 //
 // It first finds its place with a binary search over the epochs in the heads of blocks.
-// Memory: the changes between two marks, and about two reads.
+// Memory: the changes between two marks, and about two reads. With a SpillSpace, the changes go there.
 #pragma once
 #include <map>
 #include <optional>
@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "feed/changes.h"
+#include "feed/slicer.h"
 #include "meta/history.h"
 #include "store/record.h"
 #include "store/redo.h"
@@ -20,7 +21,7 @@ namespace ndb::feed {
 class RedoCursor {
  public:
   // Reads the epochs after this one.
-  explicit RedoCursor(Epoch after) : through_(after) {}
+  explicit RedoCursor(Epoch after, SpillSpace* space = nullptr) : through_(after), space_(space), overflow_(space) {}
 
   struct Read {
     std::uint64_t position = 0;
@@ -35,6 +36,7 @@ class RedoCursor {
   std::uint64_t time_ms() const { return time_ms_; }  // when that epoch ended
   // Appends the entries (feed/changes.h) of epochs up to this one, in the order of the log.
   void take(Epoch upto, Writer* entries);
+  void take(Epoch upto, Slicer* entries);  // instead, if it has a SpillSpace
 
   // Not 0: this log lacks changes of the next epoch. It may have those after the epoch that is returned.
   Epoch gap() const { return gap_; }
@@ -46,11 +48,17 @@ class RedoCursor {
   void align(Bytes bytes);
   bool open_block();
   void on_record(const store::RedoEntry& e);
+  void on_piece(FragmentRef fragment, Bytes body);
+  void on_state(const store::RedoEntry& e);
+  Spool spooled(Bytes changes) const;
+  void add_entry(const EntryHead& head, Bytes changes);
+  void add_entries(const EntryHead& head, const Spool& changes);
   void on_mark(const store::RedoEntry& e, const store::EpochMark& mark);
   void start_over(std::uint64_t margin);
   void lacks(Epoch upto) { gap_ = std::max(upto, through_ + 1); }
 
   Epoch through_;
+  SpillSpace* space_;
   std::uint64_t time_ms_ = 0;
   Epoch gap_ = 0;
   Stage stage_ = Stage::extent;
@@ -63,9 +71,10 @@ class RedoCursor {
   std::string buffer_;
   std::size_t at_ = 0, block_end_ = 0;  // in buffer_
 
-  std::map<std::pair<TxnId, FragmentRef>, std::string> prepared_;
-  std::map<FragmentRef, store::Pieces> pieces_;
+  std::map<std::pair<TxnId, FragmentRef>, Spool> prepared_;
+  std::map<FragmentRef, Spool> pieces_;
   Epoch unprepared_ = UINT64_MAX;  // the first epoch with a commit whose `prepare` record or pieces were not seen
+  Spool overflow_;                 // records of the entries before these:
   Writer entries_, later_;
 };
 

@@ -238,6 +238,9 @@ void work_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
   });
   number(Metric::node_replication_records, &Statistics::stream_records);
   number(Metric::node_replication_pending, &Statistics::unacknowledged_bytes);
+  each(Metric::node_binlog_lag, [&](const std::string& id, const Statistics& s) {
+    page.add({{"node", id}}, seconds_text(static_cast<Time>(s.binlog_lag_ms) * kMillisecond));
+  });
   each(Metric::node_feed_lag, [&](const std::string& id, const Statistics& s) {
     page.add({{"node", id}}, seconds_text(static_cast<Time>(s.feed_lag_ms) * kMillisecond));
   });

@@ -127,7 +127,7 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   give_up_start();
   continue_stop();
   heartbeat();
-  reports_.send_due();
+  reports_.send_due(server_desk_);
   activity_.tick(server_desk_);
   worker_links_.tick();
   if (context_.catalog) lock_keeper_.tick();

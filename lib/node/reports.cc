@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "node/server_desk.h"
 #include "wire/statistics.h"
 
 namespace ndb::node {
@@ -58,9 +59,9 @@ void Reports::on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from
   context_.workers.tell_all({.kind = Directive::Kind::report, .a = asked_.front().number});
 }
 
-void Reports::send_due() {
+void Reports::send_due(const ServerDesk& desk) {
   send_job();
-  send_statistics();
+  send_statistics(desk);
   send_answers();
 }
 
@@ -87,7 +88,7 @@ void Reports::send_job() {
   context_.plane.report(r);
 }
 
-void Reports::send_statistics() {
+void Reports::send_statistics(const ServerDesk& desk) {
   if (context_.now < next_statistics_) return;  // the next heartbeat comes sooner
   const Time every = context_.catalog->running_job() != nullptr ? limits::kStatisticsOfJobs : limits::kStatisticsEvery;
   next_statistics_ = context_.now - context_.now % every + every;
@@ -107,6 +108,7 @@ void Reports::send_statistics() {
     s.disk_free = context_.options.free_disk();
     s.has_disk = s.disk_free != UINT64_MAX ? 1 : 0;
   }
+  s.binlog_lag_ms = desk.binlog_lag_ms();
   s.relayed_messages = context_.workers.relayed();
   for (const WorkerProxy& w : context_.workers) {
     const txn::WorkerCounters& c = w.details.counters;

@@ -8,12 +8,14 @@
 
 namespace ndb::node {
 
+class ServerDesk;
+
 class Reports {
  public:
   explicit Reports(const Context& context) : context_(context) {}
 
   void on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from);
-  void send_due();  // in every step
+  void send_due(const ServerDesk& desk);  // in every step
   void clients_changed() { api_nodes_stale_ = true; }
   const std::vector<NodeId>& api_nodes();  // that are connected here
 
@@ -26,7 +28,7 @@ class Reports {
     bool tables = false;
   };
   void send_job();
-  void send_statistics();
+  void send_statistics(const ServerDesk& desk);
   void send_answers();
   void answer(const Asked& asked, std::string_view text);
   std::string report_text(bool tables) const;

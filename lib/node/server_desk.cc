@@ -113,7 +113,7 @@ void ServerDesk::on_message(const wire::Message& m, env::LinkId link) {
   if (const auto who = context_.out->identity(link); who && !who->has(right_for(type)))
     return answer_server(context_, caller, Failure{Error::no_read_right, who->lacks(right_for(type))});
   if (type == wire::Type::server_probe) {
-    troubles_[link] = {context_.now, wire::read_record<servers::Probe>(body).value_or(servers::Probe{}).trouble};
+    probes_[link] = {context_.now, wire::read_record<servers::Probe>(body).value_or(servers::Probe{})};
     const meta::Catalog& c = *context_.catalog;
     const servers::ProbeAnswer answer{c.sql_servers.term, c.sql_servers.registrar, activity_.has_old_sql_server(),
                                       static_cast<std::uint32_t>(c.longest_silence() / kMillisecond)};
@@ -142,7 +142,7 @@ void ServerDesk::on_activity(const wire::Message& m, env::LinkId link) {
 // The node's heartbeats make a step with every beat.
 void ServerDesk::step(Time serves_until) {
   due_ = limits::next_beat(context_.now);
-  std::erase_if(troubles_, [&](const auto& t) { return context_.now - t.second.first > kTroubleRemembered; });
+  std::erase_if(probes_, [&](const auto& t) { return context_.now - t.second.first > kTroubleRemembered; });
   follow_catalog();
   if (office_ && context_.now < serves_until) office_->registrar().step(context_.now);
 }
@@ -155,10 +155,16 @@ Failure ServerDesk::check_name_is_free(const std::string& name, env::LinkId aske
   return office_ ? office_->registrar().check_name_is_free(name, connection) : Failure{Error::not_ready, {}};
 }
 
+std::uint64_t ServerDesk::binlog_lag_ms() const {
+  std::uint64_t highest = 0;
+  for (const auto& [link, probe] : probes_) highest = std::max(highest, probe.second.binlog_lag_ms);
+  return highest;
+}
+
 std::vector<wire::ServerNote> ServerDesk::notes() const {
   std::vector<wire::ServerNote> notes;
-  for (const auto& [link, trouble] : troubles_) {
-    if (!trouble.second.empty()) notes.push_back({true, trouble.second});
+  for (const auto& [link, probe] : probes_) {
+    if (!probe.second.trouble.empty()) notes.push_back({true, probe.second.trouble});
   }
   if (office_) {
     for (std::string& sentence : office_->registrar().waits()) notes.push_back({false, std::move(sentence)});

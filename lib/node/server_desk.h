@@ -2,6 +2,7 @@
 // one that the catalog names runs the registrar.
 #pragma once
 #include "node/context.h"
+#include "servers/messages.h"
 #include "wire/activity.h"
 
 namespace ndb::node {
@@ -27,6 +28,7 @@ class ServerDesk {
 
   Failure check_name_is_free(const std::string& name, env::LinkId asker, meta::TableLockId lock);  // of the catalog
   std::vector<wire::ServerNote> notes() const;
+  std::uint64_t binlog_lag_ms() const;
 
  private:
   class Office;
@@ -37,8 +39,8 @@ class ServerDesk {
   const Activity& activity_;
   const LockKeeper& lock_keeper_;
   std::shared_ptr<const meta::Catalog> followed_;
-  std::unique_ptr<Office> office_;                                // null: another node is the registrar
-  std::map<env::LinkId, std::pair<Time, std::string>> troubles_;  // with the time of the last probe
+  std::unique_ptr<Office> office_;                                 // null: another node is the registrar
+  std::map<env::LinkId, std::pair<Time, servers::Probe>> probes_;  // the last ones, with their times
   Time due_ = 0;
 };
 

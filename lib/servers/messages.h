@@ -90,7 +90,8 @@ struct Blocker {
 
 struct Probe {
   std::string trouble;  // a sentence for operators; empty = none
-  NDB_FIELDS(trouble)
+  std::uint64_t binlog_lag_ms = 0;
+  NDB_FIELDS(trouble, binlog_lag_ms)
 };
 
 struct ProbeAnswer {

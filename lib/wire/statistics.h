@@ -39,6 +39,7 @@ struct Statistics {
   std::uint64_t worker_links = 0;             // now: in use, to workers of other data nodes
   std::uint64_t relayed_messages = 0;         // from other data nodes, which the node's thread has passed to a worker
   std::uint64_t has_disk = 0, disk_free = 0;  // now: bytes on the file system of its checkpoints
+  std::uint64_t binlog_lag_ms = 0;            // now: the highest that an SQL server reports
   friend bool operator==(const Statistics&, const Statistics&) = default;
 };
 static_assert(sizeof(Statistics) % sizeof(std::uint64_t) == 0);

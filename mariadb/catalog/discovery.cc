@@ -38,9 +38,8 @@ void take_version(TABLE_SHARE* share, const KnownTable& known) {
       static_cast<const uchar*>(memdup_root(&share->mem_root, known.version.data(), MY_UUID_SIZE)), MY_UUID_SIZE};
 }
 
-int define_by_statement(THD* thd, TABLE_SHARE* share, const KnownTable& known, bool writes_file) {
-  take_version(share, known);
-  const std::string statement = create_statement(known.table.definition());
+int define_by_statement(THD* thd, TABLE_SHARE* share, const meta::Table& t, bool writes_file) {
+  const std::string statement = create_statement(t);
   // The session's settings must not change what the statement means.
   SCOPE_VALUE(is_discovering_by_statement, true);
   const system_variables saved = thd->variables;
@@ -130,6 +129,10 @@ void forget_share(THD* thd, const TableName& open) {
   use_share(thd, open, [](TABLE_SHARE& share) { share.tdc->flush_unused(true); });
 }
 
+int define_share(THD* thd, TABLE_SHARE* share, const meta::Table& t, const std::string& frm) {
+  return frm.empty() ? define_by_statement(thd, share, t, false) : define_by_image(thd, share, frm);
+}
+
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   if (only_counts_vector_indexes(*share)) return share->db_plugin = nullptr, 0;  // there are none
   const TableName name{share->db.str, share->table_name.str};
@@ -143,8 +146,8 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   remove_own_frm(share->normalized_path.str);
   if (!exists) return HA_ERR_NO_SUCH_TABLE;
   const std::string& frm = (*known)->frm;
-  if (frm.empty()) return define_by_statement(thd, share, **known, false);
-  if (const int status = define_by_image(thd, share, frm)) return status;
+  if (frm.empty()) take_version(share, **known);
+  if (const int status = define_share(thd, share, (*known)->table.definition(), frm)) return status;
   take_version(share, **known);
   return 0;
 }
@@ -203,8 +206,9 @@ bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
   TABLE_SHARE share;
   name_share(thd, &share, open);
   share.db_plugin = ha_lock_engine(nullptr, open.db_type());
+  take_version(&share, known);
   const bool failed = known.frm.empty()
-                          ? define_by_statement(thd, &share, known, true) != 0
+                          ? define_by_statement(thd, &share, known.table.definition(), true) != 0
                           : share.write_frm_image(reinterpret_cast<const uchar*>(known.frm.data()), known.frm.size());
   free_table_share(&share);
   return !failed;

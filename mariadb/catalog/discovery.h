@@ -9,6 +9,8 @@ namespace ndb::mariadb {
 int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share);
 int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, handlerton::discovered_list* result);
 int discover_table_existence(handlerton* engine, const char* database, const char* table);
+// `frm`: the image of that definition, or empty.
+int define_share(THD* thd, TABLE_SHARE* share, const meta::Table& t, const std::string& frm);
 
 // MariaDB writes an .frm file in ALTER TABLE, which would hide later changes by other servers.
 void remove_own_frm(const char* path);

@@ -17,13 +17,6 @@ meta::ForeignKey as_shown(const meta::Catalog& catalog, meta::ForeignKey key) {
   return key;
 }
 
-std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key) {
-  const TableName parent = parent_of(catalog, child, key);
-  const std::string database =
-      parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".";
-  return schema::foreign_key_clause(child, as_shown(catalog, key), database + quoted_name(parent.table));
-}
-
 constexpr enum_fk_option kOptions[] = {FK_OPTION_NO_ACTION, FK_OPTION_RESTRICT, FK_OPTION_CASCADE, FK_OPTION_SET_NULL};
 
 std::optional<meta::Action> action_of(enum_fk_option option) {
@@ -111,6 +104,13 @@ void for_references(const meta::Catalog& catalog, const meta::Table& parent, con
 }
 
 }  // namespace
+
+std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key) {
+  const TableName parent = parent_of(catalog, child, key);
+  const std::string database =
+      parent.database == TableName::of(child).database ? "" : quoted_name(parent.database) + ".";
+  return schema::foreign_key_clause(child, as_shown(catalog, key), database + quoted_name(parent.table));
+}
 
 Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) {
   for (const Key& key : items_of(statement.key_list)) {
@@ -206,7 +206,7 @@ bool ha_ndb::get_foreign_dup_key(char* table_name, uint table_bytes, char* key_n
 char* ha_ndb::get_foreign_key_create_info() {
   const auto catalog = dictionary().catalog();
   std::vector<meta::ForeignKey> keys;
-  if (catalog) keys = definition().foreign;
+  if (catalog && binding_ != nullptr) keys = definition().foreign;
   std::ranges::sort(keys, {}, &meta::ForeignKey::name);
   std::string text;
   for (const meta::ForeignKey& key : keys) text += ",\n  " + constraint_text(**catalog, definition(), key);

@@ -4,6 +4,7 @@
 
 #include "auto_increment.h"
 #include "conversions.h"
+#include "definition.h"
 #include "discovery.h"
 #include "duplicates.h"
 #include "key_columns.h"

@@ -4,6 +4,7 @@
 #include <sql_prepare.h>
 
 #include "os/files.h"
+#include "log_settings.h"
 #include "settings.h"
 #include "statistics.h"
 
@@ -81,7 +82,7 @@ bool only_uses_rows(LEX& lex) {
 
 bool is_safe_to_repeat(THD* thd) {
   const Time age = static_cast<Time>(microsecond_interval_timer() - thd->start_utime) * kMicrosecond;
-  const bool logged = thd->get_stmt_da()->is_set() && mysql_bin_log.is_open();  // the log is written before the commit
+  const bool logged = thd->get_stmt_da()->is_set() && logs_own_writes();  // the log is written before the commit
   return age < settings::lock_wait_timeout(thd) && thd->killed == NOT_KILLED && !logged &&
          (thd->get_command() == COM_QUERY || thd->get_command() == COM_STMT_EXECUTE) && thd->net.vio != nullptr &&
          !thd->slave_thread && thd->spcont == nullptr && thd->in_sub_stmt == 0 &&

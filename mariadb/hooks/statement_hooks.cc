@@ -9,6 +9,7 @@
 #include "excuses.h"
 #include "guard.h"
 #include "local_tables.h"
+#include "log_settings.h"
 #include "logins.h"
 #include "mysql_collations.h"
 #include "named_locks.h"
@@ -89,6 +90,7 @@ void begin_statement(THD* thd, std::string_view command) {
   } else if (command == "Query" && thd->get_command() == COM_QUERY && !thd->slave_thread) {
     hold_answers(thd);
     admit_query(thd);
+    catch_up_with_replica(thd);
     if (std::memchr(thd->query(), ';', thd->query_length()) != nullptr) end_early(thd);
   } else {
     note_statement_begins();
@@ -136,6 +138,7 @@ void on_general_event(THD* thd, const mysql_event_general& event) {
 
 void on_event(THD* thd, unsigned int kind, const void* data) {
   if (thd == nullptr) return;
+  silence_session(thd);
   if (kind == MYSQL_AUDIT_GENERAL_CLASS) return on_general_event(thd, *static_cast<const mysql_event_general*>(data));
   const auto& event = *static_cast<const mysql_event_table*>(data);
   if (event.event_subclass == MYSQL_AUDIT_TABLE_DROP)

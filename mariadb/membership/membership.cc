@@ -7,6 +7,7 @@
 #include "guard.h"
 #include "identity.h"
 #include "lock_wait.h"
+#include "log_thread.h"
 #include "os/files.h"
 
 namespace ndb::mariadb {
@@ -108,8 +109,10 @@ void Membership::serve() {
     has_long_lapse_ = lapse >= kLeasePatience || (has_long_lapse_ && lapse != 0);
     connection_ids().follow(number_);
     if (const auto known = dictionary().catalog(); known && (*known)->cluster_id != cluster) return;
-    const std::string clause = is_current() || lapse >= kLapseIsTrouble ? trouble() : "";
+    std::string clause = is_current() || lapse >= kLapseIsTrouble ? trouble() : "";
+    if (clause.empty()) clause = log_thread().trouble();
     const std::lock_guard lock(mutex_);
+    agent->report_binlog_lag(log_thread().lag_ms());
     agent->complain(clause.empty() ? "" : name_of(agent->self()) + " " + clause);
     if (agent->has_left() || began >= stop_at_) return;
     if (lapse >= kLeasePatience && agent->lease() != 0 && !agent->duty().locks.empty()) return;

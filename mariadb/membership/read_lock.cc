@@ -119,9 +119,14 @@ void follow_read_lock(THD* thd) {
   SessionLocks::ReadLock& held = Session::of(thd).locks().read_lock();
   if (reach < held.reach) held = {};
   if (std::exchange(held.reach, reach) == reach || !settings::shares_read_lock(thd)) return;
-  const Failure failure = stop_other_servers(thd, reach, &held.parts);
+  Failure failure = stop_other_servers(thd, reach, &held.parts);
+  if (!failure && reach == Reach::commits) {
+    held.log = std::make_unique<LogGate::Freeze>();
+    failure = await_cluster_log(thd, metadata_lock_timeout(*thd));
+  }
   if (!failure) return;
   held.parts.clear();
+  held.log.reset();
   held.has_failed = failure.error == Error::unreachable;
   if (held.has_failed || failure.error == Error::no_write_right)
     return warn(thd, "the lock holds only on this server: " + failure.sentence());

@@ -4,6 +4,7 @@
 #include "server.h"
 
 #include "cluster_lock.h"
+#include "log_gate.h"
 #include "table_locks.h"
 
 namespace ndb::mariadb {
@@ -20,6 +21,7 @@ class SessionLocks {
   struct ReadLock {
     enum class Reach : std::uint8_t { nothing, definitions, commits } reach = Reach::nothing;
     std::vector<std::unique_ptr<ClusterLock>> parts;
+    std::unique_ptr<LogGate::Freeze> log;  // the lock does not stop clients that are no SQL servers
     bool has_failed = false;
   };
 

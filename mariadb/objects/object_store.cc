@@ -89,6 +89,15 @@ std::optional<std::string> ObjectStore::state_of(const ObjectName& name) const {
 
 ObjectStore::ObjectStore(Of what) : name_{"mysql", std::string(kObjectTables[static_cast<std::size_t>(what)])} {}
 
+bool ObjectStore::is_in(const meta::Table& t) const {
+  return name_.is(TableName::of(t)) && std::ranges::equal(t.columns, object_table(name_).columns, meta::same_type);
+}
+
+std::pair<ObjectName, Value> ObjectStore::object_in(const store::RowShape& shape, Bytes image) {
+  const auto text = [&](ObjectColumn column) { return std::string(shape.get(image, column).bytes); };
+  return {{text(kKindColumn), text(kPlaceColumn), text(kNameColumn)}, shape.get(image, kStateColumn)};
+}
+
 Result<client::Table> ObjectStore::open(client::Cluster& cluster) const {
   auto table = cluster.known_table(name_.in_cluster());
   if (table && !std::ranges::equal(table->definition().columns, object_table(name_).columns, meta::same_type))
@@ -121,8 +130,7 @@ Result<std::set<ObjectName>> ObjectStore::read(client::Snapshot& snapshot, const
     if (!more) return more.failure();
     if (!*more) break;
     const auto get = [&](ObjectColumn column) { return table.shape().get(image, column); };
-    ObjectName name{std::string(get(kKindColumn).bytes), std::string(get(kPlaceColumn).bytes),
-                    std::string(get(kNameColumn).bytes)};
+    ObjectName name = object_in(table.shape(), image).first;
     if (entries_.contains(name) && entries_.at(name).stamp == get(kStampColumn).u) {
       names.erase(name);
       continue;

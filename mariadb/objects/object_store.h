@@ -34,6 +34,8 @@ class ObjectStore {
   // Returns the names whose entries have changed.
   Result<std::set<ObjectName>> refresh(const meta::Catalog& catalog);
   bool exists(const meta::Catalog& catalog) const { return find_table(catalog, name_) != nullptr; }
+  bool is_in(const meta::Table& t) const;
+  static std::pair<ObjectName, store::Value> object_in(const store::RowShape& shape, Bytes image);  // with its state
   const std::map<ObjectName, Entry>& entries() const { return entries_; }
   std::optional<std::string> state_of(const ObjectName& name) const;
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The examples that use MariaDB: NDB's add-node procedure through its client, and moving a database in.
+# The examples that use MariaDB: NDB's add-node procedure through its client, moving a database in, and a replica.
 
 EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node-sql.sh
 
@@ -13,6 +13,9 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node-sql.sh
 }
 
 @test "a live InnoDB database moves into the cluster" { "$BATS_TEST_DIRNAME/../../examples/move-in.sh" 3>&-; }
+
+# bats test_tags=long
+@test "a plain replica follows the cluster, and changes its source" { "$BATS_TEST_DIRNAME/../../examples/replica.sh" 3>&-; }
 
 @test "a wrong option is a usage error" {
   run "$EXAMPLE" --rows many

@@ -9,17 +9,20 @@ Time Follower::act(Time now, client::ClientMachine& m) {
   if (missed_) return kNever;
   if (stalled) return now + client::FeedReader::kPoll;
   if (now < pause_until_) return pause_until_;
+  const bool spills = rows_.run.cluster.settings().before_images && rows_.run.world.seed() % 3 != 0;
   if (!reader_)
     reader_.emplace(client::FeedOptions{.after = position_,
                                         .tables = {"t"},
                                         .interval = static_cast<Time>(prng_.between(20, 800)) * kMillisecond,
-                                        .runs = rows_.run.world.seed() % 2 == 0});
+                                        .runs = rows_.run.world.seed() % 2 == 0,
+                                        .spill = spills ? &spill_ : nullptr});
   while (const feed::Batch* batch = reader_->step(now, m)) {
     if (batch->after != position_) rows_.run.world.fail("a feed skips or repeats epochs");
     for (feed::Change c : batch->changes) {
       if (c.run.empty()) apply(c);
       while (c.next_of_run()) apply(c);
     }
+    if (reader_->has_more_slices()) continue;
     position_ = batch->epoch;
     if (samples_.size() < 4 && prng_.chance(0.02)) samples_[position_] = copy_;
     if (!pauses || !prng_.chance(0.01)) continue;

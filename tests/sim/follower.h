@@ -6,6 +6,7 @@
 
 #include "client/feed_reader.h"
 #include "keeper.h"
+#include "spill_memory.h"
 
 namespace ndb::simtest {
 
@@ -33,6 +34,7 @@ class Follower : public sim::Actor {
   Rows& rows_;
   Prng prng_;
   const bool small_ring_;
+  SpillMemory spill_{256};
   std::optional<client::FeedReader> reader_;
   Epoch position_ = 0;
   Time pause_until_ = 0;

@@ -305,13 +305,20 @@ inline Progress Operations::read_held(std::uint32_t id, const Touched& t, std::u
   return found(branches_[id], pending_image(branches_[id], t));
 }
 
+// The parts of long values have them only while that cannot make their transaction too large.
+[[gnu::noinline]] static bool has_before_images(const Branch& branch, const RedoSpace& space) {
+  const meta::Table& table = *branch.replica->table.table;
+  if (table.purpose != meta::Purpose::side) return table.owner == 0;
+  return branch.changes.size() < std::min(limits::kRedoUnderWayMax, space.smallest_share(*branch.replica)) / 2;
+}
+
 // A patch needs the stored image, and so do feeds with before-images. They go without one that is lost, so that a
 // damaged row can still be replaced or deleted.
 Progress Operations::load_for_change(std::uint32_t id, const Touched& t, const Operation& op) {
   Branch& branch = branches_[id];
   const bool patches = op.kind == Op::update && t.change == Touched::kNone;
   loaded_image_ = {};
-  if (!patches && !(context_.before_images && branch.replica->table.table->owner == 0)) return Progress::done;
+  if (!patches && !(context_.before_images && has_before_images(branch, space_))) return Progress::done;
   Error error = Error::ok;
   const Progress p = load(id, t.row, op.hash, &loaded_image_, &error);
   if (p != Progress::failed) return p;
@@ -324,7 +331,7 @@ inline Bytes Operations::stored_image(const Branch& branch, const Touched& t) co
 }
 
 inline Bytes Operations::before_image(const Branch& branch, const Touched& t) const {
-  const bool wanted = context_.before_images && !t.inserted && branch.replica->table.table->owner == 0;
+  const bool wanted = context_.before_images && !t.inserted && has_before_images(branch, space_);
   return wanted ? stored_image(branch, t) : Bytes{};
 }
 

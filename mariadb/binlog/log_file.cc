@@ -1,0 +1,140 @@
+#include "log_file.h"
+
+#include <log_event.h>
+#include <transaction.h>
+
+namespace ndb::mariadb {
+namespace {
+
+// From 2^30 to 2^31: far from the numbers that people choose, and positive for readers with signed integers.
+uint32 as_gtid_part(std::uint64_t random) {
+  constexpr uint32 kLeast = 1U << 30;
+  return kLeast + static_cast<uint32>(random % kLeast);
+}
+
+}  // namespace
+
+LogFile::LogFile(THD* thd, std::uint64_t cluster) : thd_(thd), domain_(as_gtid_part(cluster)) {
+  system_variables& own = thd->variables;
+  own.gtid_domain_id = domain_;
+  own.server_id = as_gtid_part(cluster >> 32);
+  own.sql_log_bin = 1;
+  own.binlog_format = BINLOG_FORMAT_ROW;
+  own.binlog_row_image = BINLOG_ROW_IMAGE_FULL;
+  own.option_bits |= OPTION_BIN_LOG | OPTION_NO_FOREIGN_KEY_CHECKS | OPTION_NO_CHECK_CONSTRAINT_CHECKS |
+                     OPTION_EXPLICIT_DEF_TIMESTAMP | OPTION_QUOTE_SHOW_CREATE;
+  own.option_bits &= ~(OPTION_RELAXED_UNIQUE_CHECKS | OPTION_IF_EXISTS);
+}
+
+std::uint64_t LogFile::last_sequence() const {
+  rpl_gtid last{};
+  return mysql_bin_log.lookup_domain_in_binlog_state(domain_, &last) ? last.seq_no : 0;
+}
+
+bool LogFile::has_other_domains() const {
+  rpl_gtid* list = nullptr;
+  uint32 size = 0;
+  if (mysql_bin_log.get_most_recent_gtid_list(&list, &size) != 0) return false;
+  SCOPE_EXIT([&] { my_free(list); });
+  return std::any_of(list, list + size, [this](const rpl_gtid& gtid) { return gtid.domain_id != domain_; });
+}
+
+void LogFile::begin_epoch(Epoch epoch, std::uint64_t time_ms) {
+  NDB_CHECK(!has_rows_);
+  epoch_ = epoch;
+  place_ = 0;
+  thd_->set_time(my_hrtime_t{std::min<ulonglong>(time_ms * 1000, my_hrtime().val)});
+  thd_->set_current_stmt_binlog_format_row();
+}
+
+Failure LogFile::write_failure() const {
+  return {Error::os_failed, thd_->is_error() ? thd_->get_stmt_da()->message() : "MariaDB cannot write its binary log"};
+}
+
+// As MYSQL_BIN_LOG::write(), but the next transaction rotates the file.
+Failure LogFile::write_alone(Log_event& event, std::uint64_t place) {
+  const std::uint64_t sequence = epoch_ * kPlaces + place;
+  if (sequence <= last_sequence()) return {};
+  thd_->variables.gtid_seq_no = sequence;
+  SCOPE_VALUE(thd_->transaction->stmt.m_unsafe_rollback_flags, uint{THD_TRANS::DID_DDL});
+  mysql_mutex_lock(mysql_bin_log.get_log_lock());
+  SCOPE_EXIT([] { mysql_mutex_unlock(mysql_bin_log.get_log_lock()); });
+  if (!mysql_bin_log.is_open() || mysql_bin_log.write_gtid_event(thd_, true, false, 0, false)) return write_failure();
+  if (mysql_bin_log.write_event(&event) || mysql_bin_log.flush_and_sync(nullptr)) return write_failure();
+  const my_off_t end = my_b_tell(mysql_bin_log.get_log_file());
+  mysql_bin_log.update_binlog_end_pos(end);
+  mysql_mutex_lock(&LOCK_commit_ordered);
+  mysql_bin_log.last_commit_pos_offset = end;
+  mysql_mutex_unlock(&LOCK_commit_ordered);
+  return {};
+}
+
+Failure LogFile::write(const LoggedStatement& statement) {
+  NDB_CHECK(!has_rows_);
+  if (place_ == kPlaces - 1) return {Error::feed_gap, "one epoch has more than 65,535 changes of definitions"};
+  SCOPE_VALUE(thd_->variables.sql_mode, statement.sql_mode);
+  SCOPE_VALUE(thd_->variables.character_set_client, statement.charset);
+  SCOPE_VALUE(thd_->variables.collation_connection, statement.collation);
+  thd_->used |= THD::TIME_ZONE_USED;
+  Query_log_event event(thd_, statement.text.data(), statement.text.size(), false, true, !statement.uses_database, 0);
+  event.db = statement.database.c_str();
+  event.db_len = static_cast<uint32>(statement.database.size());
+  return write_alone(event, place_++);
+}
+
+// It has a GTID, so a replica that has these changes from another server passes it.
+Failure LogFile::write_incident(const std::string& reason) {
+  roll_back();
+  const std::string text = ("NDB: " + reason).substr(0, UINT8_MAX);
+  const LEX_CSTRING message = lex_string(text);
+  Incident_log_event event(thd_, INCIDENT_LOST_EVENTS, &message);
+  return write_alone(event, kPlaces - 1);
+}
+
+// All rows of an event have the same columns, so one that lacks a value gets an event of its own.
+Failure LogFile::add_row(TABLE& table, const TABLE* before, const TABLE* after) {
+  if (!std::exchange(has_rows_, true)) {
+    if (trans_begin(thd_) || thd_->binlog_setup_trx_data() == nullptr) return write_failure();
+    thd_->binlog_start_trans_and_stmt();
+  }
+  table.rpl_write_set = (after != nullptr ? after : before)->read_set;
+  SCOPE_VALUE(table.read_set, (before != nullptr ? before : after)->read_set);
+  const bool is_whole = bitmap_is_set_all(table.read_set) && bitmap_is_set_all(table.rpl_write_set);
+  if (Failure failure = is_whole ? Failure{} : end_table()) return failure;
+  if (!std::exchange(has_table_, true) && !log_table_map(table)) return write_failure();
+  const auto record_of = [](const TABLE* form) { return form != nullptr ? form->record[0] : nullptr; };
+  if (log_row(table, record_of(before), record_of(after)) != 0) return write_failure();
+  return is_whole ? Failure{} : end_table();
+}
+
+Failure LogFile::end_table() {
+  if (!std::exchange(has_table_, false)) return {};
+  return thd_->binlog_flush_pending_rows_event(true, true) != 0 ? write_failure() : Failure{};
+}
+
+void LogFile::mark_as_definition() { thd_->transaction->all.mark_trans_did_ddl(); }
+
+// Only log_and_order() ends the group with an Xid event.
+Failure LogFile::commit() {
+  NDB_CHECK(!has_table_);
+  if (!has_rows_) return {};
+  if (!mysql_bin_log.is_open() || trans_commit_stmt(thd_)) return write_failure();
+  thd_->variables.gtid_seq_no = epoch_ * kPlaces + kPlaces - 1;
+  const auto xid = static_cast<my_xid>(next_query_id());
+  const int cookie = mysql_bin_log.log_and_order(thd_, xid, true, false, false);
+  if (cookie == 0 || mysql_bin_log.unlog(static_cast<ulong>(cookie), xid) != 0) return write_failure();
+  if (ha_commit_one_phase(thd_, true) != 0 || trans_commit(thd_)) return write_failure();
+  has_rows_ = false;
+  return {};
+}
+
+void LogFile::roll_back() {
+  has_table_ = false;
+  if (std::exchange(has_rows_, false)) {
+    trans_rollback_stmt(thd_);
+    trans_rollback(thd_);
+  }
+  thd_->clear_error();
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,135 @@
+#include "log_thread.h"
+
+#include "cluster_log.h"
+#include "connections.h"
+#include "guard.h"
+#include "log_gate.h"
+#include "log_settings.h"
+#include "missed_writes.h"
+
+namespace ndb::mariadb {
+namespace {
+
+constexpr Time kLogRetry = 500 * kMillisecond, kWatchRetry = 10 * kSecond, kLogStartPatience = 5 * kSecond;
+constexpr std::uint64_t kLagIsTrouble_ms = 10'000;
+
+std::uint64_t unix_now_ms() { return static_cast<std::uint64_t>(os::unix_now_ns() / kMillisecond); }
+
+Failure check_can_log() {
+  if (Failure failure = check_server_can_log()) return failure;
+  const auto catalog = dictionary().catalog();
+  return catalog && connections().in_contact() ? check_cluster_can_log(**catalog) : Failure{};
+}
+
+}  // namespace
+
+LogThread& log_thread() {
+  static LogThread instance;
+  return instance;
+}
+
+void LogThread::start() {
+  if (opt_bootstrap || !(logs_cluster() || logs_own_writes())) return;
+  if (logs_cluster() && mysqld_server_started == 0) {
+    if (const Failure refusal = check_can_log()) {
+      sql_print_error("NDB: %s", refusal.sentence().c_str());
+      unireg_abort(1);
+    }
+  }
+  time_ms_ = unix_now_ms();
+  log_gate().set_closed(false);
+  thread_ = std::thread([this] { run(); });
+  const Time deadline = os::monotonic_now() + kLogStartPatience;
+  while (!has_begun_ && connections().in_contact() && os::monotonic_now() < deadline) log_gate().rest(kMillisecond);
+}
+
+void LogThread::stop() {
+  log_gate().set_closed(true);
+  if (thread_.joinable()) thread_.join();
+}
+
+std::uint64_t LogThread::lag_ms() const {
+  const std::uint64_t logged = time_ms_;
+  return logs_cluster() ? std::max(unix_now_ms(), logged) - logged : 0;
+}
+
+std::string LogThread::trouble() const {
+  const std::lock_guard lock(mutex_);
+  if (!trouble_.empty() || lag_ms() < kLagIsTrouble_ms) return trouble_;
+  return fmt::format("is {} s behind with its binary log", lag_ms() / 1000);
+}
+
+void LogThread::note_trouble(const std::string& clause) {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(trouble_, clause) != clause && !clause.empty())
+    sql_print_warning("NDB: this server %s", clause.c_str());
+}
+
+void LogThread::run() {
+  BackgroundSession session;
+  for (Time pause = 0; log_gate().rest(pause);) {
+    pause = kLogRetry;
+    if (!connections().in_contact()) continue;
+    Failure failure{Error::internal, {}};
+    contain([&] {
+      const auto cluster = private_connection();
+      if (!cluster) {
+        failure = cluster.failure();
+      } else {
+        failure = logs_cluster() ? write_log(session, **cluster) : watch_log(**cluster);
+      }
+    });
+    if (!failure) return;
+    if (!logs_cluster()) {
+      pause = kWatchRetry;
+    } else if (failure.error != Error::cancelled && failure.error != Error::feed_gap) {
+      note_trouble("cannot write its binary log, and keeps trying: " + failure.sentence());
+    }
+  }
+}
+
+Failure LogThread::write_log(BackgroundSession& session, client::Cluster& cluster) {
+  const std::uint64_t generation = connections().generation();
+  if (Failure refusal = check_can_log()) return refusal;
+  ClusterLog log(session.thd(), cluster);
+  const auto as_statement = [&](Failure (ClusterLog::*work)()) {
+    Failure failure{Error::internal, {}};
+    session.run(0, [&] {
+      contain([&] { failure = (log.*work)(); });
+      if (log_gate().is_closed() || generation != connections().generation()) failure = {Error::cancelled, {}};
+      if (failure) log.close();
+    });
+    return failure;
+  };
+  if (Failure failure = as_statement(&ClusterLog::open)) return failure;
+  has_begun_ = true;
+  // Virtual columns may need time zones, which a starting server loads later. init_file may wait for the log, though.
+  while (mysqld_server_started == 0 && log_gate().awaited() == 0 && log_gate().rest(LogGate::kBeat)) {
+  }
+  while (true) {
+    if (Failure failure = as_statement(&ClusterLog::step)) return failure;
+    epoch_ = log.epoch();
+    if (log.time_ms() != 0) time_ms_ = log.time_ms();
+    if (lag_ms() >= kLagIsTrouble_ms && !log.why_it_waits().empty()) {
+      note_trouble("gets no changes for its binary log: " + log.why_it_waits());
+    } else if (log.time_ms() != 0) {
+      note_trouble({});
+    }
+  }
+}
+
+Failure LogThread::watch_log(client::Cluster& cluster) {
+  const std::uint64_t generation = connections().generation();
+  const Result<std::string> table = find_missed_write(cluster, [&] {
+    has_begun_ = true;
+    return !log_gate().is_closed() && generation == connections().generation();
+  });
+  if (!table) return table.failure();
+  note_trouble(
+      fmt::format("has a binary log that misses the writes of other clients, such as to table '{}'; set "
+                  "ndb_log_bin = ON",
+                  *table));
+  return {};
+}
+
+}  // namespace ndb::mariadb

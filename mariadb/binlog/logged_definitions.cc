@@ -1,0 +1,156 @@
+#include "logged_definitions.h"
+
+#include "foreign_keys.h"
+#include "logged_table.h"
+#include "meta/names.h"
+#include "schema/database_statement.h"
+#include "schema/server_image.h"
+#include "table_difference.h"
+
+namespace ndb::mariadb {
+namespace {
+
+std::string name_in_log(const meta::Table& t) {
+  const TableName name = logged_name(t);
+  return quoted_name(name.database) + "." + quoted_name(name.table);
+}
+
+// Each step goes over all tables of the entry, since one may take the name of another, or of its foreign key.
+class EntryStatements {
+ public:
+  EntryStatements(THD* thd, const meta::Catalog& now) : thd_(thd), now_(now) {}
+
+  Result<LoggedStatements> of(std::span<const feed::Event> events) && {
+    std::vector<meta::SchemaEvent> changes(events.begin(), events.end());
+    for (meta::SchemaEvent& e : changes) {
+      if (e.before && !is_logged(*e.before.table)) {
+        if (e.after && is_logged(*e.after.table))
+          return Failure{Error::feed_gap, fmt::format("the log lacks the earlier rows of table '{}'", e.after->name)};
+        e.before = {};
+      }
+      if (e.after && !is_logged(*e.after.table)) e.after = {};
+    }
+    for (const meta::SchemaEvent& e : changes) prepare(e);
+    rename(changes);
+    for (const meta::SchemaEvent& e : changes) {
+      if (!e.after) continue;
+      if (Failure failure = e.before ? alter(e) : create(e.after)) return failure;
+    }
+    for (const meta::SchemaEvent& e : changes) finish(e);
+    return std::move(statements_);
+  }
+
+ private:
+  using ForeignKeys = std::map<std::string, std::string>;  // their names, by their clauses
+
+  void add(const meta::Table& t, std::string text) {
+    statements_.push_back({logged_name(t).database, std::move(text)});
+  }
+  void alter_table(const meta::Table& t, const std::string& clauses) {
+    add(t, fmt::format("ALTER TABLE {} {}", name_in_log(t), clauses));
+  }
+  void change_database(const meta::Database& database, const meta::SchemaEvent& e) {
+    if (std::string text = schema::database_statement(e); !text.empty())
+      statements_.push_back({database.name, std::move(text)});
+  }
+  void drop(const meta::Table& t) {
+    add(t, fmt::format("DROP {} IF EXISTS {}", schema::is_sequence(t) ? "SEQUENCE" : "TABLE", name_in_log(t)));
+  }
+
+  // InnoDB's constraints have one name space for each database, so a copy gets its own when it replaces the table.
+  ForeignKeys foreign_keys(const meta::Table& t) const {
+    ForeignKeys keys;
+    if (is_interim(t)) return keys;
+    for (const meta::ForeignKey& key : t.foreign) keys[constraint_text(now_, t, key)] = key.name;
+    return keys;
+  }
+  ForeignKeys keys_only_in(const meta::Table& t, const meta::Table& other) const {
+    ForeignKeys keys = foreign_keys(t);
+    if (!same_place(t, other)) return keys;  // InnoDB would rename some of them
+    for (const auto& [clause, name] : foreign_keys(other)) keys.erase(clause);
+    return keys;
+  }
+
+  void prepare(const meta::SchemaEvent& e) {
+    if (e.database_after) change_database(*e.database_after, e);
+    const auto is_in_default_database = [](const meta::TableState& t) { return t && t->database.empty(); };
+    if (is_in_default_database(e.after) && !is_in_default_database(e.before))
+      add(*e.after.table, "CREATE DATABASE IF NOT EXISTS " + quoted_name(meta::kDefaultDatabase));
+    if (!e.before) return;
+    const meta::Table& old = *e.before.table;
+    if (!e.after) return drop(old);
+    // It has come from another engine, and a dump may have given the replica that table.
+    if (is_interim(old) && !is_copy(old) && !is_interim(*e.after.table)) drop(*e.after.table);
+    for (const auto& [clause, name] : keys_only_in(old, *e.after.table))
+      alter_table(old, "DROP FOREIGN KEY " + quoted_name(name));
+  }
+
+  // Several go by way of other names, since they may swap theirs.
+  void rename(std::vector<meta::SchemaEvent> changes) {
+    std::erase_if(changes, [](const meta::SchemaEvent& e) {
+      return !e.before || !e.after || name_in_log(*e.before.table) == name_in_log(*e.after.table);
+    });
+    if (changes.empty()) return;
+    std::vector<std::string> pairs;
+    for (const meta::SchemaEvent& e : changes) {
+      std::string from = name_in_log(*e.before.table);
+      if (std::ranges::any_of(changes, [&](const auto& other) { return name_in_log(*other.after.table) == from; })) {
+        const std::string aside =
+            fmt::format("{}.`_ndb_rename_{}`", quoted_name(logged_name(*e.before.table).database), e.before->id);
+        pairs.insert(pairs.begin(), std::exchange(from, aside) + " TO " + aside);
+      }
+      pairs.push_back(from + " TO " + name_in_log(*e.after.table));
+    }
+    add(*changes.front().after.table, fmt::format("RENAME TABLE {}", fmt::join(pairs, ", ")));
+  }
+
+  Failure create(const meta::TableState& table) {
+    const meta::Table& t = *table.table;
+    const Result<TableClauses> clauses = TableClauses::of(thd_, table);
+    if (!clauses) return clauses.failure();
+    if (const std::optional<std::string>& type = clauses->sequence_type) {
+      add(t, "CREATE SEQUENCE " + name_in_log(t) + *type);  // its row has the options
+      return {};
+    }
+    std::vector<std::string> items;
+    for (const TableClauses::Column& column : clauses->columns) items.push_back(column.text);
+    for (const TableClauses::Constraint& constraint : clauses->constraints) items.push_back(constraint.text);
+    for (const auto& [clause, name] : foreign_keys(t)) items.push_back(clause);
+    const std::string counter = t.first_number > 1 ? fmt::format(" AUTO_INCREMENT={}", t.first_number) : "";
+    add(t, fmt::format("CREATE TABLE {} (\n  {}\n) {}{}{}", name_in_log(t), fmt::join(items, ",\n  "), clauses->options,
+                       counter, clauses->partitioning));
+    return {};
+  }
+
+  Failure alter(const meta::SchemaEvent& e) {
+    const meta::Table& t = *e.after.table;
+    if (e.truncates()) add(t, "TRUNCATE TABLE " + name_in_log(t));
+    meta::TableState before = e.before;
+    // Without a rebuild, columns keep their places, even if ndb-apply gives them other identities.
+    if (!e.replaces()) before.identity = e.after.identity;
+    const Result<TableClauses> from = TableClauses::of(thd_, before), to = TableClauses::of(thd_, with_old_rows(e));
+    if (!from) return from.failure();
+    if (!to) return to.failure();
+    for (const std::string& clauses : alterations_between(*from, *to)) alter_table(t, clauses);
+    return {};
+  }
+
+  void finish(const meta::SchemaEvent& e) {
+    if (e.database_before && !e.database_after) change_database(*e.database_before, e);
+    if (!e.before || !e.after) return;
+    for (const auto& [clause, name] : keys_only_in(*e.after.table, *e.before.table))
+      alter_table(*e.after.table, "ADD " + clause);
+  }
+
+  THD* thd_;
+  const meta::Catalog& now_;
+  LoggedStatements statements_;
+};
+
+}  // namespace
+
+Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const meta::Catalog& now) {
+  return EntryStatements(thd, now).of(events);
+}
+
+}  // namespace ndb::mariadb

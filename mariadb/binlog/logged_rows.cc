@@ -1,0 +1,69 @@
+#include "logged_rows.h"
+
+#include "feed/apply_order.h"
+#include "log_gate.h"
+#include "long_values.h"
+
+namespace ndb::mariadb {
+
+Result<LoggedRows::Forms*> LoggedRows::forms_of(const meta::Table& t) {
+  constexpr std::size_t kOpenTablesMax = 256;
+  if (const auto known = forms_.find(t.id); known != forms_.end()) return &known->second;
+  if (forms_.size() == kOpenTablesMax) forms_.erase(forms_.begin());
+  auto before = LoggedTable::open(thd_, t), after = LoggedTable::open(thd_, t);
+  if (!before) return before.failure();
+  if (!after) return after.failure();
+  return &(forms_[t.id] = {std::move(*before), std::move(*after)});
+}
+
+Failure LoggedRows::write_table(feed::NetChanges& changes) {
+  const feed::Table& table = *changes.front()->table;
+  const Result<Forms*> found = forms_of(*table.definition);
+  if (!found) return found.failure();
+  const Forms& forms = **found;
+  const Failure failure = feed::apply_in_order(changes, &space_, [&](Bytes before, Bytes after) {
+    if (log_gate().is_closed()) return Failure{Error::cancelled, {}};
+    if (forms.after->form().s->sequence != nullptr) return write_sequence(forms, table.shape, before, after);
+    return write_row(forms, table.shape, before, after);
+  });
+  forms.before->free_long_values();
+  forms.after->free_long_values();
+  return failure ? failure : log_.end_table();
+}
+
+Failure LoggedRows::write_row(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after) {
+  const TABLE *old_row = nullptr, *new_row = nullptr;
+  if (!before.empty()) {
+    if (Failure failure = forms.before->decode(shape, before, values_)) return failure;
+    old_row = &forms.before->form();
+    const meta::Table& t = forms.before->definition();
+    const bool is_identified = old_row->s->primary_key != MAX_KEY || bitmap_is_set_all(old_row->read_set);
+    if (!is_identified && !values_.is_gone(t.side))
+      return {Error::feed_gap, fmt::format("table '{}' has no primary key, and an old long value is lost", t.name)};
+    if (bitmap_is_clear_all(old_row->read_set)) return {};  // a later event drops or empties the table
+  }
+  if (!after.empty()) {
+    if (Failure failure = forms.after->decode(shape, after, values_)) return failure;
+    new_row = &forms.after->form();
+  }
+  return log_.add_row(forms.after->form(), old_row, new_row);
+}
+
+// MariaDB logs each state of a sequence as an insert. Of a plain transaction, a replica takes only an advance.
+Failure LoggedRows::write_sequence(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after) {
+  constexpr std::uint16_t kNotCached = 0, kIncrement = 4, kFields = 8;
+  if (after.empty()) return {};
+  bool only_advances = !before.empty();
+  for (std::uint16_t column = kNotCached + 1; only_advances && column < kFields; column++)
+    only_advances = shape.stored(before, column) == shape.stored(after, column);
+  if (only_advances) {
+    const std::int64_t from = shape.get(before, kNotCached).i, to = shape.get(after, kNotCached).i;
+    if (from == to) return {};
+    only_advances = (to < from) == (shape.get(after, kIncrement).i < 0);
+  }
+  if (Failure failure = write_row(forms, shape, {}, after)) return failure;
+  if (!only_advances) log_.mark_as_definition();
+  return {};
+}
+
+}  // namespace ndb::mariadb

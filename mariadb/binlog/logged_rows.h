@@ -1,0 +1,35 @@
+// Turns the net changes of tables into row events.
+#pragma once
+#include "server.h"
+
+#include "feed/net_changes.h"
+#include "log_file.h"
+#include "logged_table.h"
+
+namespace ndb::mariadb {
+
+class LoggedRows {
+ public:
+  LoggedRows(THD* thd, LogFile& log, LongValues& values, feed::SpillSpace& space)
+      : thd_(thd), log_(log), values_(values), space_(space) {}
+
+  Failure write_table(feed::NetChanges& changes);  // those with the table and the epoch of the first one
+  void forget(TableId table) { forms_.erase(table); }
+
+ private:
+  // A virtual BLOB has one buffer in each form.
+  struct Forms {
+    std::unique_ptr<LoggedTable> before, after;
+  };
+  Result<Forms*> forms_of(const meta::Table& t);
+  Failure write_row(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after);
+  Failure write_sequence(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after);
+
+  THD* thd_;
+  LogFile& log_;
+  LongValues& values_;
+  feed::SpillSpace& space_;
+  std::map<TableId, Forms> forms_;
+};
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,32 @@
+#include "missed_writes.h"
+
+#include "client/feed_reader.h"
+#include "connections.h"
+#include "log_gate.h"
+#include "logged_table.h"
+#include "spill_file.h"
+
+namespace ndb::mariadb {
+
+Result<std::string> find_missed_write(client::Cluster& cluster, const std::function<bool()>& goes_on) {
+  constexpr Time kRarely = 3600 * kSecond;  // the cluster makes epochs durable by itself
+  SpillFile space;
+  client::Feed feed = cluster.feed({.interval = kRarely, .patience = kSecond, .definitions = true, .spill = &space});
+  std::set<std::uint64_t> own;
+  while (goes_on()) {
+    const Result<const feed::Batch*> batch = feed.next(LogGate::kBeat);
+    if (!batch) return batch.failure();
+    for (const auto& connection : connections().all()) own.insert(connection->options().session);
+    if (*batch == nullptr) {
+      log_gate().rest(10 * LogGate::kBeat);
+      continue;
+    }
+    for (const feed::Change& change : (*batch)->changes) {
+      if (change.operation >= feed::Operation::define || own.contains(change.txn.session)) continue;
+      if (is_logged(*change.table->definition)) return change.table->definition->name;
+    }
+  }
+  return Failure{Error::cancelled, {}};
+}
+
+}  // namespace ndb::mariadb

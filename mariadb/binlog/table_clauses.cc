@@ -1,0 +1,151 @@
+#include "table_clauses.h"
+
+#include "foreign_keys.h"
+#include "logged_table.h"
+
+namespace ndb::mariadb {
+namespace {
+
+// Splits what SHOW CREATE TABLE has printed, but not inside names and strings.
+std::vector<std::string> split_unquoted(std::string_view text, std::string_view separator) {
+  std::vector<std::string> pieces(1);
+  for (char quote = 0; !text.empty();) {
+    if (quote == 0 && text.starts_with(separator)) {
+      pieces.emplace_back();
+      text.remove_prefix(separator.size());
+      continue;
+    }
+    const char c = text.front();
+    const std::string_view unit = text.substr(0, quote == '\'' && c == '\\' ? 2 : 1);
+    if (c == quote) {
+      quote = 0;
+    } else if (quote == 0 && (c == '\'' || c == '`')) {
+      quote = c;
+    }
+    pieces.back() += unit;
+    text.remove_prefix(unit.size());
+  }
+  return pieces;
+}
+
+// Without the table's collation, each column names its own. STORAGE is an option of this engine.
+std::string shown_definition(TABLE& form) {
+  THD* thd = form.in_use;
+  SCOPE_VALUE(thd->variables.sql_mode, sql_mode_t{MODE_NO_TABLE_OPTIONS});
+  SCOPE_VALUE(thd->lex->sql_command, SQLCOM_SHOW_CREATE);
+  SCOPE_VALUE(form.s->table_charset, static_cast<CHARSET_INFO*>(nullptr));
+  for (Field* field : std::span(form.field, form.s->fields)) field->option_list = nullptr;
+  TABLE_LIST list;
+  list.init_one_table(&form.s->db, &form.s->table_name, nullptr, TL_READ);
+  list.table = &form;
+  String text;
+  text.set_charset(&my_charset_utf8mb4_general_ci);
+  show_create_table_ex(thd, &list, nullptr, "t", &text, nullptr, WITHOUT_DB_NAME);
+  return {text.ptr(), text.length()};
+}
+
+std::string type_of_field(const Field& field) {
+  StringBuffer<MAX_FIELD_WIDTH> type(system_charset_info);
+  field.sql_type(type);
+  return {type.ptr(), type.length()};
+}
+
+std::string literal_of_field(Field& field) {
+  if (field.is_null()) return "NULL";
+  if (field.type() == MYSQL_TYPE_BIT) return std::to_string(static_cast<ulonglong>(field.val_int()));
+  if (field.cmp_type() == REAL_RESULT) return fmt::format("{:.17e}", field.val_real());
+  String buffer;
+  const String& text = *field.val_str(&buffer);
+  const std::string_view bytes(text.ptr(), text.length());
+  if (field.cmp_type() != STRING_RESULT) return schema::string_literal(bytes);
+  return fmt::format("_{} {}", text.charset()->cs_name.str, schema::hex_literal(bytes));
+}
+
+// A replica would evaluate an expression anew, and SHOW rounds a FLOAT.
+std::string filler_of(Field& field, const meta::Column& column) {
+  if (field.vcol_info != nullptr || !column.old_rows) return {};
+  const std::string by_default = literal_of_field(field);
+  std::string scratch;
+  field.set_notnull();
+  if (!FieldCodec(field, column).write(store::from_stored(column, *column.old_rows), field.ptr, &scratch)) return {};
+  const std::string value = literal_of_field(field);
+  if (value == by_default && field.default_value == nullptr && field.type() != MYSQL_TYPE_FLOAT) return {};
+  std::string type = type_of_field(field);
+  if (field.has_charset()) type += " COLLATE " + quoted_name(view_of(field.charset()->coll_name));
+  return fmt::format("{} {} {}NULL DEFAULT {}", quoted_name(column.name), type, column.nullable ? "" : "NOT ", value);
+}
+
+// MariaDB chooses a hash by itself for a key that is too long.
+TableClauses::Constraint constraint_of(const std::string& item) {
+  const std::string text = fmt::format("{}", fmt::join(split_unquoted(item, " USING HASH"), ""));
+  const std::vector<std::string> words = split_unquoted(text, " ");
+  if (words.at(0) == "PRIMARY") return {text, "DROP PRIMARY KEY"};
+  if (words[0] == "PERIOD") return {text, "DROP PERIOD FOR " + words.at(2)};
+  if (words[0] == "CONSTRAINT") return {text, "DROP CONSTRAINT " + words.at(1)};
+  return {text, "DROP KEY " + words.at(words[0] == "KEY" ? 1 : 2)};
+}
+
+bool innodb_can_partition(const TABLE& form, const meta::Table& t) {
+  if (!t.foreign.empty() || !t.fulltext.empty()) return false;
+  const std::span<const KEY> keys(form.key_info, form.s->keys);
+  bool has_partition_key = false;
+  for (const Field* field : std::span(form.field, form.s->fields)) {
+    if (field->type() == MYSQL_TYPE_GEOMETRY) return false;
+    if ((field->flags & FIELD_IN_PART_FUNC_FLAG) == 0) continue;
+    has_partition_key = true;
+    const auto lacks_field = [&](const KEY& key) {
+      const std::span parts(key.key_part, key.user_defined_key_parts);
+      const bool is_unique = (key.flags & HA_NOSAME) != 0 || is_long_unique(key);
+      return is_unique && std::ranges::count(parts, field->field_index + 1, &KEY_PART_INFO::fieldnr) == 0;
+    };
+    if (std::ranges::any_of(keys, lacks_field)) return false;
+  }
+  return has_partition_key;
+}
+
+void list_partitions(TableClauses* clauses) {
+  std::vector<std::string> halves = split_unquoted(clauses->partitioning, "\n(PARTITION ");
+  if (halves.size() != 2) return;
+  clauses->partition_function = halves[0];
+  halves[1].pop_back();
+  for (const std::string& text : split_unquoted(halves[1], ",\n PARTITION "))
+    clauses->partitions.push_back({split_unquoted(text, " ").front(), "PARTITION " + text});
+}
+
+}  // namespace
+
+Result<TableClauses> TableClauses::of(THD* thd, const meta::TableState& table) {
+  const auto opened = LoggedTable::open(thd, *table.table);
+  if (!opened) return opened.failure();
+  TABLE& form = (*opened)->form();
+  TableClauses clauses;
+  if (form.s->sequence != nullptr) {
+    const Field& number = *form.field[0];
+    const bool is_default = number.type() == MYSQL_TYPE_LONGLONG && !number.is_unsigned();
+    clauses.sequence_type = is_default ? "" : " AS " + std::string(number.type_handler()->name().ptr());
+    return clauses;
+  }
+  const std::string shown = shown_definition(form);
+  const std::vector<std::string> halves = split_unquoted(shown.substr(shown.find("\n  ") + 3), "\n)");
+  const std::vector<std::string> items = split_unquoted(halves.front(), ",\n  ");
+  for (Field* field : std::span(form.field, form.s->fields)) {
+    if (field->invisible > INVISIBLE_USER) continue;
+    Column& column = clauses.columns.emplace_back();
+    column.name = quoted_name(view_of(field->field_name));
+    column.text = items.at(clauses.columns.size() - 1);
+    if (!field->stored_in_db()) continue;
+    const auto place = static_cast<std::size_t>(table->column(view_of(field->field_name)));
+    column.identity = table.identity.columns.at(place);
+    column.filler = filler_of(*field, table->columns[place]);
+  }
+  for (const std::string& item : std::span(items).subspan(clauses.columns.size()))
+    clauses.constraints.push_back(constraint_of(item));
+  clauses.options = fmt::format("DEFAULT CHARSET={} COLLATE={} COMMENT={}", form.s->table_charset->cs_name.str,
+                                form.s->table_charset->coll_name.str, schema::string_literal(view_of(form.s->comment)));
+  if (form.part_info == nullptr || !innodb_can_partition(form, *table.table)) return clauses;
+  clauses.partitioning = halves.at(1);
+  if (form.part_info->part_type == RANGE_PARTITION) list_partitions(&clauses);
+  return clauses;
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,106 @@
+#!/usr/bin/env bats
+# The binary log of the whole cluster, and a replica with InnoDB that follows it. The tests build on each other.
+load ../cli/cluster
+load engine
+load engine_traffic
+load engine_binlog
+
+setup_file() { start_logging; }
+teardown_file() { stop_logging; }
+setup() { new_database; }
+
+@test "the replica gets every kind of table, change and object, also from a restore" {
+  replica --database="$DB" --steps="$BATS_TEST_DIRNAME/replica_steps.sql"
+  on 2 "CREATE TABLE big (b LONGBLOB); INSERT INTO big VALUES (repeat('b', 99000))"
+  ndb-mgm backup start --wait --to="$DIR/backups"
+  on 2 "DROP DATABASE $DB"
+  ndb-restore "$DIR/backups" --include-databases="$DB"
+  until_true gives 1 'SELECT count(*) FROM v' 9
+  replica_is_equal
+}
+
+@test "it gets the changes of other programs, and none of local tables" {
+  ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(20))'
+  printf '1\tone\n2\ttwo\n' >"$DIR/t.tsv"
+  ndb-import --table=t "$DIR/t.tsv"
+  ndb-sql -e 'ALTER TABLE t ADD n INT DEFAULT 7' -e 'CREATE INDEX i ON t (n)' -e 'UPDATE t SET n = 8 WHERE id = 1'
+  on 1 'SET sql_log_bin = 1; CREATE TABLE own (n INT) ENGINE=InnoDB; INSERT INTO own VALUES (1); FLUSH PRIVILEGES'
+  gives 3 "SELECT master_gtid_wait('$(catch_up 1)', 60); SELECT * FROM main.t; SHOW TABLES" '0;1 one 8;2 two 7'
+  logs_are_equal
+}
+
+@test "a dump has the position of its rows, with a snapshot or with the read lock" {
+  on 1 'CREATE TABLE t (n INT)'
+  for option in --single-transaction --lock-all-tables; do
+    begin_inserts 2
+    seed 1 "$option"
+    end_inserts
+    replica_is_equal
+  done
+  open_session 1
+  say 'START TRANSACTION WITH CONSISTENT SNAPSHOT'
+  on 2 'ALTER TABLE t ADD later INT'
+  [[ $(say 'SELECT * FROM t') == *'ERROR 1412'* ]]
+  close_session
+}
+
+@test "a log that stands still holds up no writer, and shows its lag" {
+  lag_is_shown() { ndb-mgm metrics | grep -E '^ndb_node_binlog_lag_seconds.* (0\.[3-9]|[1-9])'; }
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY)'
+  open_session 1
+  position=$(say 'FLUSH TABLES WITH READ LOCK; SELECT @@gtid_binlog_pos')
+  ndb-sql -e "INSERT INTO $DB.t VALUES (1)"
+  until_true lag_is_shown
+  gives 1 "SELECT variable_value >= 300, @@gtid_binlog_pos FROM information_schema.global_status
+           WHERE variable_name = 'Ndb_binlog_lag_ms'" "1 $position"
+  [ "$(say 'START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT @@gtid_binlog_pos')" = "$(catch_up 2)" ]
+  close_session
+}
+
+@test "a killed server continues its log, with long values that are gone by then" {
+  on 1 "CREATE TABLE t (n INT, b LONGBLOB); INSERT INTO t VALUES (1, repeat('a', 70000)), (1, repeat('b', 70000))"
+  catch_up 1
+  kill_server sql/1
+  follow 2
+  for change in 'n = 2' "b = repeat('c', 70000) WHERE b LIKE 'b%'"; do on 2 "UPDATE t SET $change" && catch_up 2; done
+  start_again
+  follow 1
+  on 1 'UPDATE t SET n = 3'
+  replica_is_equal
+  logs_are_equal
+}
+
+@test "a change without its before image stops the replica, and such settings keep a server from starting" {
+  update_is_lost() { on 1 'UPDATE t SET n = n + 1' && has_met_incident FeedBeforeImages=1; }
+  on 1 'CREATE TABLE t (n INT); INSERT INTO t VALUES (1)'
+  ndb-config set FeedBeforeImages=0
+  until_true update_is_lost
+  mapfile -d '' command <"/proc/$(cat "$DIR/box/sql/2.pid")/cmdline"
+  kill_server sql/2
+  for refusal in "--log-bin:run 'ndb-config set FeedBeforeImages=1'" "--skip-log-bin:add the line 'log_bin" \
+    "--binlog-do-db=d:remove the lines 'binlog_do_db'"; do
+    run timeout 60 "${command[@]}" "${refusal%%:*}"
+    [ "$status" -eq 1 ]
+    grep "ERROR.*ndb_log_bin needs.*${refusal#*:}" "$DIR/box/sql/2.log"
+  done
+}
+
+@test "without the setting, snapshots have the right position, and missed writes bring a warning" {
+  is_told() { ndb-mgm why | grep "misses the writes of other clients, such as to table '$DB.other'; set ndb_log_bin"; }
+  echo ndb_log_bin=OFF >>"$DIR/box/sql/servers.cnf"
+  start_again
+  on 2 'CREATE TABLE t (n INT); CREATE TABLE other (n INT); RESET MASTER'
+  writers=()
+  for _ in 1 2 3 4; do
+    on 2 "$(seq -f 'INSERT INTO t VALUES (%g);' 500)" 3>&- &
+    writers+=($!)
+  done
+  on 2 "$(seq -f "START TRANSACTION WITH CONSISTENT SNAPSHOT; SHOW STATUS LIKE 'binlog_snapshot_position';
+                  SELECT count(*), %g FROM t;" 400)" | paste - - >"$DIR/seen"
+  wait "${writers[@]}"
+  on 2 'SHOW BINLOG EVENTS' | awk 'NR == FNR { if ($3 ~ /^Write_rows/) at[++all] = $2; next }
+    { while (n < all && at[n + 1] < $2) n++; wrong += n != $3 } END { exit wrong || all != 2000 || FNR != 400 }' - "$DIR/seen"
+  on 1 'SET ndb_durable = ON; INSERT INTO other VALUES (1)'
+  until_true is_told
+  grep 'misses the writes' "$DIR/box/sql/2.log"
+}
