@@ -260,7 +260,8 @@ Failure Session::commit_writes(bool ends_transaction) {
 int Session::prepare_xa() {
   bool has_written = x_.has_changes();
   for (Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
-    if (is_ours(engine->ht()) && engine->is_trx_read_write()) has_written = true;
+    const bool is_this_engine = engine->ht() == ndbcluster_hton || engine->ht() == ndb_hton;
+    if (is_this_engine && engine->is_trx_read_write()) has_written = true;
   }
   if (has_written) return report(thd_, unsupported("XA PREPARE after a write; use XA COMMIT .. ONE PHASE"));
   return commit(true);

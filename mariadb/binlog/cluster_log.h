@@ -6,7 +6,7 @@
 
 #include "logged_rows.h"
 #include "long_values.h"
-#include "spill_file.h"
+#include "os/spill_file.h"
 
 namespace ndb::mariadb {
 
@@ -43,7 +43,7 @@ class ClusterLog {
 
   THD* thd_;
   client::Cluster& cluster_;
-  SpillFile space_;
+  os::SpillFile space_{mysql_tmpdir};
   LogFile log_;
   LongValues values_{cluster_, space_};
   LoggedRows rows_{thd_, log_, values_, space_};

@@ -15,13 +15,28 @@ std::string name_in_log(const meta::Table& t) {
   return quoted_name(name.database) + "." + quoted_name(name.table);
 }
 
+// RENAME TABLE has an event for each of its pairs.
+std::vector<meta::SchemaEvent> one_for_each_table(std::span<const feed::Event> events) {
+  std::vector<meta::SchemaEvent> changes;
+  for (const meta::SchemaEvent& e : events) {
+    const auto earlier = std::ranges::find_if(
+        changes, [&](const meta::SchemaEvent& x) { return e.before && x.after && x.after->id == e.before->id; });
+    if (earlier == changes.end()) {
+      changes.push_back(e);
+    } else {
+      earlier->after = e.after;
+    }
+  }
+  return changes;
+}
+
 // Each step goes over all tables of the entry, since one may take the name of another, or of its foreign key.
 class EntryStatements {
  public:
   EntryStatements(THD* thd, const meta::Catalog& now) : thd_(thd), now_(now) {}
 
   Result<LoggedStatements> of(std::span<const feed::Event> events) && {
-    std::vector<meta::SchemaEvent> changes(events.begin(), events.end());
+    std::vector<meta::SchemaEvent> changes = one_for_each_table(events);
     for (meta::SchemaEvent& e : changes) {
       if (e.before && !is_logged(*e.before.table)) {
         if (e.after && is_logged(*e.after.table))

@@ -37,7 +37,7 @@ LoggedStatement view_definition(const ObjectName& name, Bytes state) {
     const std::size_t equals = line.find('=');
     file.emplace(line.substr(0, equals), line.substr(equals + 1));
   }
-  compat::NamedValues algorithms{{"1", "ALGORITHM=TEMPTABLE "}, {"2", "ALGORITHM=MERGE "}};
+  compat::NamedValues algorithms{{"1", "ALGORITHM=MERGE "}, {"2", "ALGORITHM=TEMPTABLE "}};
   compat::NamedValues checks{{"1", " WITH LOCAL CHECK OPTION"}, {"2", " WITH CASCADED CHECK OPTION"}};
   LoggedStatement statement = begin_definition(name, file["client_cs_name"], file["connection_cl_name"]);
   append_utf8(fmt::format("{}{} SQL SECURITY {} VIEW {} AS ", algorithms[file["algorithm"]],

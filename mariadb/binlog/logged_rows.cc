@@ -38,9 +38,10 @@ Failure LoggedRows::write_row(const Forms& forms, const store::RowShape& shape, 
     old_row = &forms.before->form();
     const meta::Table& t = forms.before->definition();
     const bool is_identified = old_row->s->primary_key != MAX_KEY || bitmap_is_set_all(old_row->read_set);
-    if (!is_identified && !values_.is_gone(t.side))
+    if (!is_identified) {
+      if (values_.is_gone(t.side)) return {};  // a later event drops or empties the table
       return {Error::feed_gap, fmt::format("table '{}' has no primary key, and an old long value is lost", t.name)};
-    if (bitmap_is_clear_all(old_row->read_set)) return {};  // a later event drops or empties the table
+    }
   }
   if (!after.empty()) {
     if (Failure failure = forms.after->decode(shape, after, values_)) return failure;

@@ -4,13 +4,13 @@
 #include "connections.h"
 #include "log_gate.h"
 #include "logged_table.h"
-#include "spill_file.h"
+#include "os/spill_file.h"
 
 namespace ndb::mariadb {
 
 Result<std::string> find_missed_write(client::Cluster& cluster, const std::function<bool()>& goes_on) {
   constexpr Time kRarely = 3600 * kSecond;  // the cluster makes epochs durable by itself
-  SpillFile space;
+  os::SpillFile space(mysql_tmpdir);
   client::Feed feed = cluster.feed({.interval = kRarely, .patience = kSecond, .definitions = true, .spill = &space});
   std::set<std::uint64_t> own;
   while (goes_on()) {

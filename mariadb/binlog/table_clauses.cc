@@ -35,6 +35,7 @@ std::string shown_definition(TABLE& form) {
   SCOPE_VALUE(thd->lex->sql_command, SQLCOM_SHOW_CREATE);
   SCOPE_VALUE(form.s->table_charset, static_cast<CHARSET_INFO*>(nullptr));
   for (Field* field : std::span(form.field, form.s->fields)) field->option_list = nullptr;
+  form.file->change_table_ptr(&form, form.s);  // or it omits DESC for an ENUM
   TABLE_LIST list;
   list.init_one_table(&form.s->db, &form.s->table_name, nullptr, TL_READ);
   list.table = &form;
@@ -44,10 +45,22 @@ std::string shown_definition(TABLE& form) {
   return {text.ptr(), text.length()};
 }
 
-std::string type_of_field(const Field& field) {
+std::string shown_type(const Field& field) {
   StringBuffer<MAX_FIELD_WIDTH> type(system_charset_info);
   field.sql_type(type);
   return {type.ptr(), type.length()};
+}
+
+// SHOW prints a question mark for a member's character that utf8mb3 lacks.
+std::string type_of_field(const Field& field) {
+  const TYPELIB* members = typelib_of(field);
+  std::string type = shown_type(field);
+  if (members == nullptr || type.find('?') == std::string::npos) return type;
+  type.resize(type.find('(') + 1);
+  for (uint n = 0; n < members->count; n++)
+    type += schema::hex_literal({members->type_names[n], members->type_lengths[n]}) + ",";
+  type.back() = ')';
+  return type;
 }
 
 std::string literal_of_field(Field& field) {
@@ -58,6 +71,8 @@ std::string literal_of_field(Field& field) {
   const String& text = *field.val_str(&buffer);
   const std::string_view bytes(text.ptr(), text.length());
   if (field.cmp_type() != STRING_RESULT) return schema::string_literal(bytes);
+  // The default of a TEXT is an expression, and MariaDB garbles a literal with an introducer when it stores one.
+  if ((field.flags & BLOB_FLAG) != 0) return schema::hex_literal(bytes);
   return fmt::format("_{} {}", text.charset()->cs_name.str, schema::hex_literal(bytes));
 }
 
@@ -133,6 +148,8 @@ Result<TableClauses> TableClauses::of(THD* thd, const meta::TableState& table) {
     Column& column = clauses.columns.emplace_back();
     column.name = quoted_name(view_of(field->field_name));
     column.text = items.at(clauses.columns.size() - 1);
+    if (typelib_of(*field) != nullptr)
+      column.text.replace(column.name.size() + 1, shown_type(*field).size(), type_of_field(*field));
     if (!field->stored_in_db()) continue;
     const auto place = static_cast<std::size_t>(table->column(view_of(field->field_name)));
     column.identity = table.identity.columns.at(place);

@@ -31,14 +31,14 @@ has_met_incident() { DB='' on 3 'SHOW SLAVE STATUS' | grep -q "LOST_EVENTS.*$1";
 
 # catch_up SERVER: prints the position of its log.
 catch_up() { DB='' on "$1" 'START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT @@gtid_binlog_pos'; }
-read_log() { mariadb-binlog --no-defaults --verbose --base64-output=decode-rows "$DIR/box/sql/$1"/binlog.0*; }
+read_log() { mariadb-binlog --no-defaults --verbose --base64-output=decode-rows "$DIR/box/sql/$1"/binlog.*[0-9]; }
 # changes_in SERVER: the GTIDs and rows of its log.
 changes_in() { catch_up "$1" && read_log "$1" | grep -aoE 'GTID [0-9-]+|^###.*'; }
 logs_are_equal() { cmp <(changes_in 1) <(changes_in 2); }
 
 # seed SERVER OPTION..: the replica begins again with a dump of $DB.
 seed() {
-  DB='' on 3 "STOP SLAVE; DROP DATABASE IF EXISTS $DB"
+  on 3 "STOP SLAVE; DROP DATABASE IF EXISTS $DB" --database=mysql
   mariadb-dump --no-defaults --socket="$(socket_of "$1")" --master-data --gtid "${@:2}" --databases "$DB" >"$DIR/dump.sql" || return
   DB='' on 3 "source $DIR/dump.sql"
   follow "$1"

@@ -25,7 +25,8 @@ setup() { new_database; }
   ndb-import --table=t "$DIR/t.tsv"
   ndb-sql -e 'ALTER TABLE t ADD n INT DEFAULT 7' -e 'CREATE INDEX i ON t (n)' -e 'UPDATE t SET n = 8 WHERE id = 1'
   on 1 'SET sql_log_bin = 1; CREATE TABLE own (n INT) ENGINE=InnoDB; INSERT INTO own VALUES (1); FLUSH PRIVILEGES'
-  gives 3 "SELECT master_gtid_wait('$(catch_up 1)', 60); SELECT * FROM main.t; SHOW TABLES" '0;1 one 8;2 two 7'
+  DB='' gives 3 "SELECT master_gtid_wait('$(catch_up 1)', 60)" 0
+  gives 3 'SELECT * FROM main.t; SHOW TABLES' '1 one 8;2 two 7'
   logs_are_equal
 }
 
@@ -71,7 +72,7 @@ setup() { new_database; }
 }
 
 @test "a change without its before image stops the replica, and such settings keep a server from starting" {
-  update_is_lost() { on 1 'UPDATE t SET n = n + 1' && has_met_incident FeedBeforeImages=1; }
+  update_is_lost() { on 1 'UPDATE t SET n = n + 1' && has_met_incident 'no before image'; }
   on 1 'CREATE TABLE t (n INT); INSERT INTO t VALUES (1)'
   ndb-config set FeedBeforeImages=0
   until_true update_is_lost

@@ -31,11 +31,18 @@ rows_by_zongji() {
   new_database
   on 1 'CREATE TABLE t (n INT); CREATE TABLE hot (id INT PRIMARY KEY, n INT); INSERT INTO hot SELECT seq, 0 FROM seq_1_to_5000'
   until [ -e "$DIR/stop" ] || [ ! -d "$DIR" ]; do
-    on 2 "INSERT INTO t VALUES ($RANDOM); UPDATE hot SET n = n + 1 WHERE id % 97 = $((RANDOM % 97))" || true
+    on 2 "INSERT INTO t VALUES ($RANDOM); UPDATE hot SET n = n + 1 WHERE id % 97 = $((RANDOM % 97))" 2>>"$DIR/writer.log" || true
   done 3>&- &
   writer=$!
   seed 1 --single-transaction
   replica --seeds "${NDB_FIRST_SEED:-1}" "${NDB_LAST_SEED:-6}"
+  for seed in 1 2 3; do
+    on 1 "CREATE DATABASE random$seed"
+    python3 -B "$BATS_TEST_DIRNAME/random_sql.py" "$seed" 300 |
+      mariadb --no-defaults --socket="$(socket_of 1)" --default-character-set=utf8mb4 --force --delimiter=// "random$seed" &>/dev/null || true
+    DB=random$seed replica_is_equal
+    on 3 "SELECT count(*) FROM random$seed.t0"
+  done
   ndb-sandbox add --nodes=2 3>&-
   ndb-nodegroup create --nodes=3,4
   ndb-reorg start --all --wait
@@ -63,7 +70,7 @@ rows_by_zongji() {
   start_logging
   new_database
   on 1 "CREATE TABLE t (n INT); INSERT INTO t SELECT seq FROM seq_1_to_1000; CREATE TABLE gone (n INT, b LONGBLOB);
-        INSERT INTO gone VALUES (1, repeat('a', 70000))"
+        INSERT INTO gone VALUES (1, repeat('a', 70000)); CREATE TABLE keyed (id SERIAL PRIMARY KEY) SELECT * FROM gone"
   open_session 2
   say 'BEGIN; SELECT count(*) FROM t'
   on 2 'ALTER TABLE t ADD u CHAR(36) DEFAULT uuid(), ALGORITHM=COPY' 3>&- &
@@ -77,8 +84,8 @@ rows_by_zongji() {
   wait "$dump"
   replica_is_equal
   kill_server sql/1
-  on 2 'UPDATE gone SET n = 2' && catch_up 2
-  on 2 'DROP TABLE gone'
+  on 2 'UPDATE gone SET n = 2; UPDATE keyed SET n = 2' && catch_up 2
+  on 2 'DROP TABLE gone, keyed'
   start_again
   follow 1
   replica_is_equal
@@ -116,5 +123,6 @@ rows_by_zongji() {
   [ "$(catch_up 1)" = "$(catch_up 2)" ]
   echo "# the server has grown by $((($(kilobytes VmHWM) - before) / 1024)) MiB" >&3
   [ $(($(kilobytes VmHWM) - before)) -lt $((256 * 1024)) ]
-  [ "$(on 1 "SHOW BINLOG EVENTS IN 'binlog.000001'" | awk '$3 == "Xid" { print ($2 > 1100000000) }')" = 1 ]
+  events=$(on 1 'SHOW BINARY LOGS' | awk '{ printf "SHOW BINLOG EVENTS IN \"%s\";", $1 }')
+  [ "$(on 1 "$events" | awk '$3 == "Xid" { print ($2 > 1100000000) }')" = 1 ]
 }

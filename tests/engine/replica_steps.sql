@@ -1,15 +1,15 @@
 -- Types
-CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, a DECIMAL(20,5), b FLOAT, c BIT(11), d ENUM('x','é'), e SET('p','q'),
+CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, a DECIMAL(20,5), b FLOAT, c BIT(11), d ENUM('x','é'), e SET('p','😀'),
   f TIMESTAMP(3) NULL, g TIME(2), h UUID, i INET6, j POINT, k JSON, l CHAR(3) CHARSET cp1251, m VARCHAR(900) COMPRESSED,
   n TEXT COMPRESSED, `odd', ``name` YEAR COMMENT 'it''s \\',
-  o VARBINARY(3) DEFAULT X'ff00', p VARCHAR(3) DEFAULT '😀', KEY (a DESC)) COMMENT 'é';
-INSERT INTO t VALUES (1, -1.5, 0.1, 1025, 'é', 'p,q', now(3), '-1:2:3.4', uuid(), '::1', point(1, 2), '[1]', 'ж', repeat('m', 900),
+  o VARBINARY(3) DEFAULT X'7f00', p VARCHAR(3) DEFAULT '😀', KEY (a, d DESC)) COMMENT 'é';
+INSERT INTO t VALUES (1, -1.5, 0.1, 1025, 'é', 'p,😀', now(3), '-1:2:3.4', uuid(), '::1', point(1, 2), '[1]', 'ж', repeat('m', 900),
   repeat('n', 50000), 2001, DEFAULT, DEFAULT);
 INSERT INTO t () VALUES ();
 
 -- New columns give the old rows their values
 UPDATE t SET b = 2;
-ALTER TABLE t ADD q DATETIME(6) DEFAULT now(6), ADD r FLOAT DEFAULT 1.2345678, ADD s INT NOT NULL;
+ALTER TABLE t ADD q DATETIME(6) DEFAULT now(6), ADD r FLOAT DEFAULT 1.2345678, ADD s INT NOT NULL, ADD x TEXT DEFAULT 'é';
 ALTER TABLE t ADD u TIMESTAMP DEFAULT now() FIRST, CHANGE a b DECIMAL(22,5), CHANGE b a FLOAT, DROP c;
 UPDATE t SET s = 3;
 

@@ -1,15 +1,13 @@
-// A file without a name in the server's tmpdir, for the changes that exceed the memory of a feed.
+// A file without a name, for the changes that exceed the memory of a feed.
 #pragma once
-#include "server.h"
-
 #include "feed/spool.h"
 #include "os/files.h"
 
-namespace ndb::mariadb {
+namespace ndb::os {
 
 class SpillFile final : public feed::SpillSpace {
  public:
-  SpillFile() : SpillSpace(kMemoryBytes) {}
+  explicit SpillFile(std::string directory) : SpillSpace(kMemoryBytes), directory_(std::move(directory)) {}
 
  private:
   static constexpr std::size_t kMemoryBytes = 8 << 20;
@@ -18,8 +16,9 @@ class SpillFile final : public feed::SpillSpace {
   Failure read(std::uint64_t offset, char* to, std::size_t bytes) override;
   void discard(std::uint64_t offset, std::size_t bytes) override;
 
-  os::Fd file_;
+  const std::string directory_;
+  Fd file_;
   std::string path_;
 };
 
-}  // namespace ndb::mariadb
+}  // namespace ndb::os

@@ -1,25 +1,28 @@
-#include "spill_file.h"
+#include "os/spill_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace ndb::mariadb {
+#include <cerrno>
+#include <cstdlib>
+
+namespace ndb::os {
 
 Failure SpillFile::write(std::uint64_t offset, Bytes bytes) {
   if (!file_) {
-    path_ = fmt::format("{}/ndb-binlog-XXXXXX", mysql_tmpdir);
-    file_ = os::Fd(::mkostemp(path_.data(), O_CLOEXEC));
-    if (!file_) return os::os_failure("create", path_, errno);
-    if (Failure failure = os::remove_file(path_)) return failure;
+    path_ = directory_ + "/ndb-feed-XXXXXX";
+    file_ = Fd(::mkostemp(path_.data(), O_CLOEXEC));
+    if (!file_) return os_failure("create", path_, errno);
+    if (Failure failure = remove_file(path_)) return failure;
   }
-  if (::lseek(file_.get(), static_cast<off_t>(offset), SEEK_SET) < 0) return os::os_failure("write", path_, errno);
-  return os::write_all(file_.get(), bytes, path_);
+  if (::lseek(file_.get(), static_cast<off_t>(offset), SEEK_SET) < 0) return os_failure("write", path_, errno);
+  return write_all(file_.get(), bytes, path_);
 }
 
 Failure SpillFile::read(std::uint64_t offset, char* to, std::size_t bytes) {
   const ssize_t got = ::pread(file_.get(), to, bytes, static_cast<off_t>(offset));
   if (got == static_cast<ssize_t>(bytes)) return {};
-  return os::os_failure("read", path_, got < 0 ? errno : EIO);
+  return os_failure("read", path_, got < 0 ? errno : EIO);
 }
 
 // A file system without holes keeps the blocks, which later bytes use again.
@@ -28,4 +31,4 @@ void SpillFile::discard(std::uint64_t offset, std::size_t bytes) {
                     static_cast<off_t>(bytes));
 }
 
-}  // namespace ndb::mariadb
+}  // namespace ndb::os
