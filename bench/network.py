@@ -1,13 +1,13 @@
 """The figures of scripts/bench --only network, as one line of JSON. It needs root, for a network of its own."""
 import argparse
 import contextlib
+import importlib
 import json
 import tempfile
 from pathlib import Path
 
 import harness
 import hops
-import plot
 import stock
 import tpcc
 from harness import Database, Figures
@@ -30,6 +30,7 @@ def parse_options() -> argparse.Namespace:
 
 
 def draw_growth(figures: Figures) -> str:
+    plot = importlib.import_module("plot")  # it has no annotations
     curves = {name: [figures[f"{name}_node_messages_{nodes}"] for nodes in CLUSTER_SIZES] for name in ("busiest", "mean")}
     floor = plot.HEIGHT - plot.BOTTOM
     scale = (floor - 2 * plot.TOP) / max(curves["busiest"])
@@ -64,7 +65,8 @@ class Benchmark:
     def tpcc(self) -> Figures:
         databases = {"ours": self.start(self.options.programs), "release": self.start(self.options.release)}
         if self.options.stock:
-            databases["ndb"] = Database(self.servers.enter_context(stock.sql_cluster(*self.options.stock)), "ndbcluster", "bench_")
+            socket = self.servers.enter_context(stock.sql_cluster(*self.options.stock))
+            databases["ndb"] = Database(socket, "ndbcluster", "bench_")
         for database in databases.values():
             database.create()
             tpcc.load(database)

@@ -40,7 +40,7 @@ class SequenceRow {
     if (expected && cluster && (*cluster)->catalog()->feature_level >= meta::kLevelWithFewerHops) {
       SequenceState state = *expected;
       change(state);
-      const Failure failure = in_transaction(is_durable, [&](client::Transaction& x) {
+      Failure failure = in_transaction(is_durable, [&](client::Transaction& x) {
         const Failure refused = add(x, wire::Op::read_exclusive, *expected, wire::kExpected | wire::kNoWait);
         return refused ? refused : add(x, wire::Op::write, state);
       });

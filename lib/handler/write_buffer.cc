@@ -138,8 +138,8 @@ Failure WriteBuffer::prepare() {
   return x_.flush_deferred();
 }
 
-// The last batch travels with the commit, unless its refusal would leave the culprit unknown. The search for a duplicate
-// then follows the rollback, so the statement must not have changed other rows.
+// The last batch travels with the commit, unless its refusal would leave the culprit unknown. The search for a
+// duplicate then follows the rollback, so the statement must not have changed other rows.
 Failure WriteBuffer::commit(bool durable) {
   const auto may_be_refused = [](const Write& write) { return write.is_insert() || write.is_ordered(); };
   const bool is_one_insert = batch_.size() == 1 && batch_.front().is_insert();

@@ -9,7 +9,7 @@
 //
 // A direct request never waits and never fails. If it is declined, it has had no effect, and the client repeats it
 // through the coordinator. A new branch counts only if the coordinator admits it in the same view; otherwise the client
-// closes it first (kDirect, kAbort). So the coordinator still knows every table and node that the transaction relies on.
+// closes it first (kDirect, kAbort). So the coordinator knows every table and node that the transaction relies on.
 #pragma once
 #include "base/ids.h"
 #include "env/limits.h"
@@ -26,7 +26,7 @@ enum DirectNews : std::uint16_t {  // in ExecuteReply::reserved2
 };
 
 #pragma pack(push, 1)
-// It precedes the operations of a direct request, and is all that the coordinator gets. Only kBegin may open the branch.
+// It precedes the operations of a direct request, and is all that the coordinator gets. Only kBegin opens a branch.
 struct DirectTarget {
   std::uint32_t table = 0;
   std::uint16_t fragment = 0;

@@ -127,7 +127,8 @@ std::vector<double> messages_per_lookup(std::uint32_t nodes) {
 void print_orders() {
   for (const std::uint32_t nodes : {4u, 16u, 48u}) {
     const NodeMessages m = messages_of_orders(nodes);
-    fmt::print(R"({0}"busiest_node_messages_{1}": {2:.0f}, "mean_node_messages_{1}": {3:.0f}, "node_rate_{1}": {4:.0f})",
+    fmt::print(R"({0}"busiest_node_messages_{1}": {2:.0f}, "mean_node_messages_{1}": {3:.0f}, )"
+               R"("node_rate_{1}": {4:.0f})",
                nodes == 4 ? "{" : ", ", nodes, m.busiest, m.mean, m.transactions_per_second);
   }
   std::puts("}");

@@ -1,4 +1,4 @@
-// The one-way hops for which common operations wait, one after the other. Every frame takes the same time, so the counts
+// The one-way hops for which common operations wait, one after the other. All frames take equally long, so the counts
 // are exact. Each is the sum over eight keys, which lie on different nodes. A change that alters one records it here.
 #include "blocking_client.h"
 #include "client/reads/index_range.h"
@@ -94,10 +94,10 @@ TEST_CASE("common operations wait for their recorded hops") {
   takes("range in a new snapshot", 16, 16, [&](auto key) { c.read_range(key, Lock::none); });
   takes("locking range", 48, 48, [&](auto key) { c.read_range(key, Lock::exclusive); });
   takes("insert", 32, 32, [&](auto key) { c.write("plain", Verb::insert, {{1000 + key, 99, 1}}); });
-  takes("insert with a unique key", 48, 0, [&](auto key) { c.write("users", Verb::insert, {{1000 + key, -key, 1}}); });
-  takes("insert with a foreign key", 64, 0, [&](auto key) { c.write("posts", Verb::insert, {{1000 + key, key, 1}}); });
-  takes("upsert by a unique key", 0, 0, [&](auto key) { c.write("users", Verb::upsert, {{2000 + key, key, 1}}); });
-  takes("delete of a parent", 0, 0, [&](auto key) { c.write("users", Verb::remove, {{1000 + key}}); });
+  takes("insert with a unique key", 48, 62, [&](auto key) { c.write("users", Verb::insert, {{1000 + key, -key, 1}}); });
+  takes("insert with a foreign key", 64, 74, [&](auto key) { c.write("posts", Verb::insert, {{1000 + key, key, 1}}); });
+  takes("upsert by a unique key", 84, 104, [&](auto key) { c.write("users", Verb::upsert, {{2000 + key, key, 1}}); });
+  takes("delete of a parent", 118, 140, [&](auto key) { c.write("users", Verb::remove, {{1000 + key}}); });
   takes("lock in a new fragment", 16, 16, [&](auto key) {
     c.read_row(50, Lock::exclusive);
     c.count_from_here();

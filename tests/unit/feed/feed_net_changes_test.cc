@@ -1,7 +1,7 @@
 // Merged and ordered rows, as a target with a unique key takes them.
 #include <catch2/catch.hpp>
 
-#include "../../sim/spill_memory.h"
+#include "sim/spill_memory.h"
 #include "base/prng.h"
 #include "feed/apply_order.h"
 #include "feed/slicer.h"
