@@ -134,13 +134,14 @@ teardown() { close_session; }
   gives 2 "SHOW TABLES" t
 }
 
-@test "a read or an increment by key takes one round trip; many keys or a count take one, and one for their snapshot" {
+@test "a read or an increment by key takes one round trip; many keys or a count share one with their snapshot" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_300"
   [ "$(trips "SELECT n FROM t WHERE id = 7")" = 1 ]
   [ "$(trips "UPDATE t SET n = n + 1 WHERE id = 7")" = 1 ]
   [ "$(trips "UPDATE t SET n = greatest(n, 0) + 1 WHERE id = 7")" = 2 ]
+  [ "$(trips "SELECT n FROM t WHERE id IN (1, 50, 99, 300)")" = 1 ]
+  [[ $(trips "SELECT count(*) FROM t") == [12] ]] # its wait and that for the snapshot overlap, but both may count
   for query in "SELECT n FROM t WHERE id IN (1, 50, 99, 300)" "SELECT count(*) FROM t"; do
-    [ "$(trips "$query")" = 2 ]
     [ "$(trips "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; $query")" = 1 ]
   done
   [[ $(on 1 "EXPLAIN SELECT id FROM t WHERE n > 1") == *"pushed condition"* ]]
