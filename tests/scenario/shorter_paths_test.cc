@@ -1,6 +1,6 @@
 // Direct requests, expected rows, and snapshots from a client's own rounds.
 #include "blocking_client.h"
-#include "client/reads/snapshot.h"
+#include "client/reads/aggregate.h"
 #include "sim/front_end.h"
 
 namespace ndb::simtest {
@@ -84,6 +84,21 @@ TEST_CASE("a first read sees commits of epochs that its client has not heard of,
   REQUIRE(s.b("DELETE FROM t WHERE id > 5").empty());
   s.run.world.run_for(3 * limits::kHoldLasts);
   CHECK(*snapshot.count(s.table) == 19);
+}
+
+TEST_CASE("a first aggregate counts each row once if only one node group refuses its epoch") {
+  TwoApplications s;
+  REQUIRE(s.a("CREATE TABLE t (id INT PRIMARY KEY)").empty());
+  for (int id = 1; id <= 40; id++) REQUIRE(s.a(fmt::format("INSERT INTO t VALUES ({})", id)).empty());
+  const client::Table table = *s.a.cluster->table("t");
+  for (std::uint64_t removed = 1; removed <= 8; removed++) {
+    for (int i = 0; i < 10; i++) REQUIRE(s.b.cluster->snapshot().ok());
+    REQUIRE(s.b(fmt::format("DELETE FROM t WHERE id = {}", removed)).empty());
+    client::Snapshot snapshot = s.a.cluster->snapshot_on_demand();
+    const auto all = client::aggregate(snapshot, table, {.aggregates = {{client::Function::count_rows}}});
+    REQUIRE(all.ok());
+    CHECK(all->count(0, 0) == 40 - removed);
+  }
 }
 
 TEST_CASE("a branch that a client opens too late for its abort frees its locks") {

@@ -4,6 +4,7 @@
 #include "client/rebuilt_table.h"
 #include "client/reads/table_lock_wait.h"
 #include "client/side_table.h"
+#include "store/groups.h"
 
 namespace ndb::client {
 
@@ -137,6 +138,7 @@ Result<bool> Snapshot::read(const Table& t, Values key, std::string* image) {
 Result<Scan> Snapshot::scan(const Table& t, ScanOptions options) {
   return read_early([&] {
     options.snapshot = number_;
+    if (options.groups && options.groups->size() != 0) options.groups->clear();  // of a proposal that has failed
     return Cluster(core_).scan(t, epoch_ != 0 ? std::move(options) : options);
   });
 }
