@@ -17,11 +17,22 @@ write_config() {
   printf '\n[mysqld]\nNodeId=50\n\n[mysqld]\nNodeId=51\n%s\n' "${EXTRA:-}"
 }
 
-# free_ports N: so many ports that nobody listens on now, all different.
+# free_ports N: so many ports that nobody listens on now, all different. The system may offer a port again before its server has
+# started, so a file that all tests share claims it for a minute.
 free_ports() {
-  python3 -S -c 'import socket, sys
-held = [socket.socket() for _ in range(int(sys.argv[1]))]
-for s in held: s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])' "$1"
+  python3 -S -c 'import fcntl, socket, sys, time
+claims = open(sys.argv[2], "a+")
+fcntl.flock(claims, fcntl.LOCK_EX)
+claims.seek(0)
+taken = {int(port): when for port, when in map(str.split, claims) if float(when) > time.time() - 60}
+held, wanted = [], len(taken) + int(sys.argv[1])
+while len(taken) < wanted:
+    held.append(socket.socket())
+    held[-1].bind(("127.0.0.1", 0))
+    if (port := held[-1].getsockname()[1]) not in taken: taken[port] = time.time(); print(port)
+claims.truncate(0)
+for claim in taken.items(): print(*claim, file=claims)
+claims.close()' "$1" "${TMPDIR:-/tmp}/ndb-test-ports.$UID"
 }
 free_port() { free_ports 1; }
 
