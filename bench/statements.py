@@ -22,7 +22,7 @@ from harness import Database, Figures
 
 # The limit and the aim of each figure. Less is better if the aim is below the limit.
 TARGETS = {"statements_vs_innodb": (1.5, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.9),
-           "read_write_vs_innodb": (0.65, 0.9), "global_lookup_growth": (1.3, 1), "wide_vs_innodb": (3.5, 1.5)}
+           "read_write_vs_innodb": (0.7, 0.9), "global_lookup_growth": (1.3, 1), "wide_vs_innodb": (3.5, 1.5)}
 PARTS = ["statements", "wide", "tpcc", "read_write", "growth"]
 
 
