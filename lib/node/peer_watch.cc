@@ -16,6 +16,10 @@ std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
   const meta::Catalog& c = *context_.catalog;
   const meta::Group* group = context_.admitted() && context_.self() ? c.group(context_.self()->group) : nullptr;
   missed_ = 0;
+  for (auto& [id, p] : peers_) {  // only members of groups say that they are alive, and only to each other
+    const meta::Node* peer = c.node(id);
+    if (group == nullptr || peer == nullptr || peer->group == kNoGroup) p.heard = context_.now;
+  }
   if (group == nullptr) return {};
   const bool due = context_.now >= next_alive_;
   if (due) next_alive_ = context_.now + limits::kPeerAlive;

@@ -97,6 +97,24 @@ TEST_CASE("with long leases, a cut is reported before it is resolved") {
   o.finish();
 }
 
+TEST_CASE("the time that a node spent outside the groups is no silence") {
+  Outage o(1, {.spares = 2, .parameters = "HeartbeatIntervalDbDb=1500\n"});
+  std::string log;
+  o.run.world.on_log = [&](sim::ProcessId, env::Severity, const std::string& text) { log += text + "\n"; };
+  sim::Order create, drop;
+  create.command = "ndb create nodegroup";
+  create.keys = {{"nodes", "3 4"}};
+  drop.command = "ndb drop nodegroup";
+  drop.keys = {{"group", "1"}};
+  for (int round = 0; round < 2; round++) {
+    REQUIRE(o.run.ask(create).ok());
+    o.run.world.run_for(3 * kSecond);
+    REQUIRE(o.run.ask(drop).ok());
+    o.run.world.run_for(6 * kSecond);
+  }
+  CHECK_THAT(log, !Catch::Contains("does not hear"));
+}
+
 TEST_CASE("a joining node that writers wait for is given up when it loses its group, too") {
   Outage o(1, {.groups = 2}, true);
   const auto cut = [&](NodeId a, NodeId b) {
