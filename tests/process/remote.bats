@@ -93,7 +93,13 @@ teardown() { finish_with_remote; }
   restore --backupid=1 --to-epoch=latest --dry-run --format=json | jq -e '.rows == 700'
 
   segments=("$folder"/0*)
-  truncate -s 10 "${segments[1]}"
+  # How many segments precede the backup depends on timing. A name is the epoch that its segment follows.
+  epoch=$(backup list --format=json | jq -e '.backups[] | select(.id == 1).epoch')
+  for segment in "${segments[@]}"; do
+    name=${segment##*/}
+    if ((10#${name%%[!0-9]*} <= epoch)); then needed=$segment; fi
+  done
+  truncate -s 10 "$needed"
   ends_with 1 'has a gap' restore --backupid=1 --to-epoch=latest
   ends_with 3 'has a gap' backup verify 1
   ends_with 0 'would remove backup 1 and' backup prune --keep=1 --dry-run
