@@ -22,6 +22,8 @@ target_include_directories(ha_ndb SYSTEM PRIVATE ${server}/dev/usr/include/maria
                            ${server}/source/wsrep-lib/wsrep-API/v26)
 file(GLOB services ${server}/dev/usr/lib/*/libmysqlservices.a)
 target_link_libraries(ha_ndb PRIVATE ${engine_libraries} ZLIB::ZLIB ${services})
+# exports.map hides all functions, so the compiler may inline them.
+target_compile_options(ha_ndb PRIVATE -fno-semantic-interposition -fno-plt)
 target_link_options(ha_ndb PRIVATE -Wl,--version-script=${CMAKE_SOURCE_DIR}/mariadb/exports.map)
 
 configure_file(mariadb/ndb.cnf mariadb/ndb.cnf COPYONLY)
