@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "client/side_table.h"
 #include "meta/names.h"
+#include "meta/origin.h"
 #include "schema/mariadb_dialect.h"
 #include "schema/server_image.h"
 #include "sql_definitions.h"
@@ -138,7 +139,7 @@ Result<std::string> SqlRows::tuple(const feed::Table& table, Bytes key, Bytes im
 std::string SqlRows::literal(const meta::Table& t, std::uint16_t column, const store::Value& value) {
   const meta::Column& c = t.columns[column];
   std::string plain = value_literal(c, value);
-  if (value.is_null() || t.server_image.empty()) return plain;
+  if (value.is_null() || !is_defined_by_mariadb(t)) return plain;
   if (c.type == meta::Type::binary && value.bytes.size() == kUuidBytes) {
     const std::string uuid = uuid_from_stored(value.bytes);
     if (!uuid.empty())

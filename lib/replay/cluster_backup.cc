@@ -4,6 +4,7 @@
 #include <forward_list>
 
 #include "base/text.h"
+#include "store/spilled_row.h"
 #include "store/text.h"
 #include "feed/batch.h"
 #include "archive/archive_position.h"
@@ -394,44 +395,20 @@ std::string long_values_in(const store::RowShape& shape, Bytes image) {
 // Rows that had just fitted before columns were added. They fit again when long values move into parts.
 struct Overflow {
   std::vector<std::string> parts, rows;
-  std::vector<std::string> moved;  // the parts of the last convert()
+  std::vector<store::SpilledRow::Part> moved;  // by the last convert()
 
   void keep(Bytes converted) {
-    parts.insert(parts.end(), moved.begin(), moved.end());
+    for (auto& part : moved) parts.push_back(std::move(part.image));
     rows.emplace_back(converted);
   }
 
-  Failure convert(const store::RowConverter& converter, const meta::Table& then, Bytes image, Writer& converted) {
-    const store::RowShape& shape = converter.from();
-    std::vector<store::Value> values;
-    for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(image, c));
-    std::forward_list<std::string> references;
-    moved.clear();
-    for (std::uint16_t c = 0; c < shape.columns(); c++) {
-      if (!is_long(then.columns[c].type) || values[c].reference) continue;
-      if (values[c].bytes.size() <= 4 * sizeof(store::LongValue)) continue;
-      // A repeated restore finds the same id, and so the same row.
-      store::LongValue value{std::max<std::uint64_t>(1, block_hash(image) + c)};
-      value.count(values[c].bytes);
-      add_parts(value, values[c].bytes, &moved);
-      values[c] = store::Value::of_reference(references.emplace_front(value.reference()));
-    }
-    Writer smaller;
-    if (const Error e = shape.encode(values, smaller); e != Error::ok) return shape.explain(values, e);
+  // A repeated restore finds the same ids, and so the same row.
+  Failure convert(const store::RowConverter& converter, Bytes image, Writer& converted) {
+    auto spilled = store::spill(converter.from(), image);
+    if (!spilled) return spilled.failure();
+    moved = std::move(spilled->parts);
     converted.clear();
-    return converter.convert(smaller.view(), converted);
-  }
-
-  static void add_parts(const store::LongValue& value, Bytes bytes, std::vector<std::string>* images) {
-    const store::RowShape side = *store::RowShape::make(meta::side_table({}));
-    for (std::uint64_t part = 1; part <= value.parts(); part++) {
-      const Bytes data = bytes.substr((part - 1) * limits::kValuePartBytes, limits::kValuePartBytes);
-      Writer image;
-      NDB_CHECK(
-          side.encode({{store::Value::of_uint(value.id), store::Value::of_uint(part), store::Value::of_bytes(data)}},
-                      image) == Error::ok);
-      images->emplace_back(image.view());
-    }
+    return converter.convert(spilled->image, converted);
   }
 };
 
@@ -503,7 +480,7 @@ Failure ClusterBackup::write_table(TableId id, Restored& r, Holders* holders) {
     converted.clear();
     Failure misfit = same ? Failure{} : converter.convert(stored, converted);
     const bool overflows = misfit.error == Error::row_too_large && has_side;
-    if (overflows) misfit = overflow.convert(converter, then, stored, converted);
+    if (overflows) misfit = overflow.convert(converter, stored, converted);
     const Bytes image = same ? stored : converted.view();
     if (!misfit && !holders->empty() && !hold(now, loader_->shape(), image, holders))
       misfit = {Error::row_exists,

@@ -78,7 +78,9 @@ Failure rename_in_server_image(meta::Table* table, const Renaming& renaming) {
   Writer image;
   schema::append(image, *entry);
   if (const auto knowledge = schema::server_knowledge(*table)) schema::append_server_knowledge(image, *knowledge);
+  const schema::IndexComments comments = schema::index_comments(*table);
   table->server_image = image.view();
+  schema::store_index_comments(comments, &table->server_image);
   return {};
 }
 

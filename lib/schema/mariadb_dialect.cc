@@ -229,8 +229,9 @@ std::string KeyClause::text(const meta::Table& t, std::string_view after_kind) c
     list += (list.empty() ? "" : ",") + quoted_name(t.columns[p.column].name);
     list += (p.prefix == 0 ? "" : fmt::format("({})", p.prefix)) + (p.descending ? " DESC" : "");
   }
+  const std::string comment = comment_of_index(t, name, global);
   return fmt::format("{}{} {}({}){}", kind, after_kind, name == kPrimaryKey ? "" : quoted_name(name) + " ", list,
-                     index_comment(global));
+                     comment.empty() ? "" : " COMMENT " + string_literal(comment));
 }
 
 std::vector<KeyClause> key_clauses(const meta::Table& t) {

@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "meta/origin.h"
 
 namespace ndb::schema {
 namespace {
 
 constexpr std::size_t kSignatureBytes = 16;
 constexpr std::string_view kNoSignature("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", kSignatureBytes);
+constexpr std::string_view kCommentsSignature("\2\2\2\2\2\2\2\2\2\2\2\2\2\2\2\2", kSignatureBytes);
 
 std::optional<ImageEntry> entry_with(Bytes stored, Bytes signature) {
   for (Reader r(stored); r.left() > 0;) {
@@ -32,6 +34,35 @@ void append(Writer& w, const ImageEntry& entry) {
 
 void append_server_knowledge(Writer& w, std::string_view knowledge) {
   append(w, {false, kNoSignature, kNoSignature, 0, knowledge});
+}
+
+IndexComments index_comments(const meta::Table& t) {
+  IndexComments comments;
+  for (Reader r(entry_with(t.server_image, kCommentsSignature).value_or(ImageEntry{}).packed); r.left() > 0;) {
+    const Bytes name = r.bytes32();
+    const Bytes comment = r.bytes32();
+    if (r.bad()) break;
+    comments.emplace(name, comment);
+  }
+  return comments;
+}
+
+bool store_index_comments(const IndexComments& comments, std::string* server_image) {
+  const std::optional<ImageEntry> old = entry_with(*server_image, kCommentsSignature);
+  const Bytes others = old ? Bytes(server_image->data(), old->signature.data() - 1) : Bytes(*server_image);
+  Writer texts, all;
+  for (const auto& [name, comment] : comments) {
+    texts.bytes32(name);
+    texts.bytes32(comment);
+  }
+  all.raw(others);
+  if (!comments.empty()) {
+    append(all, {false, kCommentsSignature, kNoSignature, 0, texts.view()});
+    all.patch(others.size(), meta::kIndexCommentsEntry);
+  }
+  if (all.size() > limits::kMetaTextBytesMax) return false;
+  *server_image = all.view();
+  return true;
 }
 
 std::string signature_of(const meta::Table& t, bool with_all_indexes) {
@@ -58,7 +89,7 @@ std::string signature_of(const meta::Table& t, bool with_all_indexes) {
 }
 
 std::optional<ImageEntry> current_image_entry(const meta::Table& t) {
-  if (t.server_image.empty()) return std::nullopt;
+  if (!is_defined_by_mariadb(t)) return std::nullopt;
   const std::optional<ImageEntry> complete = entry_with(t.server_image, signature_of(t, true));
   return complete ? complete : entry_with(t.server_image, signature_of(t, false));
 }

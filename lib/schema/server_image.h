@@ -7,7 +7,12 @@
 //   u8 1 if the engine's name is NDB, 16 bytes signature, 16 bytes version, u32 size, u32 and bytes: zlib
 //
 // An entry with the signature 0 holds, as text, the first thing that only the image knows, or nothing.
+//
+// A last entry may hold the comments of the indexes, whichever front end has defined them. Its first byte and the bytes
+// of its signature are 2, and it has a text for each name and comment. Programs that do not know it pass over it.
 #pragma once
+#include <map>
+
 #include "meta/table.h"
 
 namespace ndb::schema {
@@ -28,6 +33,10 @@ struct ImageEntry {
 };
 void append(Writer& w, const ImageEntry& entry);
 void append_server_knowledge(Writer& w, std::string_view knowledge);
+
+using IndexComments = std::map<std::string, std::string>;  // by the name in lower case
+IndexComments index_comments(const meta::Table& t);        // perhaps also those of dropped indexes
+bool store_index_comments(const IndexComments& comments, std::string* server_image);  // false: they do not fit
 
 // Of all that an image repeats. An index that is being built counts only if `with_all_indexes`.
 std::string signature_of(const meta::Table& t, bool with_all_indexes);

@@ -4,6 +4,7 @@
 
 #include "foreign_keys.h"
 #include "meta/names.h"
+#include "meta/origin.h"
 #include "os/files.h"
 
 namespace ndb::mariadb {
@@ -59,7 +60,7 @@ Failure check_waiting_children(const meta::Catalog& catalog, const TableName& na
   const std::string text = name.in_cluster();
   for (const TableId id : catalog.tables.without_parents()) {
     const meta::Table& child = *catalog.table(id);
-    if (child.server_image.empty()) continue;  // the other front ends mean any spelling
+    if (!is_defined_by_mariadb(child)) continue;  // the other front ends mean any spelling
     for (const meta::ForeignKey& key : child.foreign) {
       if (!key.unchecked || !same_name(key.parent, text)) continue;
       const TableName awaited = awaited_parent(catalog, child, key.parent), own = TableName::of(child);

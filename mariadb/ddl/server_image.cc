@@ -5,6 +5,7 @@
 #include "definition.h"
 #include "field_codec.h"
 #include "os/files.h"
+#include "schema/index_comment.h"
 #include "schema/server_image.h"
 
 namespace ndb::mariadb {
@@ -85,7 +86,13 @@ Result<std::string> stored_image(const meta::Table& definition, TABLE& form, con
   const std::size_t own_bytes = w.size();
   if (own_bytes > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
   if (const auto old = before != nullptr ? schema::current_image_entry(*before) : std::nullopt) schema::append(w, *old);
-  return std::string(w.view().substr(0, w.size() <= limits::kMetaTextBytesMax ? w.size() : own_bytes));
+  meta::Table holder;
+  holder.server_image = w.view().substr(0, w.size() <= limits::kMetaTextBytesMax ? w.size() : own_bytes);
+  for (const KEY& key : std::span(form.s->key_info, form.s->keys)) {  // for the other front ends
+    if ((key.flags & HA_USES_COMMENT) == 0) continue;
+    schema::set_comment_of_index(std::string(view_of(key.name)), view_of(key.comment), &holder);
+  }
+  return std::move(holder.server_image);
 }
 
 }  // namespace ndb::mariadb

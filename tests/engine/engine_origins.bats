@@ -3,6 +3,7 @@
 # The last test grows the cluster.
 load ../cli/cluster
 load engine
+load engine_beside
 
 setup_file() {
   start_sql
@@ -95,6 +96,49 @@ serves() {
   done
   by_mariadb "INSERT INTO bytes (k, n, v, e) VALUES ('a', 1, 'é', '😀'); INSERT INTO wide (id, c115) VALUES (1, 'é')"
   both_give "SELECT k, e, c115 FROM bytes, wide WHERE v = 'é'" 'a 😀 é'
+}
+
+@test "the comments of indexes outlast the changes of either front end" {
+  comments() { by_mariadb "SELECT index_name, index_comment FROM information_schema.statistics
+    WHERE table_schema = '$DB' AND table_name = '$1' ORDER BY 1"; }
+  for by in by_ndb_sql by_mariadb; do
+    $by "CREATE TABLE $by (a INT, b INT, c INT, PRIMARY KEY (a) COMMENT 'first', UNIQUE (b) COMMENT 'Zoë''s',
+           KEY (c) COMMENT 'far NDB_INDEX=GLOBAL', KEY d (c) COMMENT 'gone')"
+    by_ndb_sql "ALTER TABLE $by ADD e INT; DROP INDEX d ON $by; CREATE INDEX d ON $by (e); CREATE INDEX e ON $by (e) COMMENT 'new'"
+    diff <(comments $by) - <<<"b Zoë's;c far NDB_INDEX=GLOBAL;d ;e new;PRIMARY first"
+    by_mariadb "ALTER TABLE $by RENAME INDEX e TO f"
+    by_ndb_sql "CREATE TABLE like_$by LIKE $by"
+    diff <(comments like_$by) - <<<"b Zoë's;c far NDB_INDEX=GLOBAL;d ;f new;PRIMARY first"
+  done
+  ndb-sql --database="$DB" -e "CREATE TABLE odd (a INT, KEY x (a) COMMENT '😀', KEY y (a) COMMENT '$(printf %01025d 0)')" 2>&1 |
+    grep "index 'y' is too long"
+  both_give "SELECT count(*) FROM odd" 0
+}
+
+@test "a rebuild widens rows that had just fitted, beside a writer of such rows" {
+  rows() { by_mariadb "SELECT count(*), sum(n), sum(crc32(body)), sum(crc32(more)) FROM $1 WHERE body LIKE 'x%'"; }
+  parts() { ndb-reorg plan --table="$DB.t\$side" --format=json | jq '[.. | .rows? // empty][0]'; }
+  each() { by_mariadb "${1//@/t}; ${1//@/model}"; }
+  by_mariadb "CREATE TABLE t (id INT PRIMARY KEY, n TINYINT, m TINYINT, u INT UNIQUE, body TEXT, more BLOB, KEY (body(9)));
+              CREATE TABLE model ENGINE = InnoDB SELECT * FROM t; ALTER TABLE model ADD PRIMARY KEY (id)"
+  fill="SELECT seq, 1, 1, seq, repeat('x', seq), repeat('y', seq % 2 * 99) FROM seq_29850_to_30005"
+  each "INSERT INTO @ $fill"
+  by_mariadb "ALTER TABLE t MODIFY n BIGINT, ALGORITHM = INPLACE, LOCK = NONE"
+  [ "$(rows t)" = "$(rows model)" ]
+
+  hold_up_jobs
+  by_ndb_sql "ALTER TABLE t NOWAIT MODIFY m DECIMAL(60)"
+  until_true job_waits
+  ndb-reorg pause
+  release_jobs
+  each "REPLACE INTO @ $fill; REPLACE INTO @ $fill; BEGIN; DELETE FROM @ WHERE id % 3 = 0; INSERT IGNORE INTO @ $fill;
+        UPDATE @ SET n = n + 1; UPDATE @ SET body = concat(body, 'z') WHERE id % 5 = 0; COMMIT"
+  ndb-reorg resume
+  ndb-reorg wait
+  [ "$(rows t)" = "$(rows model)" ]
+  [ "$(parts)" -gt 0 ]
+  by_mariadb "DELETE FROM t WHERE n > 0"
+  [ "$(parts)" = 0 ]
 }
 
 @test "an index belongs to a key only while it has the key's columns" {

@@ -20,12 +20,13 @@ meta::Catalog one_table() {
 
 // As an SQL server's image, and as what follows the signature of one that belongs to the table.
 void read_image(meta::Table t, const std::string& input) {
-  for (const std::string& head : {std::string(), '\1' + schema::signature_of(t, true)}) {
+  for (const std::string& head : {std::string(), '\1' + schema::signature_of(t, true), std::string(17, '\2')}) {
     t.server_image = head + input;
     const auto entry = schema::current_image_entry(t);
     NDB_CHECK(!entry || (entry->version.size() == schema::kImageVersionBytes && entry->packed.size() < input.size()));
     std::vector<std::string> warnings;
     (void)schema::check_image_can_go(t, &warnings);
+    schema::set_comment_of_index("a", schema::comment_of_index(t, "a", true), &t);
   }
 }
 }  // namespace

@@ -68,6 +68,7 @@ void WritePlan::recompute() {
   cascade_ = {};
   removes_.clear();
   inserts_.clear();
+  spilled_.clear();
   request_.clear();
   request_operations_ = 0;
   findings_ = {};
@@ -243,8 +244,10 @@ Failure WritePlan::compute() {
       const RowName name = op.name();
       const TableRules& t = *row(name).rules;
       const Read* found = read(name, Op::read_shared);
-      if (found != nullptr && found->busy) findings_.locked.push_back(name.key);
-      if (Failure f = found == nullptr ? Failure{} : inspect(name, found->image))
+      if (found == nullptr) continue;
+      if (found->busy) findings_.locked.push_back(name.key);
+      const bool is_outgrown = intent_ == Intent::fill && outgrows(t, found->image);
+      if (Failure f = is_outgrown ? fill_outgrown(name) : inspect(name, found->image))
         findings_.misfits.push_back(
             {f.error, fmt::format("row {}: {}", shortened(t.key_text(name.key)), f.sentence())});
     }
@@ -260,8 +263,7 @@ Failure WritePlan::compute() {
     ordered_rows = in_request_order(rows_, requested_);
     for (auto* entry : ordered_rows) {
       auto& [name, r] = *entry;
-      const Result<bool> ready =
-          r.rules->table.side == 0 ? true : texts_.add_heads(r.rules->table, r.rules->shape, &r.now);
+      const Result<bool> ready = fit_long_values(r);
       if (Failure f = ready && *ready ? derive(name, r) : ready.failure()) return f;
       take_inserts();
       lacks_heads = lacks_heads || !*ready;
@@ -272,6 +274,7 @@ Failure WritePlan::compute() {
     if (lacks_heads) return {};
   }
   for (const RowName& name : removes_) add(Op::remove, name);
+  for (const auto& [name, image] : spilled_) add(Op::insert, name, image);
   const bool hurries = intent_ == Intent::fill && requested_.size() > 1;
   for (auto& insert : ordered_inserts) {
     const auto& [name, image] = *inserts_.insert(std::move(insert));  // check_parent() looks for it there
@@ -424,6 +427,8 @@ Failure WritePlan::follow_long_values() {
     if (more > 0 && intent_ == Intent::restore) continue;  // its parts have come without a claim
     const store::LongValue value = *store::LongValue::of(which.second);
     if (more > 1) return {Error::bad_row_image, "two rows cannot share a long value"};
+    const std::string first_part = store::side_key(value.id, 1);
+    if (spilled_.contains({which.first, first_part, key_hash(first_part)})) continue;
     if (more > 0) findings_.adopted.push_back(value.id);
     for (std::uint64_t part = more > 0 ? 0 : 1; part <= (more < 0 ? value.parts() : 0); part++) {
       const std::string key = store::side_key(value.id, part);
@@ -443,6 +448,10 @@ std::optional<std::string> WritePlan::parts(TableId side, std::uint64_t id, std:
   bool complete = true;
   for (std::uint64_t part = first; part <= last; part++) {
     const RowName& name = names.emplace_back(RowName::of(side, shape, store::side_key(id, part)));
+    if (const auto own = spilled_.find(name); own != spilled_.end()) {
+      data += shape.stored(own->second, kData);
+      continue;
+    }
     const auto brought = std::ranges::find_if(requested_, [&](const Requested& op) {
       return op.head.table == side && op.key == name.key && op.head.kind != Op::remove && shape.valid_image(op.payload);
     });
@@ -452,8 +461,9 @@ std::optional<std::string> WritePlan::parts(TableId side, std::uint64_t id, std:
     if (!image.empty()) data += shape.stored(image, kData);
   }
   if (!complete) return {};
-  for (const RowName& name : std::span(names).subspan(first == 1))
-    reads_.erase(name);  // only the first is needed again
+  for (const RowName& name : std::span(names).subspan(first == 1)) {
+    if (!spilled_.contains(name)) reads_.erase(name);  // only the first is needed again
+  }
   return data;
 }
 

@@ -135,6 +135,11 @@ class WritePlan {
   std::optional<std::string> parts(TableId side, std::uint64_t id, std::uint64_t first, std::uint64_t last);
   Failure inspect(const RowName& name, Bytes image);
   void add(wire::Op op, const RowName& name, Bytes payload = {}, std::uint8_t flags = wire::kPlanned);
+  // --- write_plan_spill.cc
+  bool outgrows(const TableRules& t, Bytes image);
+  Result<bool> spill(const TableRules& t, std::string* image);
+  Result<bool> fit_long_values(Row& r);  // false: it waits for parts
+  Failure fill_outgrown(const RowName& name);
   // --- write_plan_foreign.cc
   Failure cascade();
   Failure follow_parents();
@@ -162,6 +167,7 @@ class WritePlan {
   std::map<RowName, Row> rows_;
   std::set<RowName> removes_;                    // in hidden tables
   std::multimap<RowName, std::string> inserts_;  // the same
+  std::map<RowName, std::string> spilled_;       // new parts, which have no claim
   Writer request_;
   std::size_t request_operations_ = 0;
   Derivation words_;  // of full-text indexes; they end the request

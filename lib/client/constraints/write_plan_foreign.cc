@@ -5,6 +5,7 @@
 #include "client/reads/index_range.h"
 #include "client/constraints/plan_flags.h"
 #include "client/constraints/write_plan.h"
+#include "meta/origin.h"
 #include "store/filter.h"
 
 namespace ndb::client {
@@ -28,7 +29,7 @@ bool is_respelled(const std::optional<RowName>& before, const std::optional<RowN
 // NO ACTION asks for no more. In MariaDB's tables, NO ACTION means RESTRICT.
 bool minds_spelling(const Reference& ref, const meta::Table& child) {
   if (ref.pending) return false;
-  return ref.key->on_update != meta::Action::no_action || !child.server_image.empty();
+  return ref.key->on_update != meta::Action::no_action || is_defined_by_mariadb(child);
 }
 
 }  // namespace

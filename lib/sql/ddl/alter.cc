@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "meta/origin.h"
 #include "schema/change.h"
 #include "schema/server_image.h"
 #include "sql/ddl/clauses.h"
@@ -219,7 +220,7 @@ Failure AlterParser::add(TokenReader& w) {
     const meta::OrderedIndex& index = t_.ordered.back();
     if (has_index(old, index.name))
       return {Error::table_exists, fmt::format("index \"{}\" of table \"{}\" exists already", index.name, old.name)};
-    if (!index.global) command(add_index).index = index;
+    if (!index.global && t_.server_image == old.server_image) command(add_index).index = index;
   }
   return {};
 }
@@ -239,7 +240,9 @@ Failure AlterParser::add_columns(TokenReader& w) {
 
 Failure AlterParser::drop(TokenReader& w) {
   if (w.take({"SERVER", "DEFINITION"})) {
+    const schema::IndexComments comments = schema::index_comments(t_);
     t_.server_image.clear();
+    schema::store_index_comments(comments, &t_.server_image);
     t_.server_rule.clear();
   } else if (w.take({"PRIMARY", "KEY"})) {
     if (t_.primary_key.empty() || t_.hidden_key() >= 0) return cannot("table '" + t_.name + "' has no primary key");
@@ -352,7 +355,7 @@ Failure AlterParser::plan() {
 Failure AlterParser::check_server_definition() {
   const meta::Table& old = *a_.table;
   const bool keeps_definition = a_.change && (a_.change->change == truncate || a_.change->change == rename_table);
-  if (keeps_definition || schema::is_stuck(old) || (!a_.change && t_.server_image.empty() && t_.server_rule.empty()))
+  if (keeps_definition || schema::is_stuck(old) || (!a_.change && !is_defined_by_mariadb(t_) && t_.server_rule.empty()))
     return {};
   if (Failure f = server_rule_failure(old)) return f;
   const bool keeps_image = !a_.change && schema::signature_of(t_, true) == schema::signature_of(old, true);

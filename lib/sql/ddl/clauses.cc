@@ -186,6 +186,7 @@ enum class Structure : std::uint8_t { any, hash, btree };
 struct IndexClause {
   meta::OrderedIndex index;  // perhaps without a name
   Structure structure = Structure::any;
+  std::string comment{};
 };
 
 // What may stand before and behind the columns of an index.
@@ -202,9 +203,7 @@ Failure read_index_options(TokenReader& w, DefinitionContext& context, IndexClau
       const Result<bool> global = schema::says_global(comment);
       if (!global) return global.failure();
       clause->index.global = *global;
-      if (!same_name(comment, schema::kGlobalOption))
-        context.warn(*global ? "COMMENT of an index is not kept, except for NDB_INDEX"
-                             : "COMMENT of an index is not kept");
+      clause->comment = comment;
     } else if (w.is("KEY_BLOCK_SIZE")) {
       context.warn(w.item() + " of an index is not kept");
       w.take("=");
@@ -250,6 +249,17 @@ void add_order(IndexClause clause, const std::string& name, meta::Table* t) {
   t->ordered.push_back(std::move(clause.index));
 }
 
+void keep_comment(const std::string& index, const IndexClause& clause, DefinitionContext& context, meta::Table* t) {
+  if (!schema::set_comment_of_index(index, clause.comment, t))
+    context.warn("the COMMENT of index '" + index + "' is too long to be kept");
+}
+
+// A key is printed apart from its ordered index, which takes the option.
+void keep_key_comment(const std::string& key, const IndexClause& clause, DefinitionContext& context, meta::Table* t) {
+  keep_comment(key, clause, context, t);
+  schema::set_comment_of_index(key, schema::comment_of_index(*t, key, false), t);
+}
+
 void append_index(IndexClause clause, bool unique, DefinitionContext& context, meta::Table* t) {
   meta::OrderedIndex& index = clause.index;
   const bool named = !index.name.empty();
@@ -258,10 +268,13 @@ void append_index(IndexClause clause, bool unique, DefinitionContext& context, m
   if (!unique) {
     if (clause.structure == Structure::hash)
       context.warn("index '" + index.name + "' is an ordered one, because only unique indexes are hashed");
+    if (!same_name(index.name, schema::kPrimaryKey)) keep_comment(index.name, clause, context, t);
     return t->ordered.push_back(std::move(index));
   }
-  if (meta::UniqueIndex u = as_unique(index); named || !is_implied(*t, u, t->unique.size()))
+  if (meta::UniqueIndex u = as_unique(index); named || !is_implied(*t, u, t->unique.size())) {
+    keep_key_comment(index.name, clause, context, t);
     t->unique.push_back(std::move(u));
+  }
   add_order(clause, schema::plain_order_name(index.name), t);
 }
 
@@ -282,6 +295,7 @@ Failure add_primary_key(TokenReader& w, DefinitionContext& context, meta::Table*
     append_index(*clause, true, context, t);
   } else {
     t->primary_key = as_unique(clause->index).columns;
+    keep_key_comment(std::string(schema::kPrimaryKey), *clause, context, t);
     add_order(*clause, std::string(schema::kPrimaryKey), t);
   }
   // SQLite needs no comma here.

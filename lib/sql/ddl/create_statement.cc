@@ -36,16 +36,28 @@ std::string column_text(const meta::Table& t, const meta::Column& c) {
   return out;
 }
 
+std::string comment_clause(const meta::Table& t, const std::string& index, bool global = false) {
+  const std::string comment = schema::comment_of_index(t, index, global);
+  return comment.empty() ? "" : " COMMENT " + literal(comment);
+}
+
+std::string comment_clause(const meta::Table& t, const meta::OrderedIndex& index) {
+  if (same_name(index.name, "PRIMARY")) return schema::index_comment(index.global);  // the key has the comment
+  return comment_clause(t, index.name, index.global);
+}
+
 std::string indexes_text(const meta::Table& t) {
-  std::string out = t.hidden_key() >= 0 ? "" : ", PRIMARY KEY " + name_list(t.names(t.primary_key));
+  std::string out =
+      t.hidden_key() >= 0 ? "" : ", PRIMARY KEY " + name_list(t.names(t.primary_key)) + comment_clause(t, "PRIMARY");
   for (std::size_t i = 0; i < t.unique.size(); i++) {
     const meta::UniqueIndex& u = t.unique[i];
     const bool unnamed = u.name == default_index_name(t, u.columns) && !is_implied(t, u, i);
-    out += ", UNIQUE " + (unnamed ? "" : quoted(u.name) + " ") + index_columns(t, parts_of(u));
+    out +=
+        ", UNIQUE " + (unnamed ? "" : quoted(u.name) + " ") + index_columns(t, parts_of(u)) + comment_clause(t, u.name);
   }
   for (const meta::OrderedIndex& i : t.ordered) {
     if (!t.columns[i.parts.front().column].hidden)
-      out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i) + schema::index_comment(i.global);
+      out += ", INDEX " + quoted(i.name) + " " + index_columns(t, i) + comment_clause(t, i);
   }
   return out;
 }
@@ -86,9 +98,10 @@ std::string options_text(const meta::Table& t, meta::Collation inherited) {
 std::vector<std::pair<std::string, std::string>> additions(const meta::Table& t) {
   std::vector<std::pair<std::string, std::string>> all;
   for (const meta::UniqueIndex& u : t.unique)
-    all.emplace_back("UNIQUE " + quoted(u.name) + " " + index_columns(t, parts_of(u)), "INDEX " + quoted(u.name));
+    all.emplace_back("UNIQUE " + quoted(u.name) + " " + index_columns(t, parts_of(u)) + comment_clause(t, u.name),
+                     "INDEX " + quoted(u.name));
   for (const meta::OrderedIndex& i : t.ordered)
-    all.emplace_back("INDEX " + quoted(i.name) + " " + index_columns(t, i) + schema::index_comment(i.global),
+    all.emplace_back("INDEX " + quoted(i.name) + " " + index_columns(t, i) + comment_clause(t, i),
                      "INDEX " + quoted(i.name));
   for (const meta::ForeignKey& k : t.foreign)
     all.emplace_back(foreign_key_text(t, k, quoted(k.parent)), "CONSTRAINT " + quoted(k.name));

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "schema/server_image.h"
 #include "sql/ddl/clauses.h"
 #include "sql/ddl/column_definition.h"
 #include "sql/exact.h"
@@ -90,6 +91,7 @@ void drop_optional_details(meta::Column* c) {
 
 void drop_optional_details(meta::Table* t) {
   t->comment.clear();
+  schema::store_index_comments({}, &t->server_image);
   for (meta::Column& c : t->columns) drop_optional_details(&c);
   for (meta::ForeignKey& key : t->foreign) key.unchecked = false;
 }
