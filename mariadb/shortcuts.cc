@@ -85,6 +85,13 @@ bool is_plain_insert(const THD& thd) {
   return true;
 }
 
+bool has_tables_of_routines(const LEX& statement) {
+  for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
+    if (t->prelocking_placeholder == TABLE_LIST::PRELOCK_ROUTINE) return true;
+  }
+  return false;
+}
+
 // It may say yes in vain. The second word is that of sql_mode = ORACLE.
 bool may_handle_errors(const Trigger& trigger) {
   std::string text(view_of(trigger.definition));
@@ -139,6 +146,7 @@ StatementTraits StatementTraits::compute(THD* thd) {
   if (!traits.is_load)
     traits.sure_inserts =
         traits.allows(Shortcut::foreseen_conflict) && !thd->is_bulk_op() && has_many_new_rows(statement);
+  traits.routines_use_tables = traits.sure_inserts && has_tables_of_routines(statement);
   if (statement.sql_command == SQLCOM_END || returns_rows(statement)) return traits;
   traits.late_inserts = true;
   traits.commits_one_row = is_plain_insert(*thd) && commits_at_once(*thd, traits);

@@ -141,7 +141,7 @@ Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
     for (KeyId key = 0; key < rows_[row].size(); key++) {
       const std::string& bytes = rows_[row][key];
       if (!has_duplicate[row]) {
-        locks->push_back({&table_of(key), bytes, key < own_keys() ? Lock::exclusive : Lock::shared});
+        locks->push_back(lock_for_insert(key, bytes));
       } else if (key < own_keys() && !seen_free_.contains({key, bytes})) {
         locks->push_back({&table_of(key), bytes, Lock::shared});
       }
@@ -155,23 +155,48 @@ bool ConflictProbe::is_at_hand(const Transaction::Key& key) const {
   return x_.held(*key.table, key.bytes, key.lock) != nullptr;
 }
 
+Transaction::Key ConflictProbe::lock_for_insert(KeyId key, Bytes encoded) const {
+  return {&table_of(key), encoded, key < own_keys() ? Lock::exclusive : Lock::shared};
+}
+
 Failure ConflictProbe::reserve_added() {
   if (x_.cluster().catalog()->feature_level < meta::kLevelWithUnlock) return {};
   std::vector<Transaction::Key> locks, useless;
+  std::vector<KeyId> ids;
   std::set<std::pair<TableId, Bytes>> asked;
   for (const std::vector<std::string>& keys : rows_) {
     for (KeyId id = 0; id < keys.size(); id++) {
-      const Transaction::Key key{&table_of(id), keys[id], id < own_keys() ? Lock::exclusive : Lock::shared};
-      if (!is_at_hand(key) && asked.emplace(key.table->id(), key.bytes).second) locks.push_back(key);
+      const Transaction::Key key = lock_for_insert(id, keys[id]);
+      if (is_at_hand(key) || !asked.emplace(key.table->id(), key.bytes).second) continue;
+      locks.push_back(key);
+      ids.push_back(id);
     }
   }
   const Locking locking{.wait = client::Wait::refuse, .recalls = true, .absent_keys = true};
   Failure failure = x_.lock(locks, locking, [&](std::size_t i, Bytes image) {
     const bool is_parent = locks[i].lock == Lock::shared;
-    if (image.empty() == is_parent) useless.push_back(locks[i]);
+    if (image.empty() == is_parent) return useless.push_back(locks[i]);
+    reserved_.emplace(ids[i], locks[i].bytes);
   });
   if (failure && failure.error != Error::row_locked) return failure;
   return x_.unlock(useless);
+}
+
+void ConflictProbe::use_reserved(Bytes image) {
+  const auto row = [&](std::uint16_t column) { return table_.shape().get(image, column); };
+  for (KeyId id = 0; !reserved_.empty() && id < own_keys() + parents_.size(); id++)
+    reserved_.erase({id, encode(id, row).value_or("")});
+}
+
+// A write that has needed one of them under another spelling has its own grant.
+Failure ConflictProbe::release_reserved() {
+  const auto unused = std::exchange(reserved_, {});
+  if (unused.empty() || !x_.open()) return {};
+  std::vector<Transaction::Key> keys;
+  for (const auto& [id, bytes] : unused) {
+    if (x_.own(table_of(id).id(), bytes) == nullptr) keys.push_back(lock_for_insert(id, bytes));
+  }
+  return x_.unlock(keys);
 }
 
 Failure ConflictProbe::lock_added() {

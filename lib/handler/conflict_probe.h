@@ -46,6 +46,8 @@ class ConflictProbe {
   // For plain inserts, whose keys may be wrong guesses: it locks the free keys and the existing parents, and stops at
   // the first that another transaction has locked. It does nothing below meta::kLevelWithUnlock.
   Failure reserve_added();
+  void use_reserved(Bytes image);
+  Failure release_reserved();  // those that no row has used. REQUIRES: no write is buffered
 
   struct Forecast {
     bool is_known = false;
@@ -70,6 +72,7 @@ class ConflictProbe {
   Holders own_holders(KeyId key, Bytes encoded) const;
   std::optional<Holders> known_holders(KeyId key, Bytes encoded) const;
   Result<Holders> read_holders(KeyId key, const Search& search) const;
+  Transaction::Key lock_for_insert(KeyId key, Bytes encoded) const;
   bool is_at_hand(const Transaction::Key& key) const;
   Failure plan_for_ignore(std::vector<Transaction::Key>* locks);
 
@@ -79,7 +82,8 @@ class ConflictProbe {
   bool ignores_ = false, includes_parents_ = false;
   std::vector<Parent> parents_;
   bool knows_all_parents_ = true;
-  std::vector<std::vector<std::string>> rows_;         // the keys of each added row
+  std::vector<std::vector<std::string>> rows_;  // the keys of each added row
+  std::set<std::pair<KeyId, std::string>> reserved_;
   std::set<std::pair<KeyId, std::string>> seen_free_;  // not locked, because their rows had another duplicate
 };
 

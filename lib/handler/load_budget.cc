@@ -1,13 +1,11 @@
 #include "handler/load_budget.h"
 
-#include "store/update_allowance.h"
-
 namespace ndb::handler {
 
 bool LoadBudget::must_commit(const Footprint& written, bool ends_batch) {
   if (is_in_parts_ && ends_batch) return true;
   if (written.rows < next_decision_.rows && written.bytes < next_decision_.bytes) return false;
-  const Footprint after_step{written.rows + kStep.rows, written.bytes + kStep.bytes, written.updated_bytes};
+  const Footprint after_step{written.rows + kStep.rows, written.bytes + kStep.bytes};
   is_in_parts_ = is_in_parts_ || !fits(after_step);
   next_decision_ = is_in_parts_ ? kStep : after_step;
   return is_in_parts_;
@@ -22,8 +20,7 @@ bool LoadBudget::fits(const Footprint& written) const {
   constexpr std::uint64_t kCopiesInCluster = 3;  // for each replica, at most
   if (!memory_) return false;
   const std::uint64_t changes = written.bytes + written.rows * kChangeBytes;
-  const std::uint64_t uncharged = written.updated_bytes == 0 ? limits::kRedoUnderWayMax : store::kUnchargedUpdateBytes;
-  if (changes <= uncharged && written.rows <= limits::kRowLocksMax) return true;
+  if (changes <= limits::kRedoUnderWayMax && written.rows <= limits::kRowLocksMax) return true;  // it is not charged
   if (changes > limits::kChargedChangesMax || written.rows > limits::kChargedLocksMax) return false;
   const Memory memory = memory_();
   if (written.bytes + written.rows * kOwnRowBytes > memory.for_client) return false;

@@ -71,7 +71,8 @@ bool RowWriter::can_probe() const {
 
 // Only a race or an old block of numbers can give a generated one to another row. The first probe tests the block.
 ConflictProbe::ValueOf RowWriter::keys_of(const NewRow& row) const {
-  const bool number_is_free = row.origin.generated && (has_probed_ || (policy_.outlasts && policy_.sure_inserts));
+  const bool follows_own_row = policy_.outlasts && policy_.sure_inserts && x_.changed(definition().id) != nullptr;
+  const bool number_is_free = row.origin.generated && (has_probed_ || follows_own_row);
   return [this, &row, number_is_free](std::uint16_t place) {
     const meta::Column& column = definition().columns[place];
     if (column.hidden || std::ranges::count(fresh_columns_, place) != 0) return store::Value();
@@ -176,6 +177,7 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
   }
   const Result<bool> sure = policy_.sure_inserts ? is_sure(row, next) : false;
   if (!sure) return sure.failure();
+  table_.conflicts().use_reserved(row.image);
   write.kind = *sure ? WriteKind::independent : kind_of_insert(row, fate->is_known);
   write.image = std::move(row.image);
   return submit(std::move(write), {});

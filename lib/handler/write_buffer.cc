@@ -13,7 +13,6 @@ void add_to_footprint(const Write& write, Footprint* footprint) {
   const std::size_t hidden_rows = table.unique.size() + static_cast<std::size_t>(directories) + words;
   const std::size_t copies = 1 + table.copies.size();
   footprint->rows += copies + hidden_rows;
-  if (!write.is_insert()) footprint->updated_bytes += copies * write.image.size();
   footprint->bytes += copies * write.image.size() + hidden_rows * kHiddenRowBytes;
 }
 

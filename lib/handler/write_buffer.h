@@ -24,7 +24,6 @@ namespace ndb::handler {
 // What a statement has written since it began or last committed, with an estimate for the rows of hidden tables.
 struct Footprint {
   std::uint64_t rows = 0, bytes = 0;
-  std::uint64_t updated_bytes = 0;  // among these
 };
 
 class WriteBuffer {

@@ -262,7 +262,7 @@ Time WorkerPart::wake() const {
 }
 
 void WorkerPart::tell_details(Details* d) {
-  d->memory_used = worker_.replicas().memory_used();
+  d->memory_used = worker_.replicas().memory_reported();
   d->memory_total = worker_.replicas().claim().share();
   d->rows = worker_.replicas().primary_rows();
   d->counters = worker_.counters();

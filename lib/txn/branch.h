@@ -108,10 +108,11 @@ struct Branch {
   Time arrived = 0;                   // direct: the request
   TxnId txn;
   Replica* replica = nullptr;
-  View view = 0;                 // the view that the transaction began in
-  std::vector<Touched> touched;  // the rows that it has locked
-  std::size_t released = 0;      // so many of them, at its end
-  std::uint64_t promised = 0;    // Replicas::promise
+  View view = 0;                  // the view that the transaction began in
+  std::vector<Touched> touched;   // the rows that it has locked
+  std::size_t released = 0;       // so many of them, at its end
+  std::uint64_t promised = 0;     // Replicas::promise
+  std::uint64_t held_images = 0;  // Replicas::hold_images
   // where the reply goes, unless it is direct
   NodeId coordinator_node = 0;  // 0 = there is none: it holds rows that a reorganisation moves
   WorkerId coordinator_worker = 0;
@@ -158,7 +159,8 @@ struct Branch {
 
   bool moves_rows() const { return !direct && coordinator_node == 0; }
   bool holds_nothing() const {
-    return touched.empty() && wait_ticket == 0 && promised == 0 && promised_splits == 0 && replica->ranged == 0;
+    return touched.empty() && wait_ticket == 0 && (promised | held_images) == 0 && promised_splits == 0 &&
+           replica->ranged == 0;
   }
   bool waits_for_lock() const { return wait_ticket != 0 && (wait_lock != 0 || waits_for_range); }
   wire::Op pending_kind() const {  // of the operation that is next

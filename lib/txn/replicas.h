@@ -113,6 +113,10 @@ class Replicas {
   // Memory that open transactions will need when they commit.
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }
+  // The images of large open updates. They count as used memory in reports and warnings; only promises refuse writes.
+  void hold_images(std::uint64_t bytes) { held_images_ += bytes; }
+  void release_images(std::uint64_t bytes) { held_images_ -= bytes; }
+  std::uint64_t memory_reported() const { return std::min(memory_.used_bytes() + held_images_, claim_.total()); }
   // A node in sync must apply what other primaries have accepted. It rather exceeds DataMemory than dies with its
   // group. A joining node may exceed it, too, until its outdated rows are gone. What compaction will free does not
   // count.
@@ -130,7 +134,7 @@ class Replicas {
 
   Context& context_;
   MemoryClaim claim_;
-  std::uint64_t promised_ = 0;
+  std::uint64_t promised_ = 0, held_images_ = 0;
   store::ValueLog value_log_;  // outlives rows and old versions
   store::Memory memory_;
   store::Slab slab_;

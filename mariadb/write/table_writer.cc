@@ -54,6 +54,8 @@ bool TableWriter::has_sure_inserts() const {
   }
   if (thd_->in_sub_stmt != 0) return session_.shares_batch_with_triggers() && allows(thd_, Shortcut::foreseen_conflict);
   const StatementTraits traits = StatementTraits::of(thd_);
+  const bool locks_existing_rows = handles_duplicates_ || !binding_.table().definition().foreign.empty();
+  if (locks_existing_rows && traits.routines_use_tables) return false;  // their locks must come first
   return traits.sure_inserts && (!traits.calls_routines || session_.shares_batch_with_triggers());
 }
 
@@ -246,6 +248,9 @@ void TableWriter::begin_bulk(Bulk bulk) {
 
 int TableWriter::end_bulk() {
   int status = bulk_ == Bulk::none ? 0 : await_verdicts();
+  if (status == 0 && !thd_->is_error()) {
+    if (const Failure failure = rows_.table().conflicts().release_reserved()) status = session_.fail(failure);
+  }
   bulk_ = Bulk::none;
   budget_.reset();
   if (const Failure failure = numbering_.raise_counter()) status = session_.fail(failure);

@@ -183,12 +183,18 @@ CASES
   ndb-sql -e "DELETE FROM t WHERE id = 60" -e 'DROP TABLE fat'
 }
 
-@test "the rows that a large update holds count against DataMemory" {
+@test "the rows that a large update holds count as used memory, which warns and does not refuse it" {
   ndb-sql -e 'CREATE TABLE wide (id INT PRIMARY KEY, n INT, a VARBINARY(4000))' -e 'WITH RECURSIVE c(i) AS
     (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 5000) INSERT INTO wide SELECT i, 0, zeroblob(3900) FROM c'
-  run ndb-sql -e 'UPDATE wide SET n = n + 1'
-  [[ $output == "ndb-sql: error 827: "* ]]
-  for half in 0 1; do ndb-sql -e "UPDATE wide SET n = n + 1 WHERE id % 2 = $half"; done
+  warns() { [[ $(ndb-mgm check) == *[Mm]emory\ * ]]; }
+  until_true ndb-mgm check
+  exec {updater}> >(exec ndb-sql >"$DIR/updated" 2>&1 3>&-)
+  echo "BEGIN; UPDATE wide SET n = n + 1;" >&"$updater"
+  until_true warns
+  echo "COMMIT; SELECT 'committed';" >&"$updater"
+  exec {updater}>&-
+  until_true grep -q committed "$DIR/updated"
+  until_true ndb-mgm check
   [ "$(ndb-sql --format=csv -e 'SELECT sum(n) FROM wide' | tail -n 1 | tr -d '\r')" = 5000 ]
   ndb-sql -e 'DROP TABLE wide'
 }

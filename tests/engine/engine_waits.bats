@@ -158,3 +158,43 @@ SQL
     gives 2 'SELECT id FROM log ORDER BY id' '1;2'
   done
 }
+
+@test "an insert locks no row ahead of the trigger that it waits in" {
+  on 1 "INSERT INTO t VALUES (3, 0); CREATE TABLE copy (PRIMARY KEY (id)) SELECT * FROM t;
+        CREATE TABLE line (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES copy (id));
+        CREATE TRIGGER a AFTER INSERT ON line FOR EACH ROW UPDATE t SET n = n + 1 WHERE id = NEW.id;
+        CREATE TRIGGER b AFTER UPDATE ON copy FOR EACH ROW UPDATE t SET n = n + 1 WHERE id = NEW.id"
+  for insert in "line VALUES (1), (2), (3)" "copy (id) VALUES (1), (2), (3) ON DUPLICATE KEY UPDATE n = n + 1"; do
+    [ "$(say "BEGIN; SELECT id FROM t WHERE id = 2 FOR UPDATE")" = 2 ]
+    waits=$(count_waits)
+    begin 2 "INSERT INTO $insert"
+    until_true has_waited "$waits"
+    [ "$(say "SELECT id FROM copy WHERE id = 3 FOR UPDATE NOWAIT; COMMIT")" = 3 ]
+    outcome
+    [ "$OUTCOME" = "" ]
+  done
+}
+
+@test "an insert keeps no lock on the keys and parents of rows that its SELECT rejects" {
+  on 1 "INSERT INTO t SELECT seq, 0 FROM seq_3_to_30; CREATE TABLE u (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id))"
+  say "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; INSERT INTO u SELECT id FROM t WHERE sqrt(id) < 3 ORDER BY id RETURNING id"
+  on 2 "SET innodb_lock_wait_timeout = 0; INSERT INTO u VALUES (15); DELETE FROM t WHERE id = 16"
+  fails 2 "SET innodb_lock_wait_timeout = 0; DELETE FROM t WHERE id = 5" 1205
+}
+
+@test "a trigger draws again if a running import has given its number to a row" {
+  on 1 "CREATE TABLE log (id INT AUTO_INCREMENT PRIMARY KEY, n INT);
+        CREATE TRIGGER a AFTER INSERT ON t FOR EACH ROW INSERT INTO log (n) VALUES (NEW.id)"
+  [ "$(say "SELECT get_lock('import', 0)")" = 1 ]
+  on 1 "INSERT INTO log SELECT seq, if(seq = 5000, get_lock('import', 600), 0) FROM seq_1_to_5000" 3>&- &
+  import=$!
+  until_true gives 1 "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" 1
+  waits=$(count_waits)
+  begin 2 "INSERT INTO t VALUES (3, 0)"
+  until_true has_waited "$waits"
+  say "DO release_lock('import')"
+  wait $import
+  outcome
+  [ "$OUTCOME" = "" ]
+  gives 2 "SELECT count(*) FROM log" 5001
+}

@@ -7,7 +7,6 @@
 #include "base/probe.h"
 #include "base/work.h"
 #include "wire/short_rows.h"
-#include "store/update_allowance.h"
 
 namespace ndb::txn {
 
@@ -35,10 +34,10 @@ std::size_t bytes_of_moving_entry(Branch& branch) {
   return store::Tree::kNodeBytes;
 }
 
-// Beyond this span, Operations::charge() counts all changes.
-bool is_charged_early(const Branch& branch, const Operation& op) {
-  const std::size_t bytes = branch.changes.size();
-  if (bytes <= store::kUnchargedUpdateBytes || bytes > limits::kRedoUnderWayMax) return false;
+// An update holds the whole new image of its row, so a small statement can need much memory.
+bool is_large_update(const Branch& branch, const Operation& op) {
+  constexpr std::size_t kUnreportedBytes = std::size_t{1} << 20;
+  if (branch.changes.size() <= kUnreportedBytes) return false;
   return op.kind == Op::update || op.kind == Op::replace;
 }
 
@@ -427,9 +426,10 @@ Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, 
     stored = cold->stored_form(image);
   }
   if (!reserve(branch, t, stored, image)) return fail(branch, Error::memory_full);
-  if (is_charged_early(branch, op)) [[unlikely]] {
-    if (!replicas_.room_for_writes()) return fail(branch, Error::memory_full);
-    promise(branch, 2 * image.size(), image.size());
+  if (is_large_update(branch, op)) [[unlikely]] {
+    const std::size_t bytes = (2 + branch.replica->remotes.size()) * image.size();  // as in charge()
+    branch.held_images += bytes;
+    replicas_.hold_images(bytes);
   }
   t.hash = op.hash;
   record_change(branch, t, op, ChangeKind::put, before_image(branch, t), image);
@@ -505,6 +505,7 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
 
 inline void Operations::release_promises(Branch& branch) {
   replicas_.release_promise(std::exchange(branch.promised, 0));
+  if (branch.held_images != 0) replicas_.release_images(std::exchange(branch.held_images, 0));
   if (branch.promised_splits != 0) branch.replica->promised_splits -= std::exchange(branch.promised_splits, 0);
 }
 
