@@ -85,9 +85,11 @@ bool is_plain_insert(const THD& thd) {
   return true;
 }
 
-bool has_tables_of_routines(const LEX& statement) {
+// They do more with a table than insert into it.
+bool routines_may_lock_rows(const LEX& statement) {
   for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
-    if (t->prelocking_placeholder == TABLE_LIST::PRELOCK_ROUTINE) return true;
+    if (t->prelocking_placeholder != TABLE_LIST::PRELOCK_ROUTINE) continue;
+    if (t->trg_event_map != trg2bit(TRG_EVENT_INSERT)) return true;
   }
   return false;
 }
@@ -146,7 +148,7 @@ StatementTraits StatementTraits::compute(THD* thd) {
   if (!traits.is_load)
     traits.sure_inserts =
         traits.allows(Shortcut::foreseen_conflict) && !thd->is_bulk_op() && has_many_new_rows(statement);
-  traits.routines_use_tables = traits.sure_inserts && has_tables_of_routines(statement);
+  traits.routines_lock_rows = traits.sure_inserts && routines_may_lock_rows(statement);
   if (statement.sql_command == SQLCOM_END || returns_rows(statement)) return traits;
   traits.late_inserts = true;
   traits.commits_one_row = is_plain_insert(*thd) && commits_at_once(*thd, traits);

@@ -27,16 +27,16 @@ class StatementTraits {
 
   bool allows(Shortcut shortcut) const { return (shortcuts_ >> static_cast<unsigned>(shortcut) & 1U) != 0; }
 
-  bool calls_routines = false;       // which could read or write any table between two rows
-  bool routines_use_tables = false;  // set only together with sure_inserts
-  bool is_logged = false;            // the binary log gets each row before the engine has the verdict on it
-  bool is_load = false;              // LOAD DATA, or the rows of a new table; it does not read them again
-  bool late_inserts = false;         // nothing between two rows depends on the verdict on the first
-  bool late_changes = false;         // the same for updates and deletes, which must not be skipped either
-  bool commits_one_row = false;      // an autocommitted INSERT whose row can travel with the commit
-  bool inserts_many = false;         // in batches, even if MariaDB announces no bulk insert
-  bool sure_inserts = false;         // it inserts many rows, and may buffer those that no row can refuse
-  bool late_conflicts = false;       // a load that only counts the rows that it skips or replaces
+  bool calls_routines = false;      // which could read or write any table between two rows
+  bool routines_lock_rows = false;  // set only together with sure_inserts
+  bool is_logged = false;           // the binary log gets each row before the engine has the verdict on it
+  bool is_load = false;             // LOAD DATA, or the rows of a new table; it does not read them again
+  bool late_inserts = false;        // nothing between two rows depends on the verdict on the first
+  bool late_changes = false;        // the same for updates and deletes, which must not be skipped either
+  bool commits_one_row = false;     // an autocommitted INSERT whose row can travel with the commit
+  bool inserts_many = false;        // in batches, even if MariaDB announces no bulk insert
+  bool sure_inserts = false;        // it inserts many rows, and may buffer those that no row can refuse
+  bool late_conflicts = false;      // a load that only counts the rows that it skips or replaces
 
  private:
   static StatementTraits compute(THD* thd);

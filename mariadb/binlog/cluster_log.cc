@@ -43,6 +43,7 @@ Failure ClusterLog::open() {
 
 void ClusterLog::close() {
   log_.roll_back();
+  (void)log_.keep_position();  // or the log continues with an incident
   if (epoch_ != 0) (void)save_bookmark();
 }
 
@@ -75,6 +76,7 @@ Failure ClusterLog::step() {
   client::FeedReader& reader = feed_.reader();
   if (reader.head() != 0 && log_gate().awaited() > reader.durable()) reader.find_head();
   const Result<const feed::Batch*> first = feed_.next(LogGate::kBeat);
+  if (Failure failure = log_.keep_position()) return failure;
   if (first.error() == Error::feed_gap) {
     if (Failure failure = skip_to_present(first.failure().sentence())) return failure;
   }
@@ -138,7 +140,6 @@ Failure ClusterLog::write_epoch(Epoch epoch, Changes& changes) {
   if (!log_gate().enter(epoch)) return {Error::cancelled, {}};
   const auto later = std::ranges::upper_bound(changes.events, epoch, {}, &feed::Event::epoch);
   const std::span<const feed::Event> events(changes.events.begin(), later);
-  for (const feed::Event& e : events) follow(e);
   log_.begin_epoch(epoch, changes.time_ms);
   Failure failure = write_changes(epoch, events, changes);
   changes.events.erase(changes.events.begin(), later);
@@ -152,11 +153,15 @@ Failure ClusterLog::write_epoch(Epoch epoch, Changes& changes) {
 }
 
 Failure ClusterLog::write_changes(Epoch epoch, std::span<const feed::Event> events, Changes& changes) {
+  Failure of_definitions;
   for (auto entry = events.begin(); entry != events.end();) {
     const auto end = std::ranges::upper_bound(events, entry->version, {}, &feed::Event::version);
-    if (Failure failure = write(statements_for_entry(thd_, {entry, end}, *cluster_.catalog()))) return failure;
+    const meta::Tables before = tables_;
+    for (const feed::Event& e : std::span(entry, end)) follow(e);  // also after a failure, which may be an incident
+    if (!of_definitions) of_definitions = write(statements_for_entry(thd_, {entry, end}, {before, tables_, *cluster_.catalog()}));
     entry = end;
   }
+  if (of_definitions) return of_definitions;
   if (Failure failure = write(statements_for_objects(changes.objects, epoch, values_))) return failure;
   while (changes.rows.front() != nullptr && changes.rows.front()->epoch == epoch) {
     if (Failure failure = rows_.write_table(changes.rows)) return failure;

@@ -12,9 +12,14 @@ uint32 as_gtid_part(std::uint64_t random) {
   return kLeast + static_cast<uint32>(random % kLeast);
 }
 
+std::uint64_t sequence_in_server(uint32 domain) {
+  rpl_gtid last{};
+  return mysql_bin_log.lookup_domain_in_binlog_state(domain, &last) ? last.seq_no : 0;
+}
+
 }  // namespace
 
-LogFile::LogFile(THD* thd, std::uint64_t cluster) : thd_(thd), domain_(as_gtid_part(cluster)) {
+LogFile::LogFile(THD* thd, std::uint64_t cluster) : thd_(thd), domain_(as_gtid_part(cluster)), sequence_(sequence_in_server(domain_)) {
   system_variables& own = thd->variables;
   own.gtid_domain_id = domain_;
   own.server_id = as_gtid_part(cluster >> 32);
@@ -26,9 +31,17 @@ LogFile::LogFile(THD* thd, std::uint64_t cluster) : thd_(thd), domain_(as_gtid_p
   own.option_bits &= ~(OPTION_RELAXED_UNIQUE_CHECKS | OPTION_IF_EXISTS);
 }
 
-std::uint64_t LogFile::last_sequence() const {
-  rpl_gtid last{};
-  return mysql_bin_log.lookup_domain_in_binlog_state(domain_, &last) ? last.seq_no : 0;
+Failure LogFile::keep_position() {
+  if (sequence_ == 0) resets_ = mysql_bin_log.get_reset_master_count();
+  while (resets_ != mysql_bin_log.get_reset_master_count()) {
+    resets_ = mysql_bin_log.get_reset_master_count() + 1;
+    LOG_INFO file;
+    mysql_bin_log.get_current_log(&file);
+    const ulong number = std::strtoul(fn_ext2(file.log_file_name) + 1, nullptr, 10);
+    rpl_gtid last{domain_, static_cast<uint32>(thd_->variables.server_id), sequence_};
+    if (!mysql_bin_log.is_open() || mysql_bin_log.reset_logs(thd_, true, &last, 1, number)) return write_failure();
+  }
+  return {};
 }
 
 bool LogFile::has_other_domains() const {
@@ -43,6 +56,7 @@ void LogFile::begin_epoch(Epoch epoch, std::uint64_t time_ms) {
   NDB_CHECK(!has_rows_);
   epoch_ = epoch;
   place_ = 0;
+  omits_rows_ = false;
   thd_->set_time(my_hrtime_t{std::min<ulonglong>(time_ms * 1000, my_hrtime().val)});
   thd_->set_current_stmt_binlog_format_row();
 }
@@ -51,16 +65,26 @@ Failure LogFile::write_failure() const {
   return {Error::os_failed, thd_->is_error() ? thd_->get_stmt_da()->message() : "MariaDB cannot write its binary log"};
 }
 
+// MariaDB notes a GTID before it writes the group, and only its recovery from a crash takes one back.
+Failure LogFile::append_failure() const {
+  if (sequence_in_server(domain_) <= sequence_) return write_failure();
+  sql_print_error("NDB: the server stops, and will repair its binary log when it starts: %s",
+                  write_failure().sentence().c_str());
+  std::_Exit(EXIT_FAILURE);
+}
+
 // As MYSQL_BIN_LOG::write(), but the next transaction rotates the file.
 Failure LogFile::write_alone(Log_event& event, std::uint64_t place) {
   const std::uint64_t sequence = epoch_ * kPlaces + place;
-  if (sequence <= last_sequence()) return {};
+  if (sequence <= sequence_) return {};
+  if (Failure failure = keep_position()) return failure;
   thd_->variables.gtid_seq_no = sequence;
   SCOPE_VALUE(thd_->transaction->stmt.m_unsafe_rollback_flags, uint{THD_TRANS::DID_DDL});
   mysql_mutex_lock(mysql_bin_log.get_log_lock());
   SCOPE_EXIT([] { mysql_mutex_unlock(mysql_bin_log.get_log_lock()); });
-  if (!mysql_bin_log.is_open() || mysql_bin_log.write_gtid_event(thd_, true, false, 0, false)) return write_failure();
-  if (mysql_bin_log.write_event(&event) || mysql_bin_log.flush_and_sync(nullptr)) return write_failure();
+  if (!mysql_bin_log.is_open() || mysql_bin_log.write_gtid_event(thd_, true, false, 0, false)) return append_failure();
+  if (mysql_bin_log.write_event(&event) || mysql_bin_log.flush_and_sync(nullptr)) return append_failure();
+  sequence_ = sequence;
   const my_off_t end = my_b_tell(mysql_bin_log.get_log_file());
   mysql_bin_log.update_binlog_end_pos(end);
   mysql_mutex_lock(&LOCK_commit_ordered);
@@ -75,6 +99,7 @@ Failure LogFile::write(const LoggedStatement& statement) {
   SCOPE_VALUE(thd_->variables.sql_mode, statement.sql_mode);
   SCOPE_VALUE(thd_->variables.character_set_client, statement.charset);
   SCOPE_VALUE(thd_->variables.collation_connection, statement.collation);
+  SCOPE_VALUE(thd_->variables.time_zone, statement.zone);
   thd_->used |= THD::TIME_ZONE_USED;
   Query_log_event event(thd_, statement.text.data(), statement.text.size(), false, true, !statement.uses_database, 0);
   event.db = statement.database.c_str();
@@ -117,12 +142,20 @@ void LogFile::mark_as_definition() { thd_->transaction->all.mark_trans_did_ddl()
 // Only log_and_order() ends the group with an Xid event.
 Failure LogFile::commit() {
   NDB_CHECK(!has_table_);
-  if (!has_rows_) return {};
+  if (!has_rows_ && !omits_rows_) return {};
+  if (!has_rows_) {
+    Query_log_event nothing(thd_, STRING_WITH_LEN("# NDB: rows of a table that is gone"), false, true, true, 0);
+    return write_alone(nothing, kPlaces - 1);
+  }
+  if (Failure failure = keep_position()) return failure;
   if (!mysql_bin_log.is_open() || trans_commit_stmt(thd_)) return write_failure();
-  thd_->variables.gtid_seq_no = epoch_ * kPlaces + kPlaces - 1;
+  const std::uint64_t sequence = epoch_ * kPlaces + kPlaces - 1;
+  thd_->variables.gtid_seq_no = sequence;
   const auto xid = static_cast<my_xid>(next_query_id());
   const int cookie = mysql_bin_log.log_and_order(thd_, xid, true, false, false);
-  if (cookie == 0 || mysql_bin_log.unlog(static_cast<ulong>(cookie), xid) != 0) return write_failure();
+  if (cookie == 0) return append_failure();
+  sequence_ = sequence;
+  if (mysql_bin_log.unlog(static_cast<ulong>(cookie), xid) != 0) return write_failure();
   if (ha_commit_one_phase(thd_, true) != 0 || trans_commit(thd_)) return write_failure();
   has_rows_ = false;
   return {};

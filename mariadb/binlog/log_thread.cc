@@ -6,6 +6,7 @@
 #include "log_gate.h"
 #include "log_settings.h"
 #include "missed_writes.h"
+#include "torn_log.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -35,6 +36,7 @@ void LogThread::start() {
       sql_print_error("NDB: %s", refusal.sentence().c_str());
       unireg_abort(1);
     }
+    cut_torn_group();
   }
   time_ms_ = unix_now_ms();
   log_gate().set_closed(false);

@@ -1,6 +1,7 @@
 #include "logged_definitions.h"
 
 #include "foreign_keys.h"
+#include "logged_keys.h"
 #include "logged_table.h"
 #include "meta/names.h"
 #include "schema/database_statement.h"
@@ -13,6 +14,15 @@ namespace {
 std::string name_in_log(const meta::Table& t) {
   const TableName name = logged_name(t);
   return quoted_name(name.database) + "." + quoted_name(name.table);
+}
+
+bool has_stored_expression(THD* thd, const meta::Table& t) {
+  if (t.server_rule.empty()) return false;
+  const auto opened = LoggedTable::open(thd, t);
+  if (!opened) return false;
+  const TABLE& form = (*opened)->form();
+  return std::ranges::any_of(std::span(form.field, form.s->fields),
+                             [](const Field* f) { return f->vcol_info != nullptr && f->stored_in_db(); });
 }
 
 // RENAME TABLE has an event for each of its pairs.
@@ -33,7 +43,7 @@ std::vector<meta::SchemaEvent> one_for_each_table(std::span<const feed::Event> e
 // Each step goes over all tables of the entry, since one may take the name of another, or of its foreign key.
 class EntryStatements {
  public:
-  EntryStatements(THD* thd, const meta::Catalog& now) : thd_(thd), now_(now) {}
+  EntryStatements(THD* thd, const EntryContext& context) : thd_(thd), context_(context) {}
 
   Result<LoggedStatements> of(std::span<const feed::Event> events) && {
     std::vector<meta::SchemaEvent> changes = one_for_each_table(events);
@@ -45,21 +55,23 @@ class EntryStatements {
       }
       if (e.after && !is_logged(*e.after.table)) e.after = {};
     }
+    compare_keys_of_children(changes);
     for (const meta::SchemaEvent& e : changes) prepare(e);
     rename(changes);
     for (const meta::SchemaEvent& e : changes) {
       if (!e.after) continue;
       if (Failure failure = e.before ? alter(e) : create(e.after)) return failure;
     }
-    for (const meta::SchemaEvent& e : changes) finish(e);
+    for (const auto& [table, clause] : new_keys_) alter_table(*table, "ADD " + clause);
+    for (const meta::SchemaEvent& e : changes) {
+      if (e.database_before && !e.database_after) change_database(*e.database_before, e);
+    }
     return std::move(statements_);
   }
 
  private:
-  using ForeignKeys = std::map<std::string, std::string>;  // their names, by their clauses
-
   void add(const meta::Table& t, std::string text) {
-    statements_.push_back({logged_name(t).database, std::move(text)});
+    statements_.push_back({.database = logged_name(t).database, .text = std::move(text), .zone = thd_->variables.time_zone});
   }
   void alter_table(const meta::Table& t, const std::string& clauses) {
     add(t, fmt::format("ALTER TABLE {} {}", name_in_log(t), clauses));
@@ -72,18 +84,30 @@ class EntryStatements {
     add(t, fmt::format("DROP {} IF EXISTS {}", schema::is_sequence(t) ? "SEQUENCE" : "TABLE", name_in_log(t)));
   }
 
-  // InnoDB's constraints have one name space for each database, so a copy gets its own when it replaces the table.
-  ForeignKeys foreign_keys(const meta::Table& t) const {
-    ForeignKeys keys;
-    if (is_interim(t)) return keys;
-    for (const meta::ForeignKey& key : t.foreign) keys[constraint_text(now_, t, key)] = key.name;
-    return keys;
+  void compare_keys(const meta::Table& old, const meta::Table& t) {
+    const auto before = logged_keys(old, context_.before, context_.now), after = logged_keys(t, context_.after, context_.now);
+    const auto stays = [&](const LoggedKey& key, const std::vector<LoggedKey>& others) {
+      if (!same_place(old, t)) return false;  // InnoDB would rename some of them
+      return std::ranges::any_of(others, std::bind_front(&LoggedKey::can_stay_as, &key));
+    };
+    for (const LoggedKey& key : before) {
+      if (!stays(key, after)) alter_table(old, "DROP FOREIGN KEY " + quoted_name(key.name));
+    }
+    for (const LoggedKey& key : after) {
+      if (!stays(key, before)) new_keys_.emplace_back(&t, key.clause);
+    }
   }
-  ForeignKeys keys_only_in(const meta::Table& t, const meta::Table& other) const {
-    ForeignKeys keys = foreign_keys(t);
-    if (!same_place(t, other)) return keys;  // InnoDB would rename some of them
-    for (const auto& [clause, name] : foreign_keys(other)) keys.erase(clause);
-    return keys;
+  void compare_keys_of_children(const std::vector<meta::SchemaEvent>& changes) {
+    std::set<std::string> changed;
+    for (const meta::SchemaEvent& e : changes) {
+      if (e.before) changed.insert(lowered(e.before->name));
+      if (e.after) changed.insert(lowered(e.after->name));
+    }
+    const auto has_changed = [&](const std::string& name) { return changed.contains(lowered(name)); };
+    for (const auto& [id, t] : context_.after) {
+      if (std::ranges::any_of(t->foreign, has_changed, &meta::ForeignKey::parent) && !has_changed(t->name))
+        compare_keys(*t, *t);
+    }
   }
 
   void prepare(const meta::SchemaEvent& e) {
@@ -96,8 +120,7 @@ class EntryStatements {
     if (!e.after) return drop(old);
     // It has come from another engine, and a dump may have given the replica that table.
     if (is_interim(old) && !is_copy(old) && !is_interim(*e.after.table)) drop(*e.after.table);
-    for (const auto& [clause, name] : keys_only_in(old, *e.after.table))
-      alter_table(old, "DROP FOREIGN KEY " + quoted_name(name));
+    compare_keys(old, *e.after.table);
   }
 
   // Several go by way of other names, since they may swap theirs.
@@ -108,6 +131,9 @@ class EntryStatements {
     if (changes.empty()) return;
     std::vector<std::string> pairs;
     for (const meta::SchemaEvent& e : changes) {
+      // A view may have given up the name in the same statement, and the log learns of that later.
+      if (!is_interim(*e.after.table) && context_.before.find(e.after->name) == nullptr)
+        add(*e.after.table, "DROP VIEW IF EXISTS " + name_in_log(*e.after.table));
       std::string from = name_in_log(*e.before.table);
       if (std::ranges::any_of(changes, [&](const auto& other) { return name_in_log(*other.after.table) == from; })) {
         const std::string aside =
@@ -130,7 +156,7 @@ class EntryStatements {
     std::vector<std::string> items;
     for (const TableClauses::Column& column : clauses->columns) items.push_back(column.text);
     for (const TableClauses::Constraint& constraint : clauses->constraints) items.push_back(constraint.text);
-    for (const auto& [clause, name] : foreign_keys(t)) items.push_back(clause);
+    for (const LoggedKey& key : logged_keys(t, context_.after, context_.now)) items.push_back(key.clause);
     const std::string counter = t.first_number > 1 ? fmt::format(" AUTO_INCREMENT={}", t.first_number) : "";
     add(t, fmt::format("CREATE TABLE {} (\n  {}\n) {}{}{}", name_in_log(t), fmt::join(items, ",\n  "), clauses->options,
                        counter, clauses->partitioning));
@@ -143,6 +169,9 @@ class EntryStatements {
     meta::TableState before = e.before;
     // Without a rebuild, columns keep their places, even if ndb-apply gives them other identities.
     if (!e.replaces()) before.identity = e.after.identity;
+    // A replica computes stored columns anew. Other tables get UTC, in which no default is ambiguous.
+    Time_zone* zone = has_stored_expression(thd_, t) ? global_system_variables.time_zone : my_tz_OFFSET0;
+    SCOPE_VALUE(thd_->variables.time_zone, zone);
     const Result<TableClauses> from = TableClauses::of(thd_, before), to = TableClauses::of(thd_, with_old_rows(e));
     if (!from) return from.failure();
     if (!to) return to.failure();
@@ -150,22 +179,16 @@ class EntryStatements {
     return {};
   }
 
-  void finish(const meta::SchemaEvent& e) {
-    if (e.database_before && !e.database_after) change_database(*e.database_before, e);
-    if (!e.before || !e.after) return;
-    for (const auto& [clause, name] : keys_only_in(*e.after.table, *e.before.table))
-      alter_table(*e.after.table, "ADD " + clause);
-  }
-
   THD* thd_;
-  const meta::Catalog& now_;
+  const EntryContext& context_;
+  std::vector<std::pair<const meta::Table*, std::string>> new_keys_;
   LoggedStatements statements_;
 };
 
 }  // namespace
 
-Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const meta::Catalog& now) {
-  return EntryStatements(thd, now).of(events);
+Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const EntryContext& context) {
+  return EntryStatements(thd, context).of(events);
 }
 
 }  // namespace ndb::mariadb

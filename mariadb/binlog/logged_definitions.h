@@ -9,7 +9,12 @@
 
 namespace ndb::mariadb {
 
-// For the events of one entry of the metadata log. `now` only tells how parents are spelt.
-Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const meta::Catalog& now);
+struct EntryContext {
+  const meta::Tables &before, &after;  // those of the log
+  const meta::Catalog& now;  // only tells how parents are spelt
+};
+
+// For the events of one entry of the metadata log.
+Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const EntryContext& context);
 
 }  // namespace ndb::mariadb

@@ -4,6 +4,7 @@
 
 #include "compat/object_state.h"
 #include "foreign_keys.h"
+#include "meta/names.h"
 #include "object_store.h"
 
 namespace ndb::mariadb {
@@ -107,7 +108,10 @@ LoggedStatements statements_for(const ObjectChanges& objects) {
   LoggedStatements statements;
   std::map<ObjectName, LoggedStatement> views;
   for (const auto& [name, state] : objects) {
-    if (!state) {
+    if (name.database == meta::kDefaultDatabase)
+      statements.push_back({name.database, "CREATE DATABASE IF NOT EXISTS " + quoted_name(name.database)});
+    const bool needs_plugin = state && name.kind == "VIEW" && state->find("`ndbinfo`.`") != std::string::npos;
+    if (!state || needs_plugin) {
       statements.push_back({name.database, fmt::format("DROP {} IF EXISTS {}", name.kind, name_in_log(name))});
       if (name.kind.starts_with("PACKAGE")) statements.back().sql_mode = MODE_ORACLE;
     } else if (name.kind == "VIEW") {

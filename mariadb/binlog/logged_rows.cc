@@ -5,6 +5,27 @@
 #include "long_values.h"
 
 namespace ndb::mariadb {
+namespace {
+
+bool has_values_of(const TABLE& row, const KEY& key) {
+  return std::ranges::all_of(std::span(key.key_part, key.user_defined_key_parts),
+                             [&](const KEY_PART_INFO& part) { return bitmap_is_set(row.read_set, part.fieldnr - 1U); });
+}
+
+// Whether a replica finds the row.
+bool is_identified(const TABLE* row) {
+  if (row == nullptr || bitmap_is_set_all(row->read_set)) return true;
+  return row->s->primary_key != MAX_KEY && has_values_of(*row, row->key_info[row->s->primary_key]);
+}
+
+bool has_unique_values(const TABLE* row) {
+  if (row == nullptr || bitmap_is_set_all(row->read_set)) return true;
+  return std::ranges::all_of(std::span(row->key_info, row->s->keys), [&](const KEY& key) {
+    return ((key.flags & HA_NOSAME) == 0 && !is_long_unique(key)) || has_values_of(*row, key);
+  });
+}
+
+}  // namespace
 
 Result<LoggedRows::Forms*> LoggedRows::forms_of(const meta::Table& t) {
   constexpr std::size_t kOpenTablesMax = 256;
@@ -32,22 +53,24 @@ Failure LoggedRows::write_table(feed::NetChanges& changes) {
 }
 
 Failure LoggedRows::write_row(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after) {
+  const meta::Table& t = forms.before->definition();
   const TABLE *old_row = nullptr, *new_row = nullptr;
   if (!before.empty()) {
     if (Failure failure = forms.before->decode(shape, before, values_)) return failure;
     old_row = &forms.before->form();
-    const meta::Table& t = forms.before->definition();
-    const bool is_identified = old_row->s->primary_key != MAX_KEY || bitmap_is_set_all(old_row->read_set);
-    if (!is_identified) {
-      if (values_.is_gone(t.side)) return {};  // a later event drops or empties the table
-      return {Error::feed_gap, fmt::format("table '{}' has no primary key, and an old long value is lost", t.name)};
-    }
   }
   if (!after.empty()) {
     if (Failure failure = forms.after->decode(shape, after, values_)) return failure;
     new_row = &forms.after->form();
   }
-  return log_.add_row(forms.after->form(), old_row, new_row);
+  if (!is_identified(old_row) || !has_unique_values(new_row)) {
+    if (!values_.is_gone(t.side))
+      return {Error::feed_gap, fmt::format("a long value that identifies a row of table '{}' is lost", t.name)};
+    abandoned_.insert(t.side);
+  }
+  if (!abandoned_.contains(t.side)) return log_.add_row(forms.after->form(), old_row, new_row);
+  log_.omit_row();
+  return {};
 }
 
 // MariaDB logs each state of a sequence as an insert. Of a plain transaction, a replica takes only an advance.

@@ -30,6 +30,8 @@ class LoggedRows {
   LongValues& values_;
   feed::SpillSpace& space_;
   std::map<TableId, Forms> forms_;
+  // By side table. A later event drops or empties these tables, and their further rows could clash with omitted ones.
+  std::set<TableId> abandoned_;
 };
 
 }  // namespace ndb::mariadb

@@ -76,15 +76,23 @@ std::string literal_of_field(Field& field) {
   return fmt::format("_{} {}", text.charset()->cs_name.str, schema::hex_literal(bytes));
 }
 
-// A replica would evaluate an expression anew, and SHOW rounds a FLOAT.
-std::string filler_of(Field& field, const meta::Column& column) {
-  if (field.vcol_info != nullptr || !column.old_rows) return {};
+// Empty if the shown default gives them that value. A replica would evaluate an expression anew, and SHOW rounds a
+// FLOAT and prints a question mark for some characters.
+std::string value_of_old_rows(Field& field, const meta::Column& column, std::string_view shown) {
+  const bool is_expression = field.default_value != nullptr;
+  if (!column.old_rows) return is_expression && column.nullable && !column.default_value && !column.now_by_default ? "NULL" : "";
   const std::string by_default = literal_of_field(field);
   std::string scratch;
   field.set_notnull();
   if (!FieldCodec(field, column).write(store::from_stored(column, *column.old_rows), field.ptr, &scratch)) return {};
   const std::string value = literal_of_field(field);
-  if (value == by_default && field.default_value == nullptr && field.type() != MYSQL_TYPE_FLOAT) return {};
+  const bool is_exact = field.type() != MYSQL_TYPE_FLOAT && shown.find('?') == std::string_view::npos;
+  return value == by_default && is_exact && !is_expression ? "" : value;
+}
+
+std::string filler_of(Field& field, const meta::Column& column, std::string_view shown) {
+  const std::string value = field.vcol_info == nullptr ? value_of_old_rows(field, column, shown) : "";
+  if (value.empty()) return {};
   std::string type = type_of_field(field);
   if (field.has_charset()) type += " COLLATE " + quoted_name(view_of(field.charset()->coll_name));
   return fmt::format("{} {} {}NULL DEFAULT {}", quoted_name(column.name), type, column.nullable ? "" : "NOT ", value);
@@ -97,7 +105,8 @@ TableClauses::Constraint constraint_of(const std::string& item) {
   if (words.at(0) == "PRIMARY") return {text, "DROP PRIMARY KEY"};
   if (words[0] == "PERIOD") return {text, "DROP PERIOD FOR " + words.at(2)};
   if (words[0] == "CONSTRAINT") return {text, "DROP CONSTRAINT " + words.at(1)};
-  return {text, "DROP KEY " + words.at(words[0] == "KEY" ? 1 : 2)};
+  const std::string& name = words.at(words[0] == "KEY" ? 1 : 2);
+  return {text, "DROP KEY " + name, name};
 }
 
 bool innodb_can_partition(const TABLE& form, const meta::Table& t) {
@@ -111,7 +120,8 @@ bool innodb_can_partition(const TABLE& form, const meta::Table& t) {
     const auto lacks_field = [&](const KEY& key) {
       const std::span parts(key.key_part, key.user_defined_key_parts);
       const bool is_unique = (key.flags & HA_NOSAME) != 0 || is_long_unique(key);
-      return is_unique && std::ranges::count(parts, field->field_index + 1, &KEY_PART_INFO::fieldnr) == 0;
+      const auto part = std::ranges::find(parts, field->field_index + 1, &KEY_PART_INFO::fieldnr);
+      return is_unique && (part == parts.end() || (part->key_part_flag & HA_PART_KEY_SEG) != 0);
     };
     if (std::ranges::any_of(keys, lacks_field)) return false;
   }
@@ -153,13 +163,15 @@ Result<TableClauses> TableClauses::of(THD* thd, const meta::TableState& table) {
     if (!field->stored_in_db()) continue;
     const auto place = static_cast<std::size_t>(table->column(view_of(field->field_name)));
     column.identity = table.identity.columns.at(place);
-    column.filler = filler_of(*field, table->columns[place]);
+    column.filler = filler_of(*field, table->columns[place], column.text);
   }
   for (const std::string& item : std::span(items).subspan(clauses.columns.size()))
     clauses.constraints.push_back(constraint_of(item));
   clauses.options = fmt::format("DEFAULT CHARSET={} COLLATE={} COMMENT={}", form.s->table_charset->cs_name.str,
                                 form.s->table_charset->coll_name.str, schema::string_literal(view_of(form.s->comment)));
   if (form.part_info == nullptr || !innodb_can_partition(form, *table.table)) return clauses;
+  // PARTITION BY KEY only places rows in the cluster, and would keep a replica's table from becoming a parent.
+  if (form.part_info->part_type == HASH_PARTITION && form.part_info->list_of_part_fields) return clauses;
   clauses.partitioning = halves.at(1);
   if (form.part_info->part_type == RANGE_PARTITION) list_partitions(&clauses);
   return clauses;

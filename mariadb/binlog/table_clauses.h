@@ -15,6 +15,7 @@ struct TableClauses {
   };
   struct Constraint {  // or an index
     std::string text, drop;
+    std::string index{};  // its quoted name
   };
   struct Partition {
     std::string name, text;

@@ -5,6 +5,12 @@ namespace {
 
 using ClauseList = std::vector<std::string>;
 
+constexpr std::string_view kIgnored = " IGNORED";
+
+std::string toggled(const std::string& index) {
+  return index.ends_with(kIgnored) ? index.substr(0, index.size() - kIgnored.size()) : index + std::string(kIgnored);
+}
+
 // A virtual column has no values to keep, so its name is enough.
 const TableClauses::Column* counterpart(const TableClauses::Column& column, const TableClauses& other) {
   const auto found = std::ranges::find_if(other.columns, [&](const TableClauses::Column& c) {
@@ -78,10 +84,14 @@ class TableDifference {
       return std::ranges::any_of(table.constraints, [&](const auto& c) { return is_same(c.text, text); });
     };
     for (const TableClauses::Constraint& old : from_.constraints) {
-      if (!has(to_, old.text)) clauses_.push_back(old.drop);
+      if (!has(to_, old.text) && !has(to_, toggled(old.text))) clauses_.push_back(old.drop);
     }
     for (const TableClauses::Constraint& now : to_.constraints) {
-      if (!has(from_, now.text)) clauses_.push_back("ADD " + now.text);
+      if (has(from_, toggled(now.text))) {  // MariaDB would take DROP and ADD for no change
+        clauses_.push_back(fmt::format("ALTER INDEX {}{}{}", now.index, now.text.ends_with(kIgnored) ? "" : " NOT", kIgnored));
+      } else if (!has(from_, now.text)) {
+        clauses_.push_back("ADD " + now.text);
+      }
     }
   }
 

@@ -17,6 +17,7 @@ bool shares_afterwards(const StatementChange& change, enum_sql_command command) 
 // A statement that has its outcome may be past its epilogues. Then finish_statement() is running, or will.
 StatementChange& open_change(THD* thd) {
   StatementChange& change = Session::of(thd).change();
+  if (!change.is_open) change.own_definitions = std::make_unique<OwnDefinitions>();
   if (std::exchange(change.is_open, true) || thd->get_stmt_da()->is_set()) return change;
   after_statement(thd, [thd, &change, command = thd->lex->sql_command] {
     if (thd->spcont == nullptr && shares_afterwards(change, command)) finish_statement(thd);

@@ -3,6 +3,7 @@
 #include "server.h"
 
 #include "cluster_lock.h"
+#include "missed_writes.h"
 
 namespace ndb::mariadb {
 
@@ -12,6 +13,7 @@ struct StatementChange {
   std::set<servers::Resource> locked;
   Failure refusal;  // MariaDB may go on with the next table, which must not wait again
   std::optional<Changed> changed;
+  std::unique_ptr<OwnDefinitions> own_definitions;
   bool is_open = false;
 };
 

@@ -55,7 +55,7 @@ bool TableWriter::has_sure_inserts() const {
   if (thd_->in_sub_stmt != 0) return session_.shares_batch_with_triggers() && allows(thd_, Shortcut::foreseen_conflict);
   const StatementTraits traits = StatementTraits::of(thd_);
   const bool locks_existing_rows = handles_duplicates_ || !binding_.table().definition().foreign.empty();
-  if (locks_existing_rows && traits.routines_use_tables) return false;  // their locks must come first
+  if (locks_existing_rows && traits.routines_lock_rows) return false;  // their locks must come first
   return traits.sure_inserts && (!traits.calls_routines || session_.shares_batch_with_triggers());
 }
 

@@ -19,6 +19,17 @@ setup() { new_database; }
   replica_is_equal
 }
 
+@test "a replica passes objects that need the cluster's own databases, and keeps stored columns" {
+  on 1 "SET GLOBAL time_zone = '+05:00'"
+  on 1 "CREATE PROCEDURE main.p() DO 1; CREATE VIEW v AS SELECT * FROM ndbinfo.memoryusage; DROP VIEW v;
+        CREATE TABLE t (n INT PRIMARY KEY, at TIMESTAMP, day DATE AS (date(at)) STORED); INSERT INTO t (n, at) VALUES (1, '2020-01-01')"
+  catch_up 1
+  on 1 'ALTER TABLE t MODIFY n BIGINT'
+  catch_up 1
+  on 1 'SET GLOBAL time_zone = SYSTEM'
+  replica_is_equal
+}
+
 @test "it gets the changes of other programs, and none of local tables" {
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(20))'
   printf '1\tone\n2\ttwo\n' >"$DIR/t.tsv"
@@ -45,6 +56,14 @@ setup() { new_database; }
   close_session
 }
 
+@test "a dump with a sequence and PARTITION BY KEY loads as the manual says" {
+  on 1 'CREATE SEQUENCE s; CREATE TABLE p (a INT PRIMARY KEY, b INT UNIQUE) PARTITION BY KEY (a);
+        CREATE TABLE c (a INT PRIMARY KEY REFERENCES p (a)) PARTITION BY KEY (a) PARTITIONS 2'
+  seed 1 --single-transaction
+  on 2 'INSERT INTO p VALUES (nextval(s), 1); ALTER TABLE p REMOVE PARTITIONING; ALTER TABLE c REMOVE PARTITIONING'
+  replica_is_equal
+}
+
 @test "a log that stands still holds up no writer, and shows its lag" {
   lag_is_shown() { ndb-mgm metrics | grep -E '^ndb_node_binlog_lag_seconds.* (0\.[3-9]|[1-9])'; }
   on 1 'CREATE TABLE t (id INT PRIMARY KEY)'
@@ -69,6 +88,56 @@ setup() { new_database; }
   on 1 'UPDATE t SET n = 3'
   replica_is_equal
   logs_are_equal
+}
+
+@test "a server that can write only part of an epoch exits, and writes it once when it returns" {
+  has_exited() { ! on 1 'DO 1'; }
+  on 1 "CREATE TABLE t (n INT, b VARCHAR(9000)); INSERT INTO t SELECT seq, repeat('a', 9000) FROM seq_1_to_9"
+  kill_server sql/1
+  (trap '' XFSZ && start_again)
+  on 3 'STOP SLAVE' --database=mysql
+  on 2 "INSERT INTO t SELECT seq, repeat('a', 9000) FROM seq_1_to_99"
+  catch_up 1
+  prlimit --pid="$(cat "$DIR/box/sql/1.pid")" --fsize=$(($(on 1 'SHOW MASTER STATUS' | cut -f 2) + 30000))
+  on 2 'DELETE FROM t WHERE n < 9'
+  until_true has_exited
+  start_again
+  grep 'cut an unfinished group of 30000 bytes' "$DIR/box/sql/1.log"
+  follow 1
+  replica_is_equal
+  logs_are_equal
+}
+
+@test "a late log has all GTIDs, and no rows that clash, if the long values in keys are gone" {
+  gtids_in() { changes_in "$1" | grep -a ^GTID; }
+  for key in 'UNIQUE (n)' 'PRIMARY KEY (b(9))' 'PRIMARY KEY (n), UNIQUE (b(9))'; do
+    tables+=("t${#key}")
+    on 1 "CREATE TABLE t${#key} (n INT, b TEXT NOT NULL, $key) SELECT seq n, repeat(seq, 50000) b FROM seq_1_to_2"
+  done
+  catch_up 1
+  kill_server sql/1
+  for t in "${tables[@]}"; do
+    for change in "UPDATE $t SET n = n + 2" "INSERT INTO $t VALUES (1, '')" "TRUNCATE $t"; do on 2 "$change" && catch_up 2; done
+  done
+  start_again
+  follow 1
+  replica_is_equal
+  diff <(gtids_in 1) <(gtids_in 2)
+}
+
+@test "after RESET MASTER, the log keeps its position, and refuses a replica that is behind" {
+  is_refused() { DB='' on 3 'SHOW SLAVE STATUS' | grep 'error 1236.*too old'; }
+  DB='' on 3 'STOP SLAVE'
+  on 2 'CREATE TABLE t (n INT)'
+  position=$(catch_up 1)
+  on 1 'RESET MASTER'
+  [ "$(catch_up 1)" = "$position" ]
+  on 2 'INSERT INTO t VALUES (1)'
+  follow 1
+  until_true is_refused
+  follow 2
+  replica_is_equal
+  follow 1
 }
 
 @test "a change without its before image stops the replica, and such settings keep a server from starting" {
@@ -104,4 +173,8 @@ setup() { new_database; }
   on 1 'SET ndb_durable = ON; INSERT INTO other VALUES (1)'
   until_true is_told
   grep 'misses the writes' "$DIR/box/sql/2.log"
+  kill_server sql/2
+  start_again
+  on 1 'TRUNCATE t'
+  until_true grep "misses the writes.*'$DB.t'" "$DIR/box/sql/2.log"
 }

@@ -29,8 +29,10 @@ def catch_up(source: Session, replica: Session) -> None:
     for _ in range(1500):
         if replica.run(f"SELECT master_gtid_wait('{position}', 0.2)")[0][0] == b"0":
             return
-        if errors := [field for field in replica.run("SHOW SLAVE STATUS")[0][19:20] if field]:
-            raise Difference(f"the replica has stopped: {errors[0].decode()}")
+        status = replica.run("SHOW SLAVE STATUS")[0]
+        sql_error, io_errno, io_error = status[19], status[34], status[35]
+        if sql_error or io_errno == b"1236":
+            raise Difference(f"the replica has stopped: {(sql_error or io_error).decode()}")
     raise Difference("the replica does not catch up")
 
 
