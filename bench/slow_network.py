@@ -37,6 +37,7 @@ def open_device() -> int:
     if (ipv6 := Path("/proc/sys/net/ipv6/conf/lo/disable_ipv6")).exists():
         ipv6.write_text("1")
     for command in ("link set lo up", f"link set {DEVICE} up mtu 60000 txqueuelen 10000",
+                    f"address add 192.0.2.1/32 dev {DEVICE}",  # AI_ADDRCONFIG resolves no IPv4 address without one
                     f"route add default dev {DEVICE} src 127.0.0.1 table 100", "rule add priority 2 table local",
                     "rule add priority 1 iif lo ipproto tcp table 100", "rule delete priority 0"):
         subprocess.run(["ip", *command.split()], check=True)
