@@ -23,7 +23,8 @@ constexpr std::size_t kDrawnFirst = 2;  // the value of one NEXTVAL, and the one
 // The only row of a sequence's table.
 class SequenceRow {
  public:
-  explicit SequenceRow(client::Table table) : table_(std::move(table)) {}
+  SequenceRow(client::Table table, const TABLE_SHARE& share)
+      : table_(std::move(table)), first_field_(*share.field[0]) {}
 
   Result<SequenceState> read() const {
     const auto cluster = connections().get();
@@ -75,13 +76,13 @@ class SequenceRow {
     SequenceState::Numbers numbers{};
     for (std::size_t i = 0; i < numbers.size(); i++)
       numbers.at(i) = table_.shape().get(image, static_cast<std::uint16_t>(i)).i;
-    return SequenceState(numbers);
+    return SequenceState(numbers, first_field_);
   }
 
   Failure add(client::Transaction& x, wire::Op op, const SequenceState& state, std::uint8_t flags = 0) const {
     std::vector<store::Value> values;
     for (const longlong number : state.numbers()) {
-      const bool is_signed = table_.definition().columns[values.size()].type == meta::Type::bigint;
+      const bool is_signed = table_.definition().columns[values.size()].type != meta::Type::ubigint;
       values.push_back(is_signed ? store::Value::of_int(number)
                                  : store::Value::of_uint(static_cast<ulonglong>(number)));
     }
@@ -92,6 +93,7 @@ class SequenceRow {
   }
 
   client::Table table_;
+  const Field& first_field_;
   std::string key_ = std::string(meta::kHiddenKeyBytes, '\0');
 };
 
@@ -166,7 +168,7 @@ class SequenceHandler final : public ha_ndb {
       if (!known) return known.failure();
       if ((*known)->table.definition().columns.size() != SequenceState::kNumbers + 1) return {Error::no_such_table, {}};
       known_ = *known;
-      row_.emplace((*known)->table);
+      row_.emplace((*known)->table, *table_share);
       ref_length = 1;
       return {};
     });

@@ -2,9 +2,10 @@
 
 namespace ndb::mariadb {
 
-SequenceState::SequenceState(const Numbers& numbers) {
+SequenceState::SequenceState(const Numbers& numbers, const Field& first_field) {
   std::tie(reserved_until, min_value, max_value, start, increment, cache, cycle, round, next_free_value) =
       std::tuple_cat(numbers);
+  set_type(this, first_field);
   adjust_values(next_free_value);
 }
 
@@ -26,17 +27,17 @@ SequenceState SequenceState::of(const SEQUENCE& in_memory) {
   return state;
 }
 
+__int128_t SequenceState::wide(longlong value) const {
+  return has_unsigned_type(*this) ? __int128_t{static_cast<ulonglong>(value)} : __int128_t{value};
+}
+
 longlong SequenceState::plus(longlong value, longlong step) const {
-  longlong sum = 0;
-  const bool overflows = __builtin_add_overflow(value, step, &sum);
-  if (step > 0) return overflows || sum > max_value ? max_value + 1 : sum;
-  return overflows || sum < min_value ? min_value - 1 : sum;
+  const __int128_t sum = wide(value) + step;
+  return static_cast<longlong>(step > 0 ? std::min(sum, wide(max_value) + 1) : std::max(sum, wide(min_value) - 1));
 }
 
 std::optional<SequenceState> SequenceState::draw() {
-  const auto has_run_out = [&] {
-    return real_increment > 0 ? next_free_value > max_value : next_free_value < min_value;
-  };
+  const auto has_run_out = [&] { return is_before(real_increment > 0 ? max_value : min_value, next_free_value); };
   if (has_run_out() && cycle) {
     round++;
     reserved_until = real_increment > 0 ? min_value : max_value;

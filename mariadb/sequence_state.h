@@ -14,7 +14,7 @@ class SequenceState : private sequence_definition {
   using Numbers = std::array<longlong, kNumbers>;
 
   SequenceState() = default;
-  explicit SequenceState(const Numbers& numbers);
+  SequenceState(const Numbers& numbers, const Field& first_field);
   static SequenceState of_record(TABLE& table);  // its next value is the first one that is not cached
   static SequenceState of(const SEQUENCE& in_memory);
   Numbers numbers() const;
@@ -30,7 +30,8 @@ class SequenceState : private sequence_definition {
   void install(SEQUENCE& in_memory) const;          // REQUIRES: nothing is cached
 
  private:
-  bool is_before(longlong a, longlong b) const { return real_increment > 0 ? a < b : a > b; }
+  __int128_t wide(longlong value) const;
+  bool is_before(longlong a, longlong b) const { return real_increment > 0 ? wide(a) < wide(b) : wide(a) > wide(b); }
   longlong plus(longlong value, longlong step) const;  // stops just beyond the bounds
 };
 

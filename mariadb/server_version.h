@@ -93,6 +93,9 @@ class CostedHandler : public ::handler, protected Costs {
   }
 };
 
+inline void set_type(sequence_definition*, const Field&) {}
+inline bool has_unsigned_type(const sequence_definition&) { return false; }
+
 #else
 
 using DatabaseToList = const LEX_CSTRING;
@@ -205,6 +208,16 @@ class CostedHandler : public ::handler, protected Costs {
   }
   bool weighs_ranges_ = false;
 };
+
+// As read_fields(). ALTER SEQUENCE starts from the values of the parser.
+inline void set_type(sequence_definition* s, const Field& number) {
+  s->value_type = number.type();
+  s->is_unsigned = number.is_unsigned();
+  s->min_value_from_parser = Longlong_hybrid(s->min_value, s->is_unsigned);
+  s->max_value_from_parser = Longlong_hybrid(s->max_value, s->is_unsigned);
+  s->start_from_parser = Longlong_hybrid(s->start, s->is_unsigned);
+}
+inline bool has_unsigned_type(const sequence_definition& s) { return s.is_unsigned; }
 
 #endif
 

@@ -80,6 +80,7 @@ Failure Session::join(handlerton* engine) {
     shares_batch_with_triggers_ = has_only_plain_triggers(thd_);
     has_failed_statement_ = false;
   }
+  if (thd_->transaction->xid_state.is_explicit_XA()) let_log_prepare_last(thd_);
   trans_register_ha(thd_, false, engine, 0);
   if (in_transaction()) trans_register_ha(thd_, true, engine, 0);
   return {};

@@ -110,7 +110,8 @@ std::string SqlServers::last_error(unsigned server) const {
   const auto log = os::read_file(file(server, ".log"));
   std::string last = "its log names no error";
   for (const std::string_view line : split_words(log ? std::string_view(*log) : std::string_view(), "\n")) {
-    if (line.find("[ERROR]") != line.npos && !line.ends_with("Aborting")) last = line;
+    const bool is_consequence = line.ends_with("Aborting") || line.find("has ref_count=") != line.npos;
+    if (line.find("[ERROR]") != line.npos && !is_consequence) last = line;
   }
   return last;
 }

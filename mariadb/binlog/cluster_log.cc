@@ -158,7 +158,8 @@ Failure ClusterLog::write_changes(Epoch epoch, std::span<const feed::Event> even
     const auto end = std::ranges::upper_bound(events, entry->version, {}, &feed::Event::version);
     const meta::Tables before = tables_;
     for (const feed::Event& e : std::span(entry, end)) follow(e);  // also after a failure, which may be an incident
-    if (!of_definitions) of_definitions = write(statements_for_entry(thd_, {entry, end}, {before, tables_, *cluster_.catalog()}));
+    if (!of_definitions)
+      of_definitions = write(statements_for_entry(thd_, {entry, end}, {before, tables_, *cluster_.catalog()}));
     entry = end;
   }
   if (of_definitions) return of_definitions;

@@ -19,7 +19,8 @@ std::uint64_t sequence_in_server(uint32 domain) {
 
 }  // namespace
 
-LogFile::LogFile(THD* thd, std::uint64_t cluster) : thd_(thd), domain_(as_gtid_part(cluster)), sequence_(sequence_in_server(domain_)) {
+LogFile::LogFile(THD* thd, std::uint64_t cluster)
+    : thd_(thd), domain_(as_gtid_part(cluster)), sequence_(sequence_in_server(domain_)) {
   system_variables& own = thd->variables;
   own.gtid_domain_id = domain_;
   own.server_id = as_gtid_part(cluster >> 32);
@@ -99,8 +100,9 @@ Failure LogFile::write(const LoggedStatement& statement) {
   SCOPE_VALUE(thd_->variables.sql_mode, statement.sql_mode);
   SCOPE_VALUE(thd_->variables.character_set_client, statement.charset);
   SCOPE_VALUE(thd_->variables.collation_connection, statement.collation);
-  SCOPE_VALUE(thd_->variables.time_zone, statement.zone);
-  thd_->used |= THD::TIME_ZONE_USED;
+  SCOPE_VALUE(thd_->variables.time_zone, statement.zone != nullptr ? statement.zone : my_tz_OFFSET0);
+  thd_->used = 0;
+  if (statement.zone != nullptr) thd_->used = THD::TIME_ZONE_USED;
   Query_log_event event(thd_, statement.text.data(), statement.text.size(), false, true, !statement.uses_database, 0);
   event.db = statement.database.c_str();
   event.db_len = static_cast<uint32>(statement.database.size());
@@ -144,6 +146,7 @@ Failure LogFile::commit() {
   NDB_CHECK(!has_table_);
   if (!has_rows_ && !omits_rows_) return {};
   if (!has_rows_) {
+    thd_->used = 0;
     Query_log_event nothing(thd_, STRING_WITH_LEN("# NDB: rows of a table that is gone"), false, true, true, 0);
     return write_alone(nothing, kPlaces - 1);
   }

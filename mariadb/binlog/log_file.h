@@ -16,7 +16,7 @@ struct LoggedStatement {
   sql_mode_t sql_mode = MODE_NO_AUTO_VALUE_ON_ZERO | MODE_INVALID_DATES;
   CHARSET_INFO* charset = &my_charset_utf8mb4_general_ci;  // of the text
   CHARSET_INFO* collation = &my_charset_utf8mb4_general_ci;
-  Time_zone* zone = my_tz_OFFSET0;
+  Time_zone* zone = nullptr;  // if it matters
 };
 using LoggedStatements = std::vector<LoggedStatement>;
 
@@ -36,7 +36,7 @@ class LogFile {
   // Takes the record[0] and the read_set of each form. One may be null; `table` is the same for all rows of a table.
   Failure add_row(TABLE& table, const TABLE* before, const TABLE* after);
   Failure end_table();
-  void mark_as_definition();  // a replica then takes the whole row of a sequence
+  void mark_as_definition();               // a replica then takes the whole row of a sequence
   void omit_row() { omits_rows_ = true; }  // the epoch still gets the GTID that it has on other servers
   // An epoch ends with one of these three.
   Failure commit();

@@ -97,6 +97,19 @@ Failure await_cluster_log(THD* thd, Time patience) {
   return LogGate::Hold().await(thd, now->epoch(), os::monotonic_now() + std::max(patience, kSecond)).failure();
 }
 
+void await_reset_log(THD* thd) {
+  if (thd->lex->sql_command != SQLCOM_RESET || (thd->lex->type & REFRESH_MASTER) == 0 || thd->is_error()) return;
+  (void)await_cluster_log(thd, kReplicaPatience);
+}
+
+// Participants prepare in the reverse order of their arrival. This call makes the log one, without a write.
+void let_log_prepare_last(THD* thd) {
+  if (!logs_own_writes()) return;
+  mysql_mutex_lock(&LOCK_commit_ordered);
+  note_snapshot_position(thd);
+  mysql_mutex_unlock(&LOCK_commit_ordered);
+}
+
 void catch_up_with_replica(THD* thd) {
   if (std::string_view(thd->query(), thd->query_length()).starts_with("SET @slave_connect_state"))
     (void)await_cluster_log(thd, kReplicaPatience);

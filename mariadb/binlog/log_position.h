@@ -33,5 +33,8 @@ class LogPosition {
 Failure await_cluster_log(THD* thd, Time patience);  // until it has all earlier commits
 // A replica that comes from another server may be ahead, and MariaDB would refuse it.
 void catch_up_with_replica(THD* thd);
+void await_reset_log(THD* thd);  // after a statement; RESET MASTER returns when the log has its position again
+// Before the engine joins an XA transaction. The log cannot take back an XA PREPARE that the engine then refuses.
+void let_log_prepare_last(THD* thd);
 
 }  // namespace ndb::mariadb

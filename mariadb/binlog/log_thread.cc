@@ -12,6 +12,7 @@ namespace ndb::mariadb {
 namespace {
 
 constexpr Time kLogRetry = 500 * kMillisecond, kWatchRetry = 10 * kSecond, kLogStartPatience = 5 * kSecond;
+constexpr Time kWarningInterval = 60 * kSecond;  // while the trouble only changes its form
 constexpr std::uint64_t kLagIsTrouble_ms = 10'000;
 
 std::uint64_t unix_now_ms() { return static_cast<std::uint64_t>(os::unix_now_ns() / kMillisecond); }
@@ -32,11 +33,11 @@ LogThread& log_thread() {
 void LogThread::start() {
   if (opt_bootstrap || !(logs_cluster() || logs_own_writes())) return;
   if (logs_cluster() && mysqld_server_started == 0) {
+    if (mysql_bin_log.is_open()) cut_torn_group();  // the next start would not look at that file
     if (const Failure refusal = check_can_log()) {
       sql_print_error("NDB: %s", refusal.sentence().c_str());
       unireg_abort(1);
     }
-    cut_torn_group();
   }
   time_ms_ = unix_now_ms();
   log_gate().set_closed(false);
@@ -63,8 +64,11 @@ std::string LogThread::trouble() const {
 
 void LogThread::note_trouble(const std::string& clause) {
   const std::lock_guard lock(mutex_);
-  if (std::exchange(trouble_, clause) != clause && !clause.empty())
-    sql_print_warning("NDB: this server %s", clause.c_str());
+  const std::string earlier = std::exchange(trouble_, clause);
+  if (clause.empty() || clause == earlier) return;
+  if (!earlier.empty() && os::monotonic_now() < warned_ + kWarningInterval) return;
+  warned_ = os::monotonic_now();
+  sql_print_warning("NDB: this server %s", clause.c_str());
 }
 
 void LogThread::run() {

@@ -34,6 +34,7 @@ class LogThread {
   std::atomic<std::uint64_t> time_ms_{0};
   mutable std::mutex mutex_;
   std::string trouble_;
+  Time warned_ = 0;
 };
 
 LogThread& log_thread();

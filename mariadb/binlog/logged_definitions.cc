@@ -16,6 +16,8 @@ std::string name_in_log(const meta::Table& t) {
   return quoted_name(name.database) + "." + quoted_name(name.table);
 }
 
+bool is_timestamp(const meta::Column& c) { return c.type == meta::Type::timestamp; }
+
 bool has_stored_expression(THD* thd, const meta::Table& t) {
   if (t.server_rule.empty()) return false;
   const auto opened = LoggedTable::open(thd, t);
@@ -71,7 +73,14 @@ class EntryStatements {
 
  private:
   void add(const meta::Table& t, std::string text) {
-    statements_.push_back({.database = logged_name(t).database, .text = std::move(text), .zone = thd_->variables.time_zone});
+    statements_.push_back({logged_name(t).database, std::move(text)});
+  }
+  // A replica keeps the zone of a statement, and would compute the columns of later rows in it.
+  void give_time_zone_to_last() {
+    statements_.back().zone = thd_->variables.time_zone;
+    statements_.push_back({.database = statements_.back().database,
+                           .text = "# NDB: back to the default time zone",
+                           .zone = global_system_variables.time_zone});
   }
   void alter_table(const meta::Table& t, const std::string& clauses) {
     add(t, fmt::format("ALTER TABLE {} {}", name_in_log(t), clauses));
@@ -85,7 +94,8 @@ class EntryStatements {
   }
 
   void compare_keys(const meta::Table& old, const meta::Table& t) {
-    const auto before = logged_keys(old, context_.before, context_.now), after = logged_keys(t, context_.after, context_.now);
+    const auto before = logged_keys(old, context_.before, context_.now),
+               after = logged_keys(t, context_.after, context_.now);
     const auto stays = [&](const LoggedKey& key, const std::vector<LoggedKey>& others) {
       if (!same_place(old, t)) return false;  // InnoDB would rename some of them
       return std::ranges::any_of(others, std::bind_front(&LoggedKey::can_stay_as, &key));
@@ -160,6 +170,8 @@ class EntryStatements {
     const std::string counter = t.first_number > 1 ? fmt::format(" AUTO_INCREMENT={}", t.first_number) : "";
     add(t, fmt::format("CREATE TABLE {} (\n  {}\n) {}{}{}", name_in_log(t), fmt::join(items, ",\n  "), clauses->options,
                        counter, clauses->partitioning));
+    if (std::ranges::any_of(t.columns, [](const meta::Column& c) { return is_timestamp(c) && c.default_value; }))
+      give_time_zone_to_last();
     return {};
   }
 
@@ -175,7 +187,12 @@ class EntryStatements {
     const Result<TableClauses> from = TableClauses::of(thd_, before), to = TableClauses::of(thd_, with_old_rows(e));
     if (!from) return from.failure();
     if (!to) return to.failure();
-    for (const std::string& clauses : alterations_between(*from, *to)) alter_table(t, clauses);
+    const bool has_timestamp =
+        std::ranges::any_of(t.columns, is_timestamp) || std::ranges::any_of(before->columns, is_timestamp);
+    for (const std::string& clauses : alterations_between(*from, *to)) {
+      alter_table(t, clauses);
+      if (has_timestamp && clauses.find(" COLUMN ") != std::string::npos) give_time_zone_to_last();
+    }
     return {};
   }
 
@@ -187,7 +204,8 @@ class EntryStatements {
 
 }  // namespace
 
-Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const EntryContext& context) {
+Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events,
+                                              const EntryContext& context) {
   return EntryStatements(thd, context).of(events);
 }
 

@@ -11,10 +11,11 @@ namespace ndb::mariadb {
 
 struct EntryContext {
   const meta::Tables &before, &after;  // those of the log
-  const meta::Catalog& now;  // only tells how parents are spelt
+  const meta::Catalog& now;            // only tells how parents are spelt
 };
 
 // For the events of one entry of the metadata log.
-Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events, const EntryContext& context);
+Result<LoggedStatements> statements_for_entry(THD* thd, std::span<const feed::Event> events,
+                                              const EntryContext& context);
 
 }  // namespace ndb::mariadb

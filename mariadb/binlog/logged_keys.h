@@ -1,5 +1,5 @@
-// The foreign keys that a replica has. InnoDB needs equal types on both sides, and changes no column of a key. So the log
-// drops a key before one of its columns changes, and adds it again when the two sides agree.
+// The foreign keys that a replica has. InnoDB needs equal types on both sides, and changes no column of a key. So the
+// log drops a key before one of its columns changes, and adds it again when the two sides agree.
 #pragma once
 #include "server.h"
 

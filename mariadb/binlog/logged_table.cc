@@ -88,6 +88,7 @@ Failure LoggedTable::decode(const store::RowShape& shape, Bytes image, LongValue
   for (Field** field = form_.vfield; !is_whole && *field != nullptr; field++) {
     if (!(*field)->stored_in_db()) bitmap_clear_bit(form_.read_set, (*field)->field_index);
   }
+  SCOPE_VALUE(form_.in_use->variables.time_zone, global_system_variables.time_zone);
   Dummy_error_handler quiet;
   form_.in_use->push_internal_handler(&quiet);
   compute_virtual_columns(form_);

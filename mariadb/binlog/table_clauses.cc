@@ -80,7 +80,8 @@ std::string literal_of_field(Field& field) {
 // FLOAT and prints a question mark for some characters.
 std::string value_of_old_rows(Field& field, const meta::Column& column, std::string_view shown) {
   const bool is_expression = field.default_value != nullptr;
-  if (!column.old_rows) return is_expression && column.nullable && !column.default_value && !column.now_by_default ? "NULL" : "";
+  if (!column.old_rows)
+    return is_expression && column.nullable && !column.default_value && !column.now_by_default ? "NULL" : "";
   const std::string by_default = literal_of_field(field);
   std::string scratch;
   field.set_notnull();

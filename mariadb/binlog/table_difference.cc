@@ -88,7 +88,8 @@ class TableDifference {
     }
     for (const TableClauses::Constraint& now : to_.constraints) {
       if (has(from_, toggled(now.text))) {  // MariaDB would take DROP and ADD for no change
-        clauses_.push_back(fmt::format("ALTER INDEX {}{}{}", now.index, now.text.ends_with(kIgnored) ? "" : " NOT", kIgnored));
+        clauses_.push_back(
+            fmt::format("ALTER INDEX {}{}{}", now.index, now.text.ends_with(kIgnored) ? "" : " NOT", kIgnored));
       } else if (!has(from_, now.text)) {
         clauses_.push_back("ADD " + now.text);
       }

@@ -56,6 +56,7 @@ void share_definitions(THD* thd) {
   warn_of_new_local_table(thd);
   note_replaced_collation(thd);
   share_changed_objects(thd);
+  await_reset_log(thd);
 }
 
 bool begins_statement(std::string_view command) {

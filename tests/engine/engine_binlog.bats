@@ -20,13 +20,13 @@ setup() { new_database; }
 }
 
 @test "a replica passes objects that need the cluster's own databases, and keeps stored columns" {
-  on 1 "SET GLOBAL time_zone = '+05:00'"
+  for server in 1 2 3; do DB='' on $server "SET GLOBAL time_zone = '+05:00'"; done
+  follow 1
   on 1 "CREATE PROCEDURE main.p() DO 1; CREATE VIEW v AS SELECT * FROM ndbinfo.memoryusage; DROP VIEW v;
-        CREATE TABLE t (n INT PRIMARY KEY, at TIMESTAMP, day DATE AS (date(at)) STORED); INSERT INTO t (n, at) VALUES (1, '2020-01-01')"
-  catch_up 1
-  on 1 'ALTER TABLE t MODIFY n BIGINT'
-  catch_up 1
-  on 1 'SET GLOBAL time_zone = SYSTEM'
+        CREATE TABLE t (n INT PRIMARY KEY, at TIMESTAMP, day DATE AS (date(at)) STORED); INSERT INTO t (n, at) VALUES (1, '2020-01-01');
+        CREATE TABLE u (at TIMESTAMP DEFAULT '2020-01-01', day DATE AS (date(at))); INSERT INTO u () VALUES (), ()"
+  replica_is_equal
+  on 1 'ALTER TABLE t MODIFY n BIGINT; ALTER TABLE u ADD since TIMESTAMP DEFAULT now(); DELETE FROM u LIMIT 1'
   replica_is_equal
 }
 
@@ -91,7 +91,6 @@ setup() { new_database; }
 }
 
 @test "a server that can write only part of an epoch exits, and writes it once when it returns" {
-  has_exited() { ! on 1 'DO 1'; }
   on 1 "CREATE TABLE t (n INT, b VARCHAR(9000)); INSERT INTO t SELECT seq, repeat('a', 9000) FROM seq_1_to_9"
   kill_server sql/1
   (trap '' XFSZ && start_again)
@@ -100,7 +99,11 @@ setup() { new_database; }
   catch_up 1
   prlimit --pid="$(cat "$DIR/box/sql/1.pid")" --fsize=$(($(on 1 'SHOW MASTER STATUS' | cut -f 2) + 30000))
   on 2 'DELETE FROM t WHERE n < 9'
-  until_true has_exited
+  until_true ended "$DIR/box/sql/1.pid"
+  echo binlog_do_db=d >>"$DIR/box/sql/servers.cnf"
+  run start_again
+  [[ $output == *"remove the lines 'binlog_do_db'"* ]]
+  sed -i '$d' "$DIR/box/sql/servers.cnf"
   start_again
   grep 'cut an unfinished group of 30000 bytes' "$DIR/box/sql/1.log"
   follow 1
@@ -130,8 +133,7 @@ setup() { new_database; }
   DB='' on 3 'STOP SLAVE'
   on 2 'CREATE TABLE t (n INT)'
   position=$(catch_up 1)
-  on 1 'RESET MASTER'
-  [ "$(catch_up 1)" = "$position" ]
+  gives 1 'RESET MASTER; SELECT @@gtid_binlog_pos' "$position"
   on 2 'INSERT INTO t VALUES (1)'
   follow 1
   until_true is_refused
@@ -177,4 +179,14 @@ setup() { new_database; }
   start_again
   on 1 'TRUNCATE t'
   until_true grep "misses the writes.*'$DB.t'" "$DIR/box/sql/2.log"
+}
+
+@test "without the setting, a refused XA PREPARE and a prepared reader leave nothing in the log" {
+  on 2 'CREATE TABLE t (n INT); RESET MASTER'
+  fails 2 "XA START 'a'; SELECT * FROM t; INSERT INTO t VALUES (1); XA END 'a'; XA PREPARE 'a'" 1235
+  on 2 "XA START 'b'; SELECT * FROM t; XA END 'b'; XA PREPARE 'b'; XA COMMIT 'b'"
+  gives 2 'SELECT @@gtid_binlog_pos' ''
+  on 2 "XA START 'c'; SELECT * FROM t; SAVEPOINT s; INSERT INTO t VALUES (2); ROLLBACK TO s; INSERT INTO t VALUES (3);
+        XA END 'c'; XA COMMIT 'c' ONE PHASE"
+  [ "$(read_log 2 | grep -aoE '@1=[0-9]')" = @1=3 ]
 }
