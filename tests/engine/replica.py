@@ -36,9 +36,11 @@ def catch_up(source: Session, replica: Session) -> None:
     raise Difference("the replica does not catch up")
 
 
-def clauses(session: Session, table: str) -> list[str]:
-    """The order of indexes may differ."""
+def clauses(session: Session, table: str, is_source: bool = False) -> list[str]:
+    """The order of indexes may differ. A replica must lack the cluster's PARTITION BY KEY."""
     text = re.sub(r" USING HASH| `STORAGE`=\w+", "", definition(session, table))
+    if is_source:
+        text = text.partition("\n PARTITION BY KEY")[0]
     return [line.rstrip(",") for line in text.splitlines()]
 
 
@@ -51,7 +53,7 @@ def compare(source: Session, replica: Session, database: str) -> None:
     for name, kind in source.run(OBJECTS[0]):
         table = "`" + name.decode().replace("`", "``") + "`"
         if kind == b"BASE TABLE":
-            require_same(clauses(replica, table), clauses(source, table), f"the definition of {table} differs")
+            require_same(clauses(replica, table), clauses(source, table, is_source=True), f"the definition of {table} differs")
         rows = [[tuple(value if len(value or b"") < 99 else hash(value) for value in row)
                  for row in session.run(f"SELECT * FROM {table}")] for session in (replica, source)]
         require_same(*rows, f"the rows of {table} differ")
