@@ -21,6 +21,22 @@ Failure Executor::in_turn(const std::function<Result<Version>()>& request) {
   return done ? requester_.await(*done) : done.failure();
 }
 
+// A request names the fingerprint of the table that it is based on. That also moves when a child is changed or a copy
+// is added, neither of which outdates the request.
+Result<Redefined> Executor::rebasing(const meta::Table& old,
+                                     const std::function<Result<Redefined>(const meta::Table&)>& request) {
+  constexpr int kRepeatsMax = 200;
+  Result<Redefined> done = request(old);
+  for (int repeat = 0; repeat < kRepeatsMax && done.error() == Error::version_moved; repeat++) {
+    await_next_catalog(cluster_.catalog()->version);
+    const auto catalog = cluster_.catalog();
+    const meta::Table* now = catalog->table(old.id);
+    if (now == nullptr || as_defined(*now) != as_defined(old) || requester_.is_interrupted()) break;
+    done = request(*now);
+  }
+  return done;
+}
+
 // The table may have kept a counter from a time when it had an AUTO_INCREMENT column.
 Failure Executor::update_counter(const meta::Table& old, const meta::TableChange& change) {
   const auto numbered = std::ranges::find_if(change.table.columns, &meta::Column::auto_increment);
@@ -41,7 +57,9 @@ Failure Executor::take_steps(const meta::Table& old, const meta::TableChange& ch
     if (now == nullptr) return {Error::no_such_table, "no such table: " + old.name};
     Failure failure = in_turn([&]() -> Result<Version> {
       if (!is_redefinition(step)) return schema_.alter_table(std::get<meta::AlterTable>(step), *now);
-      const auto done = schema_.redefine_table(std::get<meta::Table>(step), *now, Until::ended);
+      const auto done = rebasing(*now, [&](const meta::Table& base) {
+        return schema_.redefine_table(std::get<meta::Table>(step), base, Until::ended);
+      });
       return done ? Result<Version>(done->version) : done.failure();
     });
     if (failure) return failure;
@@ -66,7 +84,9 @@ Result<Redefined> Executor::submit(const meta::Table& old, const meta::TableChan
   }
   Result<Redefined> done = Redefined{};
   const Failure failure = in_turn([&]() -> Result<Version> {
-    done = is_whole ? schema_.change_table(change, old, until) : schema_.redefine_table(definition, old, until);
+    done = rebasing(old, [&](const meta::Table& base) {
+      return is_whole ? schema_.change_table(change, base, until) : schema_.redefine_table(definition, base, until);
+    });
     return done ? Result<Version>(done->version) : done.failure();
   });
   return failure ? Result<Redefined>(failure) : done;
