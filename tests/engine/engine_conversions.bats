@@ -54,6 +54,13 @@ matrix() { python3 "$BATS_TEST_DIRNAME/conversions.py" "$@" "$DB" "$(socket_of 1
   fails 1 "INSERT INTO t (k) VALUES ('é')" 1366
 }
 
+@test "a long value of ascii with bytes above 127 ends a rebuild" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, body MEDIUMTEXT CHARSET ascii);
+        INSERT INTO t VALUES (1, repeat('a', 70000)), (2, repeat(X'E9', 70000))"
+  fails 1 'SET max_statement_time = 120; ALTER TABLE t MODIFY body LONGTEXT CHARSET utf8mb4, LOCK=NONE' 1366
+  gives 2 "DELETE FROM t WHERE id = 2; ALTER TABLE t MODIFY body LONGTEXT CHARSET utf8mb4; SELECT length(body) FROM t" 70000
+}
+
 @test "an index on an ENUM shows its direction, and sorts by the members' numbers" {
   on 1 "CREATE TABLE t (e ENUM('z', 'a'), KEY (e DESC)); INSERT INTO t VALUES ('a'), ('z')"
   [[ $(on 2 'SHOW CREATE TABLE t') == *' DESC)'* ]]

@@ -51,15 +51,15 @@ Result<bool> LongTexts::check(const meta::Table& former, const meta::Table& tabl
     if (!needs_seven_bits && store::includes(charset, charset_of(before.collation))) continue;
     const store::LongValue value = *store::LongValue::of(v.bytes);
     Progress& p = checked_.try_emplace({value.id, charset}, Progress{store::TextCheck(charset)}).first->second;
-    while (p.parts < value.parts()) {
+    while (p.parts < value.parts() && !p.is_refused) {
       const std::uint64_t last = std::min(value.parts(), p.parts + kPartsInAStep);
       const auto data = fetch_(table.side, value.id, p.parts + 1, last);
       if (!data) return false;
-      if (needs_seven_bits && !store::has_seven_bits(*data)) return store::invalid_text(column);
+      p.is_refused = needs_seven_bits && !store::has_seven_bits(*data);
       p.text.take(*data);
       p.parts = last;
     }
-    if (!p.text.valid()) return store::invalid_text(column);
+    if (p.is_refused || !p.text.valid()) return store::invalid_text(column);
   }
   return true;
 }

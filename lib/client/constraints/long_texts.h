@@ -14,6 +14,7 @@ namespace ndb::client {
 class LongTexts {
  public:
   // The data of the parts `first` to `last` of a value. Nothing: they have to be read first.
+  // It forgets them afterwards, so whoever asks twice may never be done.
   using Fetch = std::function<std::optional<std::string>(TableId side, std::uint64_t id, std::uint64_t first,
                                                          std::uint64_t last)>;
   explicit LongTexts(Fetch fetch) : fetch_(std::move(fetch)) {}
@@ -29,6 +30,7 @@ class LongTexts {
   struct Progress {
     store::TextCheck text;
     std::uint64_t parts = 0;
+    bool is_refused = false;
   };
   struct Text {
     std::string bytes;
