@@ -39,6 +39,7 @@ void KnownBranches::note_opened(Bytes operations, const Routing& routing) {
 }
 
 Route KnownBranches::route_of(Bytes operations, Bytes earlier, const Routing& routing) const {
+  if (lost_.node != 0) return {};
   const TableId table = load<wire::Operation>(operations.data()).table;
   Route route;
   for (wire::ListedOperation op; wire::take_operation(&operations, &op);) {
@@ -66,6 +67,11 @@ void KnownBranches::note_work(FragmentId fragment, Bytes operations, std::uint32
   has_news_ = true;
 }
 
+void KnownBranches::note_lost(const wire::LostRequest& request) {
+  lost_ = request;
+  has_news_ = true;
+}
+
 void KnownBranches::write_report(Writer& link, WorkerId coordinator, std::uint64_t transaction) {
   const auto is_used = [](const wire::DirectWork& work) { return work.operations != 0; };
   const auto used = static_cast<std::uint16_t>(std::ranges::count_if(all_, is_used));
@@ -77,6 +83,11 @@ void KnownBranches::write_report(Writer& link, WorkerId coordinator, std::uint64
   }
   wire::end_message(link, at);
   has_news_ = false;
+  if (lost_.node == 0) return;
+  const std::size_t second = wire::begin_message(link, wire::Type::execute, coordinator, 0);
+  link.put(wire::Execute{0, wire::kAbort, wire::kReport, 0, transaction});
+  link.put(lost_);
+  wire::end_message(link, second);
 }
 
 }  // namespace ndb::client

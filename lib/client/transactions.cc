@@ -573,7 +573,7 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node, bool lease
       request_lost(s, h, now);
     } else if (s.stage == Stage::direct && s.direct.link == link && s.link != link && !s.finished) {
       if (lease_expired) s.expired = s.number;
-      direct_link_lost(s, h);
+      direct_link_lost(s, h, node);
     } else if (s.link == link && s.state == SlotState::asking) {
       pause(s, now, SlotState::must_ask);
     } else if (open_there && s.link == link && not_sent) {

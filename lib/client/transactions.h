@@ -232,7 +232,7 @@ class Transactions {
   bool send_direct(Slot& s, Handle h, Time now, env::Outbox& out);
   void on_direct_reply(Slot& s, Handle h, const wire::ExecuteReply& head, Bytes results);
   bool close_direct(Slot& s, Handle h, env::Outbox& out);
-  void direct_link_lost(Slot& s, Handle h);
+  void direct_link_lost(Slot& s, Handle h, NodeId node);
   static void report_direct_work(Slot& s, Time now, env::Outbox& out);
   // --- transactions_rebuilt.cc
   bool names_rebuilt_table(const Slot& s);

@@ -92,11 +92,16 @@ void Transactions::on_direct_reply(Slot& s, Handle h, const wire::ExecuteReply& 
   finish(s, h, Error::ok, wire::TxnState::open, true);
 }
 
-// Nobody knows whether the operations have taken effect, so the transaction has to end.
-void Transactions::direct_link_lost(Slot& s, Handle h) {
-  s.verdict = s.why_lost();
-  s.stage = Stage::ending;
-  s.clear_request();
+void Transactions::direct_link_lost(Slot& s, Handle h, NodeId node) {
+  if (s.why_lost() == Error::lease_expired) {
+    s.verdict = Error::lease_expired;
+    s.stage = Stage::ending;
+    s.clear_request();
+  } else {
+    s.branches.note_lost({node, s.direct.target.view});
+    s.stage = Stage::plain;
+    s.reply.clear();
+  }
   s.state = SlotState::ready;
   ready_.push_back(h);
 }

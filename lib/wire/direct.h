@@ -10,6 +10,9 @@
 // A direct request never waits and never fails. If it is declined, it has had no effect, and the client repeats it
 // through the coordinator. A new branch counts only if the coordinator admits it in the same view; otherwise the client
 // closes it first (kDirect, kAbort). So the coordinator knows every table and node that the transaction relies on.
+//
+// If the link to the participant breaks, the client reports a LostRequest (kReport, kAbort), and repeats the request
+// through the coordinator. That ends the transaction, unless the node has left its group and taken any effect with it.
 #pragma once
 #include "base/ids.h"
 #include "env/limits.h"
@@ -43,6 +46,11 @@ struct DirectWork {
   std::uint32_t operations = 0, writes = 0;  // since the last report
   std::uint32_t last_write = 0;              // its step (steps.h)
   std::uint8_t has_changes = 0;
+};
+
+struct LostRequest {
+  NodeId node = 0;  // 0: none
+  View view = 0;    // of its target
 };
 #pragma pack(pop)
 

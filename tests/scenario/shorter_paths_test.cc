@@ -1,6 +1,7 @@
 // Direct requests, expected rows, and snapshots from a client's own rounds.
 #include "blocking_client.h"
 #include "client/reads/aggregate.h"
+#include "probe_hits.h"
 #include "sim/front_end.h"
 
 namespace ndb::simtest {
@@ -110,6 +111,45 @@ TEST_CASE("a branch that a client opens too late for its abort frees its locks")
   REQUIRE(!x.add(wire::Op::insert, other, s.key(1), image_of(other, {1, 1})));
   CHECK(x.execute().error == Error::no_such_txn);
   CHECK(s.b("INSERT INTO u VALUES (1, 2); SELECT n FROM u") == "2 ");
+}
+
+TEST_CASE("a direct request whose link ends is repeated only if its node has stopped") {
+  const bool stops = GENERATE(true, false);
+  TwoApplications s;
+  REQUIRE(s.a("CREATE TABLE t (id INT PRIMARY KEY)").empty());
+  const client::Table table = *s.a.cluster->table("t");
+  const client::Routing routing(s.a.cluster->catalog());
+  std::map<NodeId, std::int64_t> id_at;
+  store::KeyBuffer buffer;
+  const auto key = [&](std::int64_t id) { return std::string(table.shape().key_of(image_of(table, {id}), buffer)); };
+  for (std::int64_t id = 1; id <= 40; id++) {
+    id_at[routing.row(table.id(), key_hash(key(id))).node] = id;
+    REQUIRE(s.a(fmt::format("INSERT INTO t VALUES ({})", id)).empty());
+  }
+  client::Transaction x = s.a.cluster->begin({.lock_wait = 10 * kSecond});
+  REQUIRE(!x.add(wire::Op::remove, table, key(id_at.at(1))));
+  REQUIRE(!x.execute());
+
+  sim::World& world = s.run.world;
+  const sim::ProcessId node = s.run.cluster.data()[3];
+  if (stops) {
+    for (sim::ProcessId p = 0; p < s.a.process; p++) world.network().cut(p, s.a.process);  // it keeps its view
+    world.network().cut(s.a.process, node);
+    world.stop(node);
+    REQUIRE(world.run_until([&] { return !world.running(node); }, 10 * kSecond));
+  } else {
+    world.network().cut(node, s.a.process);
+  }
+  world.after(20 * kMillisecond, [&] {
+    world.network().break_links(s.a.process, node, 1);
+    world.network().heal_all();
+  });
+  const std::uint64_t repeats = hits_of("txn.lost_direct_request_repeated");
+  REQUIRE(!x.add(wire::Op::remove, table, key(id_at.at(4))));
+  CHECK(x.execute().error == (stops ? Error::ok : Error::node_failure));
+  CHECK(hits_of("txn.lost_direct_request_repeated") == repeats + (stops ? 1 : 0));
+  if (stops) REQUIRE(!x.commit());
+  CHECK(s.b("SELECT count(*) FROM t") == (stops ? "38 " : "40 "));
 }
 
 TEST_CASE("a last insert is not blamed for a row that its statement has replaced") {

@@ -1,17 +1,8 @@
 // A member whose redo log ends in a torn block starts together with the member that has outlived it.
 #include <catch2/catch.hpp>
 
-#include "base/probe.h"
+#include "probe_hits.h"
 #include "sim/keeper.h"
-
-namespace {
-std::uint64_t hits_of(std::string_view name) {
-  const ndb::Probe* p = ndb::Probe::first();
-  while (p != nullptr && p->name() != name) p = p->next();
-  REQUIRE(p != nullptr);
-  return p->hits();
-}
-}  // namespace
 
 TEST_CASE("a member that has doubted the end of its log keeps its files once its group serves") {
   using ndb::kSecond;

@@ -125,6 +125,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
     return;
   }
   const bool reports = (head.reserved & wire::kReport) != 0;
+  if (reports && (head.flags & wire::kAbort) != 0) return coordinator_.on_lost_request(txn, link, body);
   if (reports && (head.flags & wire::kBegin) == 0) return coordinator_.on_report(txn, link, body);
   Reader in(body);
   const auto target = in.get<wire::DirectTarget>();

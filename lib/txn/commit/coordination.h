@@ -7,6 +7,7 @@
 #include "env/machine.h"
 #include "txn/branch.h"
 #include "txn/messages.h"
+#include "wire/direct.h"
 
 namespace ndb::txn {
 
@@ -99,6 +100,7 @@ struct Coordination {
   std::uint32_t last_step = 0;     // that any request had
   std::uint32_t settled_step = 0;  // it cannot be undone any more
   bool doomed = false;             // `error` ends the transaction, although the request has a step
+  wire::LostRequest lost_request;  // which the next one repeats
   // Which branches of an open transaction prepare with the operations of its commit.
   enum class Finale : std::uint8_t { none, the_only_one, all };
   Finale finale = Finale::none;
@@ -125,6 +127,7 @@ struct Coordination {
     steps = {};
     last_step = settled_step = 0;
     doomed = false;
+    lost_request = {};
     finale = Finale::none;
   }
 };

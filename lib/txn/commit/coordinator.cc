@@ -110,6 +110,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   c.body.clear();
   c.body.raw(operations);
   if ((head.flags & wire::kAbort) != 0) return abort(n, Error::ok, true);
+  if (c.lost_request.node != 0 && !may_repeat_lost_request(c)) return abort(n, Error::node_failure, true);
   Error e = read_operations(c, head.operations);
   if (e != Error::ok && (head.reserved & wire::kResends) != 0 && wire::is_about_catalog(e)) {
     c.operations.clear();

@@ -48,6 +48,7 @@ class Coordinator {
   void on_time();                                                // periodic
   bool give_up(const TxnId& t, env::LinkId link);                // wire::kGiveUp. False: it is not coordinated here
   void on_report(const TxnId& t, env::LinkId link, Bytes work);  // wire/direct.h
+  void on_lost_request(const TxnId& t, env::LinkId link, Bytes body);                     // the same
   bool admit_branch(const TxnId& t, env::LinkId link, const wire::DirectTarget& target);  // the same
   void kill(std::uint32_t n, Error why = Error::killed);                                  // REQUIRES: it is not decided
 
@@ -87,6 +88,7 @@ class Coordinator {
   Error why_it_is_gone(const TxnId& t) const;
   std::uint32_t open(const TxnId& t, env::LinkId link);
   Error read_operations(Coordination& c, std::uint16_t count) const;
+  bool may_repeat_lost_request(Coordination& c) const;
   Error read_steps(Coordination& c) const;
   Error plan_first_round(Coordination& c);
   bool follow_index_row(std::uint32_t n);  // coordinator_index_reads.cc

@@ -1,4 +1,5 @@
 // What a coordinator learns of its client's direct requests (wire/direct.h).
+#include "base/probe.h"
 #include "txn/commit/coordinator.h"
 
 namespace ndb::txn {
@@ -38,6 +39,21 @@ void Coordinator::on_report(const TxnId& t, env::LinkId link, Bytes work) {
       if (done.writes != 0) b.last_write = done.last_write;
     }
   }
+}
+
+void Coordinator::on_lost_request(const TxnId& t, env::LinkId link, Bytes body) {
+  const std::uint32_t n = find(t);
+  if (n == 0 || coordinations_[n].link != link || body.size() < sizeof(wire::LostRequest)) return;
+  coordinations_[n].lost_request = load<wire::LostRequest>(body.data());
+}
+
+// In a planned stop, the repeat has waited at the drain's gate for the view without that node. That view has already
+// ended the transactions with a branch there.
+bool Coordinator::may_repeat_lost_request(Coordination& c) const {
+  const wire::LostRequest lost = std::exchange(c.lost_request, {});
+  if (context_.catalog->view <= lost.view || context_.in_sync(lost.node)) return false;
+  NDB_PROBE("txn.lost_direct_request_repeated");
+  return true;
 }
 
 }  // namespace ndb::txn
