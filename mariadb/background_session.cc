@@ -1,7 +1,5 @@
 #include "background_session.h"
 
-#include "guard.h"
-
 THD* create_background_thd();
 void destroy_background_thd(THD* thd);
 void* thd_attach_thd(THD* thd);
@@ -28,14 +26,16 @@ BackgroundSession::~BackgroundSession() {
   my_thread_end();
 }
 
-void BackgroundSession::run(ulong lock_wait_s, const std::function<void()>& work) {
+void BackgroundSession::begin_statement(ulong lock_wait_s) {
   thd_->variables.lock_wait_timeout = lock_wait_s;
   thd_->reset_for_next_command();
   thd_->get_stmt_da()->clear_warning_info(0);
   thd_->set_time();
   thd_->set_query_id(next_query_id());
   lex_start(thd_);
-  contain(work);
+}
+
+void BackgroundSession::end_statement() {
   lex_end(thd_->lex);
   reset_thd(thd_);
 }

@@ -1,6 +1,6 @@
 // A session for a thread of the engine. It has all privileges, writes no log, and is in no process list.
 #pragma once
-#include "server.h"
+#include "guard.h"
 
 namespace ndb::mariadb {
 
@@ -13,9 +13,17 @@ class BackgroundSession {
 
   THD* thd() const { return thd_; }
   // As one statement, which waits so many seconds for a lock. A fault ends only that.
-  void run(ulong lock_wait_s, const std::function<void()>& work);
+  template <class Work>
+  void run(ulong lock_wait_s, const Work& work) {
+    begin_statement(lock_wait_s);
+    contain(work);
+    end_statement();
+  }
 
  private:
+  void begin_statement(ulong lock_wait_s);
+  void end_statement();
+
   THD* thd_;
   void* previous_;
 };

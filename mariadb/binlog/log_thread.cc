@@ -89,7 +89,7 @@ void LogThread::run() {
     if (!logs_cluster()) {
       pause = kWatchRetry;
     } else if (failure.error != Error::cancelled && failure.error != Error::feed_gap) {
-      note_trouble("cannot write its binary log, and keeps trying: " + failure.sentence());
+      contain([&] { note_trouble("cannot write its binary log, and keeps trying: " + failure.sentence()); });
     }
   }
 }

@@ -76,6 +76,21 @@ void ObjectSharer::warn_of_tied_objects(PushResult* result) const {
   }
 }
 
+// If the server dies after the commit, it must not take the statement's new objects for its own: they would outlive a
+// DROP on another server. If it dies before, it drops them when it returns.
+ObjectNames ObjectSharer::list_ahead(const Family& family, const ObjectReport& report,
+                                     const ObjectStore::Entries& entries) {
+  ObjectNames listed;
+  if (!report.can_be_undone || (report.creates & family.bit) == 0) return listed;
+  if (family.bit == kTriggers && report.may_move_table) return listed;  // they may be old ones of a local table
+  for (const auto& [name, entry] : entries) {
+    const bool is_new = entry.state && !family.known.contains(name) && report.may_name(name);
+    if (is_new && lists_.shared.insert(name).second) listed.insert(name);
+  }
+  (void)lists_.save();  // push() tries again, and logs a failure
+  return listed;
+}
+
 Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectStore::Entries entries) {
   Source& source = *family.source;
   const meta::LeaseId lease = membership().lease();
@@ -94,7 +109,9 @@ Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectSt
   if (Failure failure = marks_.add(entries, *catalog_)) return failure;
   const bool if_unchanged =
       family.bit == kAccounts || report.statement == 0 || source.is_owed || membership().lease() != lease;
+  const ObjectNames listed = list_ahead(family, report, entries);
   if (Failure failure = source.store.write(entries, if_unchanged)) {
+    for (const ObjectName& name : listed) lists_.shared.erase(name);
     if (is_lack_of_right(failure.error)) return failure;
     source.is_owed = true;  // another server was first, or the commit may have succeeded
     if (failure.error != Error::version_moved) announce_later();

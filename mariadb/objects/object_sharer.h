@@ -77,6 +77,7 @@ class ObjectSharer {
   void share_tied_objects(ObjectReport* report) const;
   void warn_of_tied_objects(PushResult* result) const;
   void push(Family& family, const ObjectReport& report, PushResult* result);
+  ObjectNames list_ahead(const Family& family, const ObjectReport& report, const ObjectStore::Entries& entries);
   Failure store(Family& family, const ObjectReport& report, ObjectStore::Entries entries);
   PushResult::Fate give_up(Family& family, const ObjectReport& report, const ObjectChanges& changes, Error error);
   Failure undo(Family& family);

@@ -166,7 +166,7 @@ void ObjectThread::serve(const StartupFiles& startup) {
   while (!contain([&] { sharer.emplace(session.thd(), startup); })) std::this_thread::sleep_for(kObjectBeat);
   // Statements wait for this thread. So what has failed before must not wait for a lock again.
   const auto in_session = [&](const auto& work) {
-    contain([&] { session.run(sharer->is_behind() ? 0 : 1, work); });
+    session.run(sharer->is_behind() ? 0 : 1, work);
     has_triggers_ = sharer->has_triggers();
   };
   bool is_early = mysqld_server_started == 0;

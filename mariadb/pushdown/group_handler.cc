@@ -15,7 +15,7 @@ namespace {
 
 std::string with_point(std::string digits, unsigned scale) {
   if (scale == 0) return digits;
-  digits.insert(digits.starts_with('-') ? 1 : 0, scale, '0');
+  digits.insert(digits.find_first_not_of('-'), scale, '0');
   return digits.insert(digits.size() - scale, ".");
 }
 

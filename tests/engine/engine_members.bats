@@ -109,6 +109,22 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   gives 1 'SELECT DISTINCT n FROM t' 12
 }
 
+@test "a change that waits outlasts the changes of its table's children" {
+  on 1 'CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id))'
+  open_session 2
+  for change in 'ALTER TABLE child ADD a INT' 'CREATE TABLE second (id INT, FOREIGN KEY (id) REFERENCES t (id))' 'DROP TABLE child'; do
+    [ "$(say 'BEGIN; SELECT id FROM t WHERE id < 0')" = "" ]
+    begin 1 "ALTER TABLE t ADD at_${change%% *} INT DEFAULT 7 AFTER id"
+    until_waiting 1
+    on 1 "SET lock_wait_timeout = 60; $change"
+    [ "$(say COMMIT)" = "" ]
+    outcome
+    echo "$change: $OUTCOME"
+    [ "$OUTCOME" = "" ]
+  done
+  gives 2 'SELECT DISTINCT at_alter, at_create, at_drop FROM t' '7 7 7'
+}
+
 @test "the global read lock stops the commits and changes of all servers, but not those of their local tables" {
   on 2 'CREATE TABLE own (n INT) ENGINE=InnoDB'
   open_session 1
@@ -209,6 +225,22 @@ errors_of_sessions() {
   on 2 'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 7'
   without_server 1 'ALTER TABLE t ENGINE=InnoDB; ALTER TABLE t ENGINE=NDB'
   for server in 1 2; do gives $server "INSERT INTO t VALUES (1$server, 0) RETURNING n" 7; done
+}
+
+@test "a server that dies while it shares a new object does not keep it as its own" {
+  is_storing() { [ -s "$DIR/beside" ] || why_says "on table 'mysql.ndb_objects'"; }
+  on 2 'CREATE VIEW first AS SELECT 1'
+  exec {BRAKE}> >(exec ndb-sql >"$DIR/brake" 2>&1 3>&-)
+  echo "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; BEGIN; SELECT stamp FROM mysql.ndb_objects; SELECT 'holding';" >&"$BRAKE"
+  until_true grep -qs holding "$DIR/brake"
+  rm -f "$DIR/beside"
+  begin 1 'CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM t'
+  until_true is_storing
+  kill_server sql/1
+  release_jobs
+  start_again
+  on 2 'DROP EVENT IF EXISTS e; DROP VIEW first'
+  until_true gives 1 "SELECT count(*) FROM mysql.event WHERE db = '$DB'" 0
 }
 
 @test "locks outlast the death of each data node" {

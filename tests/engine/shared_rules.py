@@ -110,8 +110,10 @@ def main():
         open(f"{files}.{kind}.out", "w").close()
     with ThreadPoolExecutor(len(clients)) as pool:
         list(pool.map(repeat, *zip(*clients)))
-    if run("SELECT count(*) = 0 OR count(*) > count(DISTINCT n) FROM runs"):
-        violations.append("an event has run twice, or none has run")
+    if not run("SELECT count(*) FROM runs"):
+        violations.append("no event has run")
+    if repeated := run("SELECT concat('e', n) FROM runs GROUP BY n HAVING count(*) > 1"):
+        violations.append(f"event {repeated} has run twice")
     sys.exit("\n".join(violations) or 0)
 
 
