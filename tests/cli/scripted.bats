@@ -140,7 +140,7 @@ stop_server() {
   [ "$(grep -c '^restart node v2' log)" = 2 ]
 }
 
-# docs/STOCK.md says what each of these does. A verb that is not in the list fails the test.
+# docs/STOCK.md lists those that are refused. A verb that is not in the list fails the test.
 VERBS='ndb-mgm show
 ndb-mgm status 1 2
 ndb-mgm wait 1 2 --timeout=5
@@ -229,7 +229,11 @@ ndb-reorg report'
     done <<<"$VERBS"
   done
   # shellcheck disable=SC2016
-  paste - stock rondb <<<"$VERBS" | awk -F'\t' '{ print "| `" $1 "` | " $2 " | " $3 " |" }' | LC_ALL=C sort >table
+  paste - stock rondb <<<"$VERBS" | LC_ALL=C sort | awk -F'\t' '$2 $3 != "yesyes" {
+      tool = $1; sub(/ .*/, "", tool)
+      row = "| `" tool "` | " ($2 == $3 ? "both" : $2 == "yes" ? "RonDB" : "NDB Cluster") " |"
+      refused[row] = refused[row] " `" substr($1, length(tool) + 2) "`,"
+    } END { for (row in refused) print row refused[row] }' | sed 's/,$/ |/' | LC_ALL=C sort >table
   [ -z "${NDB_WRITE:-}" ] || sed -i -e '/^| .ndb-/d' -e '/^|---/r table' "$page"
   grep '^| .ndb-' "$page" | diff - table
 }
