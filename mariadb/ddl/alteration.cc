@@ -187,7 +187,11 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
     postponed_keys_.assign(keys.begin() + static_cast<std::ptrdiff_t>(kept_keys_), keys.end());
     keys.resize(kept_keys_);
   }
-  return takes_rows_ ? store::RowShape::make(bridge(old_, change_)).failure() : Failure{};
+  if (!takes_rows_) return {};
+  const meta::Table both = bridge(old_, change_);
+  if (cost() == schema::Cost::rebuilds && both.columns.size() > old_.columns.size() && check_definition(both))
+    return {Error::not_supported, "a row cannot hold the old and the new columns together"};
+  return store::RowShape::make(both).failure();
 }
 
 void Alteration::plan_online(TABLE& altered, const TableName& name) {

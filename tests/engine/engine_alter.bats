@@ -49,6 +49,27 @@ END
   done
 }
 
+@test "cascades and new columns widen rows that had just fitted" {
+  like InnoDB <<END
+    CREATE TABLE p (k VARCHAR(50) KEY);
+    CREATE TABLE c (id INT KEY, k VARCHAR(50) REFERENCES p (k) ON UPDATE CASCADE ON DELETE CASCADE, b TEXT, KEY (b(9)));
+    CREATE TABLE moved (id INT, k VARCHAR(50) REFERENCES p (k) ON UPDATE CASCADE ON DELETE CASCADE, b TEXT, PRIMARY KEY (k, id));
+    INSERT p VALUES ('ann');
+    INSERT c SELECT seq, 'ann', repeat('x', seq) FROM seq_29950_to_30005;
+    INSERT moved SELECT * FROM c;
+    UPDATE p SET k = 'annabella';
+    UPDATE p SET k = repeat(k, 3);
+    SELECT id, k, md5(c.b), md5(moved.b) FROM c JOIN moved USING (id, k) WHERE c.b LIKE 'xx%' ORDER BY id;
+    DELETE FROM p;
+    SELECT count(*) FROM moved;
+    CREATE TABLE t (id INT KEY, a VARCHAR(7400)) SELECT 1 id, repeat(_utf8mb4 X'F09F9880', 7400) a;
+    CREATE TABLE u SELECT * FROM t;
+    ALTER TABLE t ADD b CHAR(200) NOT NULL;
+    ALTER TABLE u ADD b VARCHAR(500) DEFAULT '$(printf 'q%.0s' {1..500})';
+    SELECT md5(t.a), md5(u.a), t.b, u.b FROM t, u;
+END
+}
+
 @test "fractions become unsigned or narrower" {
   like myisam <<'END'
 CREATE TABLE t (id INT PRIMARY KEY, d DECIMAL(6,2), f FLOAT, e DOUBLE, UNIQUE (e));

@@ -32,6 +32,18 @@ bool minds_spelling(const Reference& ref, const meta::Table& child) {
   return ref.key->on_update != meta::Action::no_action || is_defined_by_mariadb(child);
 }
 
+// The child with its parent's key. Without a parent, it gets NULLs.
+Result<std::string> cascaded_image(const Reference& ref, const store::RowShape& shape, Bytes child,
+                                   const store::RowShape& parent_shape, Bytes parent) {
+  std::vector<store::Value> values;
+  for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(child, c));
+  for (std::size_t i = 0; i < ref.parent_columns.size(); i++)
+    values[ref.key->columns[i]] = parent.empty() ? store::Value() : parent_shape.get(parent, ref.parent_columns[i]);
+  Writer image;
+  if (const Error e = shape.encode(values, image); e != Error::ok) return shape.explain(values, e);
+  return std::string(image.view());
+}
+
 }  // namespace
 
 // Where many rows may have the values, the child shares the lock of one. True also while rows have to be read.
@@ -160,23 +172,28 @@ Failure WritePlan::act(const Reference& ref, const Row& parent, const RowName& n
   NDB_PROBE("client.cascade");
   Row& child = rows_.at(name);
   const bool had_moved = !child.moved.empty();
-  const std::string old = std::exchange((had_moved ? row(child.rules->name_of(child.moved)) : child).now, {});
+  std::string& old = (had_moved ? row(child.rules->name_of(child.moved)) : child).now;
+  const auto with_new_key = [&](Bytes from) {
+    return cascaded_image(ref, child.rules->shape, from, parent.rules->shape,
+                          action == meta::Action::cascade ? successor : Bytes());
+  };
+  const bool removes = successor.empty() && action == meta::Action::cascade;
+  Result<std::string> image = removes ? std::string() : with_new_key(old);
+  if (image.error() == Error::row_too_large && child.rules->table.has_long_values()) {
+    std::string smaller = old;
+    const Result<bool> is_ready = spill(*child.rules, &smaller);
+    if (!is_ready || !*is_ready) return is_ready.failure();
+    image = with_new_key(smaller);
+  }
+  if (!image) return image.failure();
+  old.clear();
   changed->push_back(name);
   child.moved.clear();
-  if (successor.empty() && action == meta::Action::cascade) return {};
-  const store::RowShape& shape = child.rules->shape;
-  std::vector<store::Value> values;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(old, c));
-  for (std::size_t i = 0; i < ref.parent_columns.size(); i++) {
-    values[ref.key->columns[i]] =
-        action == meta::Action::cascade ? parent.rules->shape.get(successor, ref.parent_columns[i]) : store::Value();
-  }
-  Writer image;
-  if (const Error e = shape.encode(values, image); e != Error::ok) return shape.explain(values, e);
-  Row& place = row(child.rules->name_of(image.view()));
+  if (removes) return {};
+  Row& place = row(child.rules->name_of(*image));
   if (!place.now.empty()) return {Error::row_exists, {}};
   place.known = true;
-  place.now = image.view();
+  place.now = std::move(*image);
   if (had_moved || &place != &child) child.moved = place.now;
   return {};
 }

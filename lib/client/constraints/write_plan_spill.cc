@@ -1,5 +1,5 @@
-// Rows that are too long for the definition that a rebuild gives their table. The plan moves their values into parts in
-// the present table, so the two versions of a row share these like any other long value.
+// Rows that a cascade or a rebuild would make too long. The plan moves their values into parts in the present table,
+// so the two versions of a rebuilt row share these like any other long value.
 #include <algorithm>
 
 #include "client/constraints/write_plan.h"
