@@ -19,16 +19,18 @@ from typing import Any, Iterator
 VERSION = "@PROJECT_VERSION@"
 COLLATIONS = "@collations@".split(";")
 COLUMNS_MAX, FOREIGN_KEYS_MAX, ROW_MAX = map(int, ("@kColumnsMax@", "@kConstraintsMax@", "@kRowBytesMax@"))
-FULLTEXT_MAX = int("@kFullTextIndexesMax@")
+FULLTEXT_MAX, KEY_MAX, WORD_MAX = map(int, ("@kFullTextIndexesMax@", "@kIndexBytesMax@", "@kWordKeyBytesMax@"))
+STOP_WORDS = set("@stop_words@".split(";"))
 
 # Bytes; docs/SIZING.md explains them.
 MIB = 1 << 20
 ROW_HEADER, HASH_ENTRY, TREE_ENTRY, HIDDEN_KEY, DIGEST, DISK_LOCATOR = 16, 15, 13, 16, 16, 15
-HASH_SEGMENT = 4096
+HASH_SEGMENT, LONG_VALUE = 4096, 4
 FIXED = {"tinyint": 1, "smallint": 2, "mediumint": 3, "int": 4, "bigint": 8, "float": 4, "double": 8, "year": 2, "date": 4,
          "time": 8, "datetime": 8, "timestamp": 8, "inet4": 4, "inet6": 16, "uuid": 16}
 HEADROOM = 1.25
 SAMPLED_TEXTS, SAMPLED_CHARACTERS = 500, 200_000
+NAME = r"`(?:[^`]|``)*`"
 
 
 def quoted(name: str) -> str:
@@ -39,9 +41,14 @@ def literal(text: str) -> str:
     return f"_utf8 x'{text.encode(errors='replace').hex()}'"
 
 
+class TableDenied(SystemExit):
+    """The account may not read the whole table."""
+
+
 class Server:
     def __init__(self, options: list[str]) -> None:
         self.command = ["mariadb", *options, "--batch", "--raw", "--skip-column-names", "--skip-force", "--binary-mode",
+                        "--skip-table", "--skip-vertical", "--skip-html", "--skip-xml", "--skip-show-warnings",
                         "--skip-reconnect", "--default-character-set=utf8mb4"]
 
     def run(self, statement: str) -> str:
@@ -51,11 +58,16 @@ class Server:
         except OSError as error:
             sys.exit(f"ndb-size: cannot run mariadb: {error.strerror}")
         if done.returncode != 0:
-            sys.exit("ndb-size: " + done.stderr.decode(errors="replace").strip().rpartition("\n")[2])
-        return done.stdout.decode(errors="replace")
+            message = "ndb-size: " + done.stderr.decode(errors="replace").strip().rpartition("\n")[2]
+            raise (TableDenied if re.search("ERROR 114[23] ", message) else SystemExit)(message)
+        return re.sub(r"(?ms)^-{14}\n.*?\n-{14}\n\n", "", done.stdout.decode(errors="replace"))  # the echo of --verbose
 
     def select(self, columns: str, source: str) -> list[Any]:
-        return [json.loads(line) for line in self.run(f"SELECT json_array({columns}) FROM {source}").split("\n") if line]
+        answer = self.run(f"SELECT json_array({columns}) FROM {source}")
+        try:
+            return [json.loads(line) for line in answer.split("\n") if line]
+        except json.JSONDecodeError:
+            sys.exit("ndb-size: an option of the mariadb client changes its output; add '-- --no-defaults'")
 
 
 @dataclass
@@ -68,6 +80,8 @@ class Column:
     length: int
     virtual: bool
     expression: str
+    full_type: str
+    auto_increment: bool
     mean_bytes: float = 0  # over all rows
     values: int = 0  # that are not NULL
     bad_dates: int = 0
@@ -79,6 +93,15 @@ class Column:
             return (self.precision + 7) // 8
         return self.length if self.type == "binary" else FIXED.get(self.type)
 
+    def declared_bytes(self) -> int:
+        return self.fixed_bytes() or 2 + (self.length or 0)
+
+    def is_long(self) -> bool:
+        return self.type.endswith(("text", "blob")) or self.declared_bytes() > ROW_MAX
+
+    def may_refer_to(self, parent: "Column") -> bool:
+        return self.type.endswith(("int", "char", "binary", "enum", "set")) or self.full_type == parent.full_type
+
     def bytes_sql(self) -> str:
         value = f"convert({quoted(self.name)} USING utf8mb4)" if self.collation else quoted(self.name)
         return str(self.fixed_bytes() or f"2 + coalesce(length({value}), 0)")
@@ -88,7 +111,7 @@ class Column:
         if self.type not in ("date", "datetime"):
             return "0"
         impossible = f"day({name}) > day(last_day(concat(left({name}, 8), '01')))"
-        return f"{impossible} OR ({name} + 0 <> 0 AND month({name}) * day({name}) = 0)" if indexed else impossible
+        return f"{impossible} OR (year({name}) + month({name}) + day({name}) > 0 AND month({name}) * day({name}) = 0)" if indexed else impossible
 
     def has_foreign_collation(self) -> bool:
         return self.collation not in (None, *COLLATIONS) and self.type not in ("enum", "set")
@@ -118,8 +141,26 @@ class Table:
     def is_indexed(self, column: Column) -> bool:
         return any(column.name in index.prefixes for index in self.indexes.values())
 
+    def stays_in_memory(self, column: Column) -> bool:
+        return any(column.name in index.prefixes and index.kind != "FULLTEXT" for index in self.indexes.values())
+
+    def feeds_virtual_index(self, column: Column) -> bool:
+        users = (c for c in self.columns.values() if c.virtual and c is not column and quoted(column.name) in c.expression)
+        return any(self.is_indexed(c) or self.feeds_virtual_index(c) for c in users)
+
+    def declared_key_bytes(self, index: Index) -> int:
+        return sum(cut or self.columns[name].declared_bytes() for name, cut in index.prefixes.items())
+
+    def least_row_bytes(self) -> int:
+        """The engine stores a VARCHAR like TEXT if the row has no room for it, unless it is in a key."""
+        movable = [c for c in self.stored() if c.is_long() or (c.type.startswith("var") and not self.is_indexed(c))]
+        return sum(LONG_VALUE if c in movable else c.declared_bytes() for c in self.stored()) + (len(self.stored()) + 7) // 8
+
     def stored(self) -> list[Column]:
         return [c for c in self.columns.values() if not c.virtual or self.is_indexed(c)]
+
+    def hash_indexes(self) -> int:
+        return self.has_hidden_key() + sum(index.unique or index.kind == "FULLTEXT" for index in self.indexes.values())
 
     def has_hidden_key(self) -> bool:
         key = self.indexes.get("PRIMARY")
@@ -133,19 +174,23 @@ def read_tables(server: Server, database: str) -> Iterator[Table]:
         "table_name, engine", f"information_schema.tables {here} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')")}
     for name, *column in server.select(
             "table_name, column_name, data_type, is_nullable = 'YES', collation_name, numeric_precision, "
-            "character_octet_length, extra LIKE 'VIRTUAL%', coalesce(generation_expression, '')",
+            "character_octet_length, extra LIKE 'VIRTUAL%', coalesce(generation_expression, ''), column_type, "
+            "extra LIKE '%auto_increment%'",
             f"information_schema.columns {here}"):
         if name in tables:
             tables[name].columns[column[0]] = Column(*column)
     for name, part, prefix, *index in server.select(
             "table_name, column_name, sub_part, index_name, non_unique = 0, index_type",
-            f"information_schema.statistics {here}"):
+            f"information_schema.statistics {here} ORDER BY seq_in_index"):
         if name in tables and part in tables[name].columns:
             tables[name].indexes.setdefault(index[0], Index(*index)).prefixes[part] = prefix
     for table in tables.values():
-        table.definition = server.run(f"SHOW CREATE TABLE {table.sql()}").removeprefix(table.name)
-        scan(server, table)
-        yield table
+        try:
+            table.definition = server.run(f"SHOW CREATE TABLE {table.sql()}").removeprefix(table.name)
+            scan(server, table)
+            yield table
+        except TableDenied:
+            print(f"ndb-size: the report lacks {table.sql()!r}, which the account may not read", file=sys.stderr)
 
 
 def scan(server: Server, table: Table) -> None:
@@ -171,14 +216,15 @@ def key_bytes(table: Table, index: Index) -> float:
 
 
 def is_digest(table: Table, index: Index, column: Column) -> bool:
-    is_long_unique = index.kind == "HASH" and table.engine != "MEMORY"
+    is_long_unique = index.kind == "HASH" and table.declared_key_bytes(index) > KEY_MAX + 2 * len(index.prefixes)
+    is_long_unique |= index.unique and any(table.columns[name].is_long() and not cut for name, cut in index.prefixes.items())
     return column.has_foreign_collation() or (is_long_unique and not column.fixed_bytes())
 
 
 def fulltext_bytes(server: Server, table: Table, index: Index, primary_key: float) -> float:
     text = f"left(convert(concat_ws(' ', {', '.join(map(quoted, index.prefixes))}) USING utf8mb4), {SAMPLED_CHARACTERS})"
     sample = server.select(text, f"{table.sql()} WHERE rand(1) * {table.rows} < {SAMPLED_TEXTS}")
-    words = (word for text, in sample for word in set(re.findall(r"\b\w{3,84}\b", text.lower())))
+    words = (word for text, in sample for word in set(re.findall(r"\b\w{3,84}\b", text.lower())) - STOP_WORDS)
     total = sum(row_bytes(2 * len(word) + primary_key + 8) + TREE_ENTRY for word in words)
     return total * table.rows / max(len(sample), 1)
 
@@ -199,29 +245,44 @@ def table_bytes(server: Server, table: Table) -> tuple[int, int]:
         if index.unique and (hidden or index.name != "PRIMARY"):
             indexes += min(c.values for c in columns) * row_bytes(key_bytes(table, index) + primary_key)
     whole = staying + sum(c.mean_bytes for c in table.stored())
-    remnant = staying + sum(c.mean_bytes for c in table.stored() if table.is_indexed(c)) + DISK_LOCATOR
+    remnant = staying + sum(c.mean_bytes for c in table.stored() if table.stays_in_memory(c)) + DISK_LOCATOR
     return round(indexes + table.rows * row_bytes(whole)), round(indexes + table.rows * row_bytes(min(whole, remnant)))
 
 
-def foreign_key_refusals(table: Table) -> Iterator[str]:
-    name = r"`(?:[^`]|``)*`"
-    keys = re.findall(rf"(?m)^  CONSTRAINT {name} FOREIGN KEY \(((?:{name}|, )+)\).*\)(.*)", table.definition)
+def columns_in(table: Table, names: str) -> list[Column]:
+    return [c for name in re.findall(NAME, names) for c in table.columns.values() if quoted(c.name).lower() == name.lower()]
+
+
+def parent_refusals(own: list[Column], parent: Table, referenced: list[Column]) -> Iterator[str]:
+    for column, other in zip(own, referenced):
+        if not column.may_refer_to(other):
+            yield f"a foreign key from {column.name} {column.full_type} to {other.full_type}"
+    names = [column.name for column in referenced]
+    if not any(list(index.prefixes)[:len(names)] == names for index in parent.indexes.values()):
+        yield f"a foreign key to columns of {parent.name} that no index names"
+
+
+def foreign_key_refusals(table: Table, by_name: dict[str, Table]) -> Iterator[str]:
+    listed = rf"\(((?:{NAME}|, )+)\)"
+    keys = re.findall(rf"(?m)^  CONSTRAINT {NAME} FOREIGN KEY {listed} REFERENCES (?:({NAME})\.)?({NAME}) {listed}(.*)",
+                      table.definition)
     if len(keys) > FOREIGN_KEYS_MAX:
         yield f"more than {FOREIGN_KEYS_MAX} foreign keys"
-    for names, actions in keys:
+    for names, database, parent_name, parent_names, actions in keys:
+        if parent := by_name.get(f"{database or quoted(table.database)}.{parent_name}"):
+            yield from parent_refusals(columns_in(table, names), parent, columns_in(parent, parent_names))
         changes = re.search("SET NULL|ON UPDATE CASCADE", actions)
-        for column in (c for c in table.columns.values() if quoted(c.name) in re.findall(name, names)):
+        for column in columns_in(table, names):
             if column.virtual:
                 yield f"a foreign key on the virtual column {column.name}"
             if column.has_foreign_collation():
                 yield f"the collation {column.collation} in the foreign key on {column.name}"
-            feeds = any(c.virtual and quoted(column.name) in c.expression for c in table.stored())
             digested = any(column.name in i.prefixes and is_digest(table, i, column) for i in table.indexes.values())
-            if changes and (feeds or digested):
+            if changes and (digested or table.feeds_virtual_index(column)):
                 yield f"a foreign key that changes {column.name}, from which an index is computed"
 
 
-def refusals(table: Table) -> Iterator[str]:
+def refusals(table: Table, by_name: dict[str, Table]) -> Iterator[str]:
     definition = re.sub(r"(?i)`ENCRYPTED`='?YES'?", "ENCRYPTED=YES", table.definition)
     keywords = re.sub(r"`[^`]*`|'(?:\\.|[^'\\])*'", "", definition).partition("\n PARTITION BY")[0]
     for clause in ("WITH SYSTEM VERSIONING", "WITHOUT OVERLAPS", "DATA DIRECTORY", "INDEX DIRECTORY", "ENCRYPTED=YES"):
@@ -231,10 +292,16 @@ def refusals(table: Table) -> Iterator[str]:
         yield "a name that ends in #sql-copy"
     if not table.stored():
         yield "only virtual columns"
-    if len(table.stored()) + table.has_hidden_key() > COLUMNS_MAX:
+    if table.engine == "MRG_MyISAM":
+        yield "the engine MERGE, which needs MyISAM tables"
+    if any(c.auto_increment and not c.type.endswith("int") for c in table.stored()):
+        yield "AUTO_INCREMENT on a floating-point column"
+    digests = {part for i in table.indexes.values() for part in i.prefixes.items() if is_digest(table, i, table.columns[part[0]])}
+    if len(table.stored()) + len(digests) + table.has_hidden_key() > COLUMNS_MAX:
         yield f"more than {COLUMNS_MAX} columns"
-    if sum(c.fixed_bytes() or 0 for c in table.stored()) > ROW_MAX:
-        yield f"more than {ROW_MAX} bytes in columns of a fixed size"
+    if table.least_row_bytes() > ROW_MAX:
+        yield f"more than {ROW_MAX} bytes in indexed columns and those of a fixed size"
+    primary_key = HIDDEN_KEY if table.has_hidden_key() else table.declared_key_bytes(table.indexes["PRIMARY"])
     if sum(index.kind == "FULLTEXT" for index in table.indexes.values()) > FULLTEXT_MAX:
         yield f"more than {FULLTEXT_MAX} full-text indexes"
     for index in table.indexes.values():
@@ -242,7 +309,9 @@ def refusals(table: Table) -> Iterator[str]:
             yield f"the {index.kind.lower()} index {index.name}"
         if index.kind == "FULLTEXT" and any(table.columns[name].has_foreign_collation() for name in index.prefixes):
             yield f"the collation of the full-text index {index.name}"
-    yield from foreign_key_refusals(table)
+        if index.kind == "FULLTEXT" and primary_key > KEY_MAX - WORD_MAX:
+            yield f"the full-text index {index.name} beside a primary key of more than {KEY_MAX - WORD_MAX} bytes"
+    yield from foreign_key_refusals(table, by_name)
     yield from (f"impossible or incomplete dates in {c.name} ({c.bad_dates})" for c in table.stored() if c.bad_dates)
 
 
@@ -250,17 +319,18 @@ def make_report(server: Server, options: argparse.Namespace) -> dict[str, Any]:
     databases = sorted(set(options.databases))
     tables = [table for database in databases for table in read_tables(server, database)]
     spellings = Counter([*(name.lower() for name in databases), *(table.sql().lower() for table in tables)])
+    by_name = {table.sql(): table for table in tables}
     lines: list[dict[str, Any]] = []
     for table in tables:
         memory, rest = table_bytes(server, table)
-        refused = list(refusals(table))
+        refused = list(refusals(table, by_name))
         if max(spellings[table.sql().lower()], spellings[table.database.lower()]) > 1:
             refused.append("a name that differs from another only in case")
         lines.append({"name": f"{table.database}.{table.name}", "rows": table.rows, "bytes": memory, "bytes_with_disk": rest,
                       "disk": memory - rest > max(rest, options.disk_saving * MIB), "refused": refused})
     share: float = options.replicas / options.nodes
     # A node has about as many fragments of a table as there are replicas, and each begins with one segment.
-    base: int = sum(HASH_SEGMENT * options.replicas for table in tables if table.rows)
+    base: int = sum(HASH_SEGMENT * options.replicas * table.hash_indexes() for table in tables if table.rows)
 
     def data_memory(sizes: list[int]) -> int:
         needed = HEADROOM * (base + share * (sum(sizes) + max(sizes, default=0)))

@@ -55,6 +55,7 @@ application() {
 @test "long values, full-text indexes, NULLs and tables without a key" {
   for table in "(id INT KEY, b LONGBLOB) SELECT seq id, repeat('x', 1000 * seq) b FROM seq_1_to_200" \
     "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq % 999 id, group_concat(left(md5(seq), 7)) b FROM seq_1_to_50000 GROUP BY 1" \
+    "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq id, concat('the cat was with this ', seq) b FROM seq_1_to_9000" \
     "($(printf 'n%s BIGINT, ' {1..40}) u CHAR(99) UNIQUE) SELECT seq FROM seq_1_to_20000"; do
     on 1 "CREATE TABLE t $table"
     estimate_holds
@@ -69,6 +70,19 @@ application() {
     INSERT INTO a (id, d, z) VALUES (1, '2020-00-01', 0);
     CREATE TABLE child (p INT REFERENCES a (id) ON UPDATE CASCADE, \`WITHOUT OVERLAPS\` TEXT UNIQUE);
     CREATE TABLE widest (id INT KEY $(printf ', c%s INT' {2..512}));
+    CREATE TABLE b (id INT KEY, m DECIMAL(10) UNIQUE, d DATETIME(6), s VARCHAR(9) UNIQUE, n INT, KEY (d), KEY (n));
+    INSERT INTO b (id, d) VALUES (1, '0000-00-00 10:00:00');
+    CREATE TABLE hashed (s VARCHAR(20) REFERENCES b (s) ON UPDATE CASCADE, m DECIMAL(10) REFERENCES b (m), UNIQUE (s) USING HASH);
+    CREATE TABLE wide (k VARCHAR(703) KEY, x VARCHAR(4000), y VARCHAR(4000), FULLTEXT (x));
+    CREATE TABLE no_decimal (m DECIMAL(11) REFERENCES b (m));
+    CREATE TABLE no_fraction (d DATETIME REFERENCES b (d));
+    CREATE TABLE no_suffix (n INT, id INT, FOREIGN KEY (n, id) REFERENCES b (n, id));
+    CREATE TABLE no_chain (p INT REFERENCES a (id) ON UPDATE CASCADE, v INT AS (p + 1), w INT AS (v + 1), KEY (w));
+    CREATE TABLE no_double (id DOUBLE AUTO_INCREMENT KEY);
+    CREATE TABLE no_long_key (k VARCHAR(704) KEY, x TEXT, FULLTEXT (x));
+    CREATE TABLE no_prefixes (x VARCHAR(4000), y VARCHAR(4000), KEY (x(9)), KEY (y(9)));
+    CREATE TABLE no_chars (n INT $(printf ', c%s CHAR(255)' {1..30}));
+    CREATE TABLE no_digest (id INT KEY, u TEXT UNIQUE $(printf ', c%s INT' {3..512}));
     CREATE TABLE no_spatial (g POINT NOT NULL, SPATIAL (g));
     CREATE TABLE no_versions (n INT KEY) WITH SYSTEM VERSIONING;
     CREATE TABLE no_period (n INT, s DATE, e DATE, PERIOD FOR p (s, e), UNIQUE (n, p WITHOUT OVERLAPS));
@@ -88,14 +102,18 @@ application() {
   done >refused
   diff refused <(on 1 "SHOW TABLES LIKE 'no%'")
   diff <(sort refused) <(ndb-size "$DB" | sed -nE 's/^refused: [^.]*\.(\w+):.*/\1/p' | sort -u)
-  on 1 'DROP DATABASE moved; CREATE TABLE A (n INT)'
-  ndb-size "$DB" | grep 'refused: .*A: .*only in case'
+  on 1 'DROP DATABASE moved; CREATE TABLE A (n INT) ENGINE=MyISAM; CREATE TABLE m (n INT) ENGINE=MERGE UNION=(A)'
+  [[ $(ndb-size "$DB") == *'A: '*'only in case'*'m: the engine MERGE'* ]]
 }
 
 @test "it needs only SELECT, takes names as text, and explains bad input" {
   on 1 "CREATE TABLE \`é'; \`\`x\\\\! y\` (\`a\`\`\"b\` TEXT) SELECT 1; CREATE VIEW v AS SELECT 1;
         CREATE USER reader@localhost; GRANT SELECT ON $DB.* TO reader@localhost"
   ndb-size --format=json "$DB" -- --user=reader | jq -e '[.tables[].rows] == [1]'
+  printf '%s\n' '[mysql]' table vertical verbose >client.cnf
+  ndb-size --format=json "$DB" -- --defaults-extra-file=client.cnf | grep '"rows": 1,'
+  on 1 'CREATE TABLE log (n INT); CREATE USER writer@localhost; GRANT INSERT ON log TO writer@localhost'
+  [[ $(ndb-size "$DB" -- --user=writer 2>&1) == *'lacks '*log*DataMemory=* ]]
   run ndb-size nowhere
   [[ $status == 1 && $output == 'ndb-size: '*"Unknown database 'nowhere'" ]]
   run ndb-size --nodes=3 "$DB"
