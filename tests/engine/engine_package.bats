@@ -41,3 +41,25 @@ start_without_engine() {
   [[ $(script postrm remove 2>&1) == *'own.cnf:1:ndb_connections = 2' ]]
   grep -x 'ndb_connections = 2' "$OPTIONS/own.cnf"
 }
+
+@test "the build reads a private mirror with the options that apt has for it" {
+  cd "$BATS_TEST_TMPDIR"
+  cp -r "$SOURCE/scripts" .
+  mkdir -p mirror/dists/own/main/{binary-all,source} lists/partial none
+  touch status mirror/dists/own/main/source/Sources
+  cp -r mirror/dists/own/main/binary-{all,"$(dpkg --print-architecture)"}
+  for folder in mirror/dists/own/main/binary-*; do
+    printf '%s\n' 'Package: mariadb-server-core' 'Version: 99' 'Architecture: all' 'Filename: x.deb' 'Size: 1' >"$folder/Packages"
+  done
+  echo "deb [lang=none trusted=yes] file:$PWD/mirror own main" >own.list
+  printf '%s\n' '# a comment' '' 'Types: deb' "URIs: file:$PWD/mirror" 'Suites: own' 'Components: main' 'Trusted: yes' >own.sources
+  export APT_CONFIG=$PWD/apt.conf NDB_CACHE=$PWD/cache
+  for list in own.list own.sources; do
+    printf "Dir::%s \"$PWD/%s\";\n" State::status status State::lists lists Cache . Etc::sourcelist $list Etc::sourceparts none \
+      Etc::parts none >apt.conf
+    apt-get -qq -o "APT::Sandbox::User=$(id -un)" update
+    run scripts/mariadb 99
+    echo "$output"
+    [[ $output == *'fetching the headers'* ]]
+  done
+}

@@ -27,6 +27,8 @@ echo "== a version without a source fails, and leaves nothing"
 refused ndb-mariadb-build --repository=/tmp/none 1:10.11.0-1 2>/tmp/refusal
 grep -q 'serves no headers' /tmp/refusal
 [ ! -e /tmp/none ]
+refused runuser -u nobody -- env LANGUAGE=de ndb-mariadb-build --output=/usr/none 2>/tmp/refusal
+grep -q 'cannot write' /tmp/refusal
 [ "$old" != "$new" ] || { echo "skipped the update: apt has the source of only one version" && exit; }
 
 echo "== apt keeps the engine, and holds the server back"
