@@ -5,6 +5,7 @@ It runs while FILES.running exists, and then prints its history for `ndb-history
 an error that is neither retryable nor the loss of its server.
 """
 import collections
+import itertools
 import os
 import random
 import sys
@@ -29,7 +30,7 @@ def connect(socket):
 
 
 def some_key():
-    return min(set(range(len(doomed) + 1)) - set(doomed)) + random.randrange(KEYS_IN_USE)
+    return next(key for key in itertools.count() if key not in doomed) + random.randrange(KEYS_IN_USE)
 
 
 class Part:

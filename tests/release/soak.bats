@@ -28,6 +28,14 @@ change_schema() {
         ALTER TABLE account DROP extra"
 }
 
+# Every server keeps the last 8 MiB of schema changes. Until it has those, it grows by design.
+fill_journal() {
+  on 1 'CREATE TABLE filler (id INT PRIMARY KEY, a INT, b INT, KEY (a))'
+  for first in {0..6500..500}; do
+    on 1 "$(seq -f "ALTER TABLE filler COMMENT '%g';" "$first" $((first + 499)))"
+  done
+}
+
 # Only one node restarts, because a restart hides a leak.
 planned_work() {
   ndb-reorg start --all --drain=1 --wait
@@ -55,6 +63,7 @@ sample() {
 @test "memory, descriptors and files level off" {
   new_database
   on 1 'CREATE TABLE note (id INT PRIMARY KEY, owner INT, tag CHAR(36) UNIQUE, body TEXT, KEY (owner), FULLTEXT (body))'
+  fill_journal
   open_bank
   traffic notes 1 notes
   : >"$NDB_SOAK_SAMPLES"
