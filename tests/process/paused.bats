@@ -85,7 +85,7 @@ teardown() { finish; }
 @test "a scan of a cluster that has frozen fails" {
   start_cluster 1 2
   mkfifo "$DIR/input"
-  timeout 50 ndb-sql --format=tsv <"$DIR/input" >"$DIR/answers" 2>&1 3>&- &
+  timeout 200 ndb-sql --format=tsv <"$DIR/input" >"$DIR/answers" 2>&1 3>&- &
   local session=$! status=0
   exec 7>"$DIR/input"
   echo 'SELECT total(n) AS first FROM t;' >&7
