@@ -32,7 +32,7 @@ uploaded_second() {
   reaches() { [ "$(archive status --format=json | jq .time_s)" -ge "$1" ]; }
   PATIENCE=120 until_true reaches $(($(date +%s) + 1)) || return 1
   second=$(($(date +%s) + 1))
-  until_true reaches "$second" && echo "$second"
+  PATIENCE=120 until_true reaches "$second" && echo "$second"
 }
 lose_the_site() {
   kill_all node1 node2 mgmd
