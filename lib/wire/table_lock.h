@@ -2,14 +2,14 @@
 //
 //   Type::table_lock, to a data node    u64 id, the tables (meta/table_locks.h); none ends the lock.
 //                                       The answer is the u64 version of a catalog that has the change.
-//   Type::table_users, to a worker      u64 id; its owner may add u8 1 (admit reads) or 0 (refuse them again).
+//   Type::table_users, to a worker      u64 id; its owner may add the u64 view in which to admit reads, or 0.
 //                                       The answer is TableUsers.
 #pragma once
 #include <cstdint>
 
 namespace ndb::wire {
 
-inline constexpr std::uint64_t kLevelWithReadsInDrain = 11;  // that last byte
+inline constexpr std::uint64_t kLevelWithReadsInDrain = 11;  // that last field
 
 #pragma pack(push, 1)
 struct TableUsers {

@@ -12,7 +12,7 @@ bool TableGate::Lock::excludes(std::uint64_t session, TableId table, wire::Op op
   const auto locked = tables.find(table);
   if (locked == tables.end() || (locked->second && session == owner)) return false;
   if (op >= wire::Op::insert) return true;
-  if (op == wire::Op::read && admits_reads) return false;
+  if (op == wire::Op::read && admits_reads_in == c.view) return false;
   // The management server of a job reads the rows that do not fit.
   return !c.table(table)->alteration.target && (locked->second || op == wire::Op::read_exclusive);
 }
@@ -108,7 +108,7 @@ void TableGate::on_call(const wire::Message& m, env::LinkId link) {
   follow_catalog();
   const auto lock = locks_.find(in.u64());
   if (lock != locks_.end() && in.left() > 0) {
-    if (lock->second.owner == clients_.find(link)->session) lock->second.admits_reads = in.u8() != 0;
+    if (lock->second.owner == clients_.find(link)->session) lock->second.admits_reads_in = in.u64();
   }
   const bool gone = lock != locks_.end() && context_.serving() && users_are_gone(lock->second);
   Writer& w = context_.writer(link);

@@ -34,7 +34,7 @@ class TableGate {
     Version since = 0;
     std::map<TableId, bool> tables;  // true: others may not read it
     std::set<TxnId> users;
-    bool admits_reads = false;
+    View admits_reads_in = 0;  // the owner cannot take it back from a node that is out of its group
     bool excludes(std::uint64_t session, TableId table, wire::Op op, const meta::Catalog& c) const;
   };
   void follow_catalog();
