@@ -41,7 +41,8 @@ innodb_stats_persistent = 0
 innodb_strict_mode = 0
 innodb_use_native_aio = 0
 """
-ACCOUNT = ["CREATE USER suite@localhost", "GRANT FILE, SET USER ON *.* TO suite@localhost",
+ACCOUNT = ["SET timestamp = 1700000000",  # mysql.global_priv shows it
+           "CREATE USER suite@localhost", "GRANT FILE, SET USER ON *.* TO suite@localhost",
            "GRANT ALL ON `%`.* TO suite@localhost", "SET GLOBAL automatic_sp_privileges = 0",
            *(f"GRANT SELECT ON {name}.* TO suite@localhost" for name in ("mysql", "sys", "main", "ndbinfo"))]
 
