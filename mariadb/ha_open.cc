@@ -4,6 +4,7 @@
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
+#include "index_flushes.h"
 #include "key_abilities.h"
 #include "local_tables.h"
 #include "long_hash_keys.h"
@@ -69,6 +70,8 @@ const char* ha_ndb::index_type(uint key) {
 static bool may_stand_for(THD* thd, std::string_view version, const KnownTable& known) {
   if (version == known.version) return true;
   if (!thd->in_active_multi_stmt_transaction() || version != version_during_build(known.version)) return false;
+  const bool is_first_statement = thd->transaction->all.ha_list == nullptr;
+  if (is_first_statement && index_flushes().keeps_stalling(std::string(version))) return false;
   return std::ranges::all_of(known.table.definition().ordered, &meta::OrderedIndex::ready);
 }
 
@@ -91,7 +94,7 @@ Failure ha_ndb::bind() {
       if (binding_->key(k).is_being_built) table_share->keys_in_use.clear_bit(k);  // it gets another version afterwards
     }
   }
-  generation_ = generation;
+  if (view_of(version.str, version.length) == (*known)->version) generation_ = generation;  // or its next user decides
   return {};
 }
 

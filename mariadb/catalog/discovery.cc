@@ -7,6 +7,7 @@
 #include "dictionary.h"
 #include "errors.h"
 #include "guard.h"
+#include "index_flushes.h"
 #include "local_tables.h"
 #include "long_hash_keys.h"
 #include "membership.h"
@@ -268,6 +269,8 @@ void forget_old_definitions(THD* thd) {
   if (tdc_iterate(thd, collect_share, &shares, true) != 0) return;
   for (const OpenShare& share : shares) {
     const auto known = dictionary().find({share.database, share.table});
+    if (known && share.version == version_during_build((*known)->version))
+      index_flushes().note({share.database, share.table}, share.version);
     if (known ? share.version != (*known)->version : known.error() == Error::no_such_table)
       forget_share(thd, {share.database, share.table});
   }

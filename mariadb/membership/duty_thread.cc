@@ -3,6 +3,7 @@
 #include "background_session.h"
 #include "dictionary.h"
 #include "discovery.h"
+#include "index_flushes.h"
 #include "object_thread.h"
 #include "proxy_locks.h"
 #include "write_gate.h"
@@ -65,6 +66,7 @@ bool DutyThread::apply(THD* thd) {
 }
 
 Time DutyThread::carry_out(THD* thd, ProxyLocks& proxies) {
+  index_flushes().tend(thd);
   if (const auto agent = membership().agent(); agent != agent_) {
     agent_ = agent;
     duty_ = {};

@@ -11,7 +11,10 @@ setup() {
   new_database
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 0), (2, 0); CREATE TABLE other LIKE t"
 }
-teardown() { close_session; }
+teardown() {
+  close_session
+  stop_traffic
+}
 
 process_of() { head -n 1 "$DIR/box/$1.pid"; }
 why_says() { ndb-mgm why | grep -E "$1"; }
@@ -107,6 +110,21 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   [ "$OUTCOME" = "" ]
   for server in 1 2; do on $server "INSERT INTO t (id, n, c16, c26) VALUES (1$server, 0, 0, 0)"; done
   gives 1 'SELECT DISTINCT n FROM t' 12
+}
+
+@test "the end of an index's build does not hold a row's owner back behind those that wait for it" {
+  turns() { echo 'BEGIN; UPDATE t SET n = 1 WHERE id = 1; DO sleep(0.03); UPDATE t SET n = 1 WHERE id = 2; COMMIT; SELECT 1//'; }
+  on 1 'INSERT INTO t SELECT seq, seq FROM seq_3_to_50000'
+  for name in a b c d; do traffic $name 1 turns; done
+  for round in 1 2 3; do
+    traffic_goes_on
+    on $((round % 2 + 1)) "ALTER TABLE t ADD c$round INT, ADD KEY i$round (n)"
+  done
+  until_true gives 1 'BEGIN; SELECT id FROM t FORCE INDEX (i3) WHERE n = 3' 3
+  traffic_goes_on
+  stop_traffic
+  wait "${TRAFFIC[@]}"
+  if grep . "$DIR/$DB".?.err; then return 1; fi
 }
 
 @test "a change that waits outlasts the changes of its table's children" {
