@@ -111,7 +111,8 @@ class Column:
         if self.type not in ("date", "datetime"):
             return "0"
         impossible = f"day({name}) > day(last_day(concat(left({name}, 8), '01')))"
-        return f"{impossible} OR (year({name}) + month({name}) + day({name}) > 0 AND month({name}) * day({name}) = 0)" if indexed else impossible
+        incomplete = f"year({name}) + month({name}) + day({name}) > 0 AND month({name}) * day({name}) = 0"
+        return f"{impossible} OR ({incomplete})" if indexed else impossible
 
     def has_foreign_collation(self) -> bool:
         return self.collation not in (None, *COLLATIONS) and self.type not in ("enum", "set")
@@ -296,7 +297,8 @@ def refusals(table: Table, by_name: dict[str, Table]) -> Iterator[str]:
         yield "the engine MERGE, which needs MyISAM tables"
     if any(c.auto_increment and not c.type.endswith("int") for c in table.stored()):
         yield "AUTO_INCREMENT on a floating-point column"
-    digests = {part for i in table.indexes.values() for part in i.prefixes.items() if is_digest(table, i, table.columns[part[0]])}
+    digests = {part for i in table.indexes.values() for part in i.prefixes.items()
+               if is_digest(table, i, table.columns[part[0]])}
     if len(table.stored()) + len(digests) + table.has_hidden_key() > COLUMNS_MAX:
         yield f"more than {COLUMNS_MAX} columns"
     if table.least_row_bytes() > ROW_MAX:
