@@ -10,7 +10,7 @@ job() { ndb-reorg status --format=json | jq -e "$1"; }
 # slowly STATEMENT RATE: starts the job with this rate. An open transaction holds it up until the rate is set.
 slowly() {
   exec 7> >(ndb-sql >"$DIR/holder" 2>&1 3>&-)
-  echo "BEGIN; INSERT INTO bank VALUES (1, 1); SELECT 'open';" >&7
+  echo "BEGIN; DELETE FROM t WHERE id = 1; SELECT 'open';" >&7
   until_true grep -q open "$DIR/holder"
   ndb-sql -e "$1"
   ndb-reorg set --rate="$2"
