@@ -22,13 +22,14 @@ restart_by_hand() {
 # ---- traffic
 
 # traffic NAME SERVER COMMAND..: sends what the command prints, again and again until stop_traffic. A line is one query.
+# With $SHOW_WARNINGS set, the warnings, which name the cause of an error, go to the file *.warnings.
 traffic() {
   local files=$DIR/$DB.$1
   touch "$files.out" "$DIR/$DB.running"
   (while [ -e "$DIR/$DB.running" ]; do
     "${@:3}" | mariadb --no-defaults --socket="$(socket_of "$2")" --batch --skip-column-names --force --unbuffered \
-      --skip-ssl --skip-print-query-on-error --delimiter=// "$DB" || sleep 0.05
-  done) >"$files.out" 2>"$files.err" 3>&- &
+      --skip-ssl --skip-print-query-on-error ${SHOW_WARNINGS:+--show-warnings} --delimiter=// "$DB" || sleep 0.05
+  done | stdbuf -oL sed -E -e "/^[A-Za-z]+ \(Code / { w $files.warnings" -e 'd }') >"$files.out" 2>"$files.err" 3>&- &
   TRAFFIC+=($!)
 }
 stop_traffic() { rm -f "$DIR/$DB.running"; }

@@ -64,6 +64,7 @@ sample() {
   new_database
   on 1 'CREATE TABLE note (id INT PRIMARY KEY, owner INT, tag CHAR(36) UNIQUE, body TEXT, KEY (owner), FULLTEXT (body))'
   fill_journal
+  export SHOW_WARNINGS=yes
   open_bank
   traffic notes 1 notes
   : >"$NDB_SOAK_SAMPLES"
@@ -81,6 +82,9 @@ sample() {
   levels <"$NDB_SOAK_SAMPLES" >&3 || grows=yes
   close_bank
   ndb-reorg verify --all
-  if grep -m 10 . "$DIR/$DB".*.err; then return 1; fi
+  if grep -m 10 . "$DIR/$DB".*.err; then
+    grep -m 10 . "$DIR/$DB".*.warnings
+    return 1
+  fi
   [ -z "${grows:-}" ]
 }
