@@ -59,7 +59,10 @@ void remove_frm_under_lock(THD* thd, const TABLE& table) {
 }  // namespace
 
 enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
-  if (reorganises(*info)) return HA_ALTER_INPLACE_COPY_NO_LOCK;
+  if (reorganises(*info)) {
+    warn_of_untested_columns(*table);
+    return HA_ALTER_INPLACE_COPY_NO_LOCK;
+  }
   THD* thd = ha_thd();
   auto* planned = new (thd->mem_root) PlannedAlteration(*table, definition(), *altered, *info->alter_info);
   info->handler_ctx = planned;

@@ -50,11 +50,21 @@ void warn_if_types_differ(THD* thd, const meta::Table& child, const meta::Foreig
   for (std::size_t i = 0; i < std::min(key.columns.size(), key.parent_columns.size()); i++) {
     const int referenced = parent.column(key.parent_columns[i]);
     if (referenced < 0) continue;
-    const meta::Type own = child.columns[key.columns[i]].type;
-    const meta::Type other = parent.columns[static_cast<std::size_t>(referenced)].type;
-    if (is_integer(own) && is_integer(other) && own != other)
+    const meta::Column& own = child.columns[key.columns[i]];
+    const meta::Column& other = parent.columns[static_cast<std::size_t>(referenced)];
+    if (own.members != other.members)
+      return warn(thd,
+                  fmt::format("foreign key '{}' joins different members by their texts, not their numbers", key.name));
+    if (is_integer(own.type) && is_integer(other.type) && own.type != other.type)
       return warn_as_unportable(thd, fmt::format("foreign key '{}' joins integers of different types", key.name));
   }
+}
+
+// InnoDB takes such a key, but refuses each update that would run its action.
+void warn_if_it_updates_its_table(THD* thd, const meta::Table& t, const meta::ForeignKey& key) {
+  const bool acts = key.on_update == meta::Action::cascade || key.on_update == meta::Action::set_null;
+  if (acts && same_name(key.parent, t.name))
+    warn_as_unportable(thd, fmt::format("foreign key '{}' passes updates on to its own table", key.name));
 }
 
 FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::Table& child,
@@ -137,6 +147,7 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
     if (Failure f = resolve_parent(thd, *t, parent, &made)) return f;
     if (given.constraint_name.length != 0) warn_if_name_is_taken(thd, *t, made.name);
     if (const auto known = dictionary().find(parent)) warn_if_types_differ(thd, *t, made, (*known)->table.definition());
+    warn_if_it_updates_its_table(thd, *t, made);
     t->foreign.push_back(std::move(made));
   }
   return {};

@@ -28,6 +28,14 @@ bool reorganises(const Alter_inplace_info& info) {
   return info.alter_info->flags == ALTER_RECREATE && info.alter_info->partition_flags == 0;
 }
 
+void warn_of_untested_columns(const TABLE& table) {
+  const auto is_untested = [](const Field* field) {
+    return !field->stored_in_db() && field->invisible < INVISIBLE_SYSTEM;
+  };
+  if (std::ranges::any_of(std::span(table.field, table.s->fields), is_untested))
+    warn_as_unportable(table.in_use, "the statement would keep a row whose virtual column is invalid");
+}
+
 bool insists_on_online(const THD* thd, const Alter_info& statement) {
   return statement.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE ||
          statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_INPLACE;

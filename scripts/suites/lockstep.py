@@ -25,6 +25,8 @@ CHANGES_ROWS = re.compile(r"(?i)(insert|replace|update|delete|load)\b")
 WRITES = re.compile(r"(?is)(insert|replace|update|delete|load|truncate|call|alter|rollback|for|declare|begin\s"
                     r"|create\s[^;]*table\s.*select)")
 LINKS = re.compile(r"(?i)trigger|references|function|view")
+UPDATE_ACTION = re.compile(r"(?i)\bon\s+update\s+(cascade|set\s+null)")
+OWN_TABLE_KEY = re.compile(r"(`[^`]+`), CONSTRAINT `([^`]+)` .* REFERENCES \1 .*ON UPDATE (CASCADE|SET NULL)")
 LOOKS_BACK = re.compile(r"(?i)^(insert|show\s+warnings|get\s)|row_count|found_rows")
 # These would end the session or outlast it, or run until another one kills them.
 LEFT_OUT = re.compile(r"(?i)\b(kill|shutdown|xa|max_statement_time|max_session_mem_used|idle_\w+_timeout|wait_timeout"
@@ -70,6 +72,7 @@ class Lockstep:
         self.error = 0  # of the last statement, on either server
         self.tables: set[str] = set()
         self.has_links = False  # a write may change tables that it does not name
+        self.key_warning = ""  # of the last foreign key that passes updates on to its own table
         self.prepared: dict[str, str] = {}
         self.unchecked: list[Statement] = []  # writes since the stored rows were compared
 
@@ -100,6 +103,8 @@ class Lockstep:
         if DEFINES.match(statement.sql):
             self.tables.update(name for name in NEW_NAME.findall(statement.sql) if not CATALOG.search(f" {name}"))
             self.has_links = self.has_links or LINKS.search(statement.sql) is not None
+            if UPDATE_ACTION.search(statement.sql) and (warning := self.warning_of_portability("its own table")):
+                self.key_warning = warning
         if WRITES.match(statement.sql):
             self.unchecked.append(statement)
         if innodb != ndb:
@@ -129,10 +134,14 @@ class Lockstep:
         details = f"InnoDB: {excerpt(innodb, ndb)}\nNDB:    {excerpt(ndb, innodb)}"
         self.differences.append(Difference(kind, reason, statement, details))
 
-    def warning_of_portability(self) -> str:
+    def warning_of_portability(self, subject: str = "") -> str:
         """The engine cannot refuse a definition that an earlier release has accepted, so it has to warn."""
         texts = [(row[2] or b"").decode("latin1") for row in self.ndb.ask("SHOW WARNINGS").rows]
-        return next((text for text in texts if text.endswith("InnoDB may refuse that")), "")
+        return next((text for text in texts if subject in text and text.endswith("InnoDB may refuse that")), "")
+
+    def is_refusal_of_warned_key(self, sql: str, innodb: Answer) -> bool:
+        key = OWN_TABLE_KEY.search(innodb.message)
+        return key is not None and f"'{key[2]}'" in self.key_warning and sql.lower().startswith("update")
 
     def judge(self, statement: Statement, innodb: Answer, ndb: Answer) -> None:
         sql = statement.sql
@@ -144,6 +153,8 @@ class Lockstep:
             kind, reason = "refused", ndb.message
         elif innodb.error and DEFINES.match(sql) and (warning := self.warning_of_portability()):
             kind, reason = "warned", warning
+        elif innodb.error == 1451 and self.is_refusal_of_warned_key(sql, innodb):
+            kind, reason = "warned", self.key_warning
         elif innodb.error:
             own_limit = REFUSAL_OF_INNODB.search(innodb.message) or innodb.error in LIMITS_OF_INNODB
             kind, reason = ("harmless", "a limit of InnoDB") if own_limit else ("wrong", "only NDB accepts it")
