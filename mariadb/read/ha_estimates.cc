@@ -136,7 +136,8 @@ void ha_ndb::take_estimates(std::shared_ptr<const Estimates> summary, bool for_p
   stats.block_size = kBlockBytesToScan;
   for (uint k = 0; summary != summary_ && k < table->s->keys; k++) {
     const KEY& key = table->s->key_info[k];
-    for (uint p = 0; p < key.ext_key_parts; p++)
+    const uint parts = key.algorithm == HA_KEY_ALG_LONG_HASH ? 1 : key.ext_key_parts;  // the hash is its only part
+    for (uint p = 0; p < parts; p++)
       key.rec_per_key[p] = static_cast<ulong>(std::max(1.0, rows_per_value(*summary, key, binding_->key(k), p + 1)));
   }
   summary_ = std::move(summary);
@@ -222,7 +223,9 @@ double ha_ndb::scan_cost() {
 }
 
 double ha_ndb::read_cost(uint key, uint ranges, ha_rows rows) {
-  const double trips = read_ahead() != nullptr && binding_->key(key).primary && ranges >= rows ? 1 : ranges;
+  const bool is_unique = binding_->key(key).primary || binding_->key(key).unique >= 0;
+  const uint trips_of_batch = binding_->key(key).primary ? 1 : std::min(ranges, 2U);
+  const double trips = read_ahead() != nullptr && is_unique && ranges >= rows ? trips_of_batch : ranges;
   return trips * kRoundTripCost + static_cast<double>(rows) * kRowCost;
 }
 
