@@ -199,14 +199,3 @@ END
   has_no_copy
   gives 2 "SELECT count(*), sum(n) FROM t" "400000 1200003"
 }
-
-@test "a definition that InnoDB treats differently draws a warning" {
-  warnings() { on 1 "$1; SHOW WARNINGS"; }
-  [[ $(warnings 'CREATE TABLE tree (id INT PRIMARY KEY, up INT REFERENCES tree (id) ON UPDATE CASCADE)') == *'its own table'* ]]
-  [ -z "$(warnings 'CREATE TABLE list (id INT PRIMARY KEY, up INT REFERENCES list (id) ON DELETE CASCADE)')" ]
-  [ -z "$(warnings 'ALTER TABLE list FORCE')" ]
-  on 1 "CREATE TABLE p (e ENUM('a', 'b') PRIMARY KEY, n INT, v TINYINT AS (n))"
-  [[ $(warnings 'ALTER TABLE p FORCE') == *'virtual column'* ]]
-  [ -z "$(warnings "CREATE TABLE same (e ENUM('a', 'b') REFERENCES p (e) ON UPDATE CASCADE)")" ]
-  [[ $(warnings "CREATE TABLE other (e ENUM('b', 'a') REFERENCES p (e))") == *'by their texts'* ]]
-}

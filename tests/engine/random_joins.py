@@ -135,8 +135,8 @@ def script(seed, count):
     for _ in range(count):
         draw = r.choice([read] * 8 + [change] * 3 + [insert, upsert] * 2 + [arithmetic, numbering])
         line = "; ".join(draw(r, Queries(r))) + ";"
-        if "EXECUTE" in line and "GROUP BY ref" in line:
-            yield "--error 0 1054"  # with any engine, the second execution can lose a column of a grouped derived table
+        if "EXECUTE" in line and ("GROUP BY ref" in line or "DISTINCT *" in line):
+            yield "--error 0 1054"  # with any engine, the second execution can lose a column of a stored derived table
         yield line
 
 

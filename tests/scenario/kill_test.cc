@@ -59,7 +59,8 @@ class Victim : public sim::Actor {
 
 void kill_during_commits(std::uint64_t seeds) {
   int killed = 0, spared = 0;
-  for (std::uint64_t seed = 1; seed <= seeds; seed++) {
+  // What a seed meets depends on the system's libraries, so further ones run until both outcomes are common.
+  for (std::uint64_t seed = 1; seed <= (std::min(killed, spared) > 10 ? seeds : 4 * seeds); seed++) {
     INFO("seed " << seed);
     ClusterRun run(seed, {.groups = 2,
                           .workers = static_cast<std::uint8_t>(1 + seed % 2),
