@@ -117,6 +117,8 @@ void FillSender::on_request(const wire::Message& m, NodeId from) {
   // fragment's stream began.
   const bool younger = r->born == r->group_view && q.group_view == context_.catalog->group(r->group)->view;
   if (q.group_view != r->group_view && !younger) return;
+  // The retries of a long cut arrive all at once. The joining node asks again if it needs this one.
+  if (context_.step_full() && std::ranges::count(r->fills, from, &Fill::node) != 0) return;
   forget_fill(*r, from);
   RemoteReplica p;
   p.node = from;
