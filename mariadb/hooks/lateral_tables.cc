@@ -22,6 +22,13 @@ bool is_beside_nested_outer_join(const TABLE_LIST& derived) {
   return false;
 }
 
+bool is_beside_semi_join(const TABLE_LIST& derived) {
+  for (const TABLE_LIST& nest : items_of(derived.select_lex->sj_nests)) {
+    if (!is_inside(&derived, &nest)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void avoid_stale_lateral_table(const TABLE& table) {
@@ -32,7 +39,7 @@ void avoid_stale_lateral_table(const TABLE& table) {
   TABLE_LIST* derived = select.master_unit()->derived;
   if (derived == nullptr || derived->select_lex == nullptr) return;
   // MariaDB has pushed its conditions by now. Later executions of a prepared statement do without that, too.
-  if (is_beside_nested_outer_join(*derived)) derived->prohibit_cond_pushdown = true;
+  if (is_beside_nested_outer_join(*derived) || is_beside_semi_join(*derived)) derived->prohibit_cond_pushdown = true;
 }
 
 }  // namespace ndb::mariadb

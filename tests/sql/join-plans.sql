@@ -37,3 +37,12 @@ DO (SELECT sum(table_rows) FROM information_schema.tables WHERE table_schema = d
 SET optimizer_switch = if(@@default_storage_engine = 'InnoDB', 'split_materialized=off', 'default');
 SELECT STRAIGHT_JOIN DISTINCT a.id, b.k, g.n FROM a LEFT JOIN (b JOIN c ON c.k = b.k) ON b.id = a.k
   JOIN (SELECT k, count(*) n FROM c GROUP BY k) g ON g.k = a.k ORDER BY 1;
+
+--case a grouped derived table beside a semi-join that removes duplicates
+CREATE TABLE a (id INT PRIMARY KEY, k INT); INSERT INTO a SELECT seq, seq DIV 2 FROM seq_1_to_9;
+CREATE TABLE c (id INT PRIMARY KEY, k INT, KEY (k)); INSERT INTO c SELECT seq, seq % 300 FROM seq_1_to_900;
+DO (SELECT sum(table_rows) FROM information_schema.tables WHERE table_schema = database());
+-- InnoDB would lose the rows, too.
+SET optimizer_switch = if(@@default_storage_engine = 'InnoDB', 'split_materialized=off', 'default');
+SET optimizer_switch = 'materialization=off,firstmatch=off,loosescan=off';
+SELECT g.k, g.n FROM (SELECT k, count(*) n FROM c GROUP BY k) g WHERE g.k IN (SELECT k FROM a) ORDER BY 1;
