@@ -7,8 +7,6 @@
 namespace ndb::control {
 
 namespace {
-// The first may be under way. In the second the nodes report their epochs, and the third covers these.
-constexpr int kEpochsAwaited = 3;
 constexpr Time kBackupAwaited = 5 * kSecond;  // its disk may hang
 
 // The cluster can only start again at its durable epoch, in which every transaction is complete. Without disks, the
@@ -57,13 +55,10 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
 }
 
 bool Alterations::complete(Step& s, View view, const meta::Catalog& c, const Leader& leader) {
-  if (s.view != view) {
-    if (!leader.barrier_reached(c, view, false)) return false;
-    s = {view, c.durable_epoch};
-  }
-  if (std::exchange(s.durable, c.durable_epoch) != c.durable_epoch) s.epochs++;
-  if (s.epochs < kEpochsAwaited) durable_wanted_ = c.durable_epoch + 1;
-  return s.epochs >= kEpochsAwaited;
+  if (s.barrier.view() != view) s = {DurableBarrier(view)};
+  s.barrier.look(c, leader);
+  durable_wanted_ = std::max(durable_wanted_, s.barrier.durable_wanted());
+  return s.barrier.is_reached();
 }
 
 // A backup that is about to end would have to begin again if it lost a table now.

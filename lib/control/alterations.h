@@ -5,6 +5,7 @@
 #include <map>
 
 #include "control/drains.h"
+#include "control/durable_barrier.h"
 #include "control/leader.h"
 #include "control/member.h"
 
@@ -17,9 +18,7 @@ class Alterations {
 
  private:
   struct Step {
-    View view = 0;
-    Epoch durable = 0;  // when it was looked at last
-    int epochs = 0;     // that became durable since all nodes know of it
+    DurableBarrier barrier;
     meta::RequestId asked{};
     Time held_since = kNever;  // of a seal that waits for a backup
   };

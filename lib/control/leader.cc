@@ -126,7 +126,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
   if (now - reading_at_ > limits::kLease / 4) deaf_at_ = now;
   waiting_ = {};
   watch_nodes(now, member, peers, out);
-  member.let_place(now, all_heard(now, *member.catalog()));
+  member.let_place(now, !holds_placements_ && all_heard(now, *member.catalog()));
   agree_on_lease(now, member, out);
   start_cluster(now, member, out);
   restart_cluster(now, member, out);

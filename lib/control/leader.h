@@ -77,6 +77,7 @@ class Leader {
   // While the whole cluster is being stopped, no member loses its vote for stopping first: any majority can then start
   // the cluster again.
   void keep_votes(bool keep) { keep_votes_ = keep; }
+  void hold_placements(bool holds) { holds_placements_ = holds; }  // see control/former_members.h
   void step(Time now, Member& member, const Peers& peers, env::Outbox& out);  // requests its next call with wake_at()
 
   // --- the barrier of reorganisations
@@ -189,6 +190,7 @@ class Leader {
   std::uint64_t zones_generation_ = 0;
   Waiting waiting_;
   bool keep_votes_ = false;
+  bool holds_placements_ = false;
   bool diskless_ = false;
 };
 

@@ -53,6 +53,8 @@ void Plane::run() {
   for (int round = 0; round < kRoundsMax; ++round) {
     drain();
     if (!started_ || member_.failed) return;
+    former_members_.step(member_, leader_);
+    leader_.hold_placements(former_members_.holds_placements());
     leader_.step(now_, member_, peers_, *out_);
     driver_.step(now_, member_, leader_, drains_, *out_);
     index_watch_.step(now_, member_, leader_);
@@ -62,7 +64,7 @@ void Plane::run() {
     lost_copies_.step(now_, member_, leader_, *out_);
     member_changes_.step(now_, member_, leader_, drains_, *out_);
     epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted(),
-                           member_changes_.durable_wanted()}));
+                           member_changes_.durable_wanted(), former_members_.durable_wanted()}));
     epochs_.observe(out_->epoch);
     epochs_.step(now_, member_, leader_, *out_);
     if (epochs_.present() > out_->epoch) {

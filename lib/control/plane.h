@@ -25,6 +25,7 @@
 #include "control/drains.h"
 #include "control/driver.h"
 #include "control/epochs.h"
+#include "control/former_members.h"
 #include "control/index_watch.h"
 #include "control/leader.h"
 #include "control/live.h"
@@ -134,6 +135,7 @@ class Plane {
   Alterations alterations_;
   LostCopies lost_copies_;
   MemberChanges member_changes_;
+  FormerMembers former_members_;
   RollCall roll_call_;
   IndexWatch index_watch_;
   StorageWatch storage_watch_;

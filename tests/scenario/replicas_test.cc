@@ -82,6 +82,21 @@ TEST_CASE("a node that moves to another group brings neither its rows nor its ch
   CHECK(g.run.world.failure() == "");
 }
 
+TEST_CASE("a node that founds a group at once does not repeat the last changes of its former group") {
+  ChangingGroup g(GENERATE(1, 2, 3), 1, 1);
+  g.rows.durable = false;  // otherwise the writer hurries the epochs
+  Follower follower(g.rows, 1, false);
+  g.add(0, 2);
+  g.order("ndb remove member", 0, 1);
+  g.await_removal(1);
+  REQUIRE(g.run.ask("ndb create nodegroup", {{"nodes", "1"}}).ok());
+  REQUIRE(g.run.ask("ndb create table", {}, TestTable::definition("u")).ok());
+  g.run.world.start(g.run.cluster.add_client(follower, kClientLimit));
+  g.finish();
+  CHECK(follower.check().ends_with("changes followed"));
+  CHECK(g.run.world.failure() == "");
+}
+
 TEST_CASE("a feed that keeps up delays no removal, whatever the clocks of the nodes show") {
   ChangingGroup g(GENERATE(range(1, 7)), 1, 2);
   Follower follower(g.rows, 1, false);
