@@ -25,6 +25,7 @@ class Agent {
   // Until then, no change returns that the server has not applied.
   Time serves_until() const { return has_first_round_ && !leaves_ ? lease_end_ : 0; }
   NodeId unreachable_node() const { return watch_.unreachable(); }
+  NodeId overdue_node() const { return watch_.overdue(); }
   bool has_old_server() const { return has_old_server_ || watch_.has_old_server(); }
   void report_binlog_lag(std::uint64_t lag_ms) { probe_.binlog_lag_ms = lag_ms; }
   void complain(std::string trouble) { probe_.trouble = std::move(trouble); }  // for `ndb-mgm why`

@@ -59,7 +59,12 @@ bool NodeWatch::has_old_server() const {
 
 NodeId NodeWatch::unreachable() const {
   const Time silence = newest_.silence_ms * kMillisecond;
-  const Time limit = std::max(silence, kCutMargin + silence / 2);  // a long silence includes its own margin
+  return silent_for(std::max(silence, kCutMargin + silence / 2));  // a long silence includes its own margin
+}
+
+NodeId NodeWatch::overdue() const { return silent_for(kCutMargin); }
+
+NodeId NodeWatch::silent_for(Time limit) const {
   const auto found =
       std::ranges::find_if(nodes_, [&](const auto& n) { return n.second.unanswered_since < heard_ - limit; });
   return found == nodes_.end() ? NodeId{0} : found->first;

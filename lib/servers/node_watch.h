@@ -18,6 +18,7 @@ class NodeWatch {
   Version drained() const { return drained_; }
   bool has_old_server() const;
   NodeId unreachable() const;  // a node that serves others; 0 = none
+  NodeId overdue() const;      // an early warning: that node may yet answer, or be declared dead
 
  private:
   struct Watched {
@@ -25,6 +26,7 @@ class NodeWatch {
     Time unanswered_since = kNever;
     bool has_old_server = false;
   };
+  NodeId silent_for(Time limit) const;
   void take_answers(client::ClientMachine& machine, Time now);
   void probe_all(client::ClientMachine& machine, Time now, const Probe& probe);
   Time watch_drain(client::ClientMachine& machine, Time now);

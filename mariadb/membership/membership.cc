@@ -112,6 +112,8 @@ void Membership::serve() {
     std::string clause = is_current() || lapse >= kLapseIsTrouble ? trouble() : "";
     if (clause.empty()) clause = log_thread().trouble();
     const std::lock_guard lock(mutex_);
+    if (const NodeId node = agent->overdue_node(); node != 0 && clause.empty())
+      clause = fmt::format("gets no answer from data node {}", node);
     agent->report_binlog_lag(log_thread().lag_ms());
     agent->complain(clause.empty() ? "" : name_of(agent->self()) + " " + clause);
     if (agent->has_left() || began >= stop_at_) return;

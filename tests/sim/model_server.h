@@ -32,6 +32,8 @@ class ModelServer : public sim::Actor {
 
   sim::ProcessId process() const { return process_; }
   bool serves() const;
+  NodeId overdue_node() const { return agent_->overdue_node(); }
+  NodeId unreachable_node() const { return agent_->unreachable_node(); }
   bool is_busy() const { return changer_.step != Step::idle || adder_.step != Step::idle; }
   void order_change() { wants_change_ = true; }
 
