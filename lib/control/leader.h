@@ -77,7 +77,8 @@ class Leader {
   // While the whole cluster is being stopped, no member loses its vote for stopping first: any majority can then start
   // the cluster again.
   void keep_votes(bool keep) { keep_votes_ = keep; }
-  void hold_placements(bool holds) { holds_placements_ = holds; }  // see control/former_members.h
+  // See control/former_members.h.
+  void hold_placements(bool holds) { holds_placements_ = holds; }
   void step(Time now, Member& member, const Peers& peers, env::Outbox& out);  // requests its next call with wake_at()
 
   // --- the barrier of reorganisations

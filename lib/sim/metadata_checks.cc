@@ -122,6 +122,7 @@ void MetadataChecks::first_seen(const control::Member::Applied& a) {
     if (changed) world_.fail(fmt::format("I4: a repeated request changed the catalog again, index {}", a.index));
     return;
   }
+  if (!is_remembered && r.index != 0) r.earlier_epochs[r.index] = r.outcome;
   r.index = a.index;
   r.outcome = a.outcome;
   if (r.floor >= a.index) {
@@ -152,13 +153,15 @@ void MetadataChecks::finished(ProcessId p, const control::Member::Finished& f) {
   if (i == requests_.end() || i->second.index == 0) {
     return world_.fail(world_.name(p) + " answered a request that no member has in its log");
   }
-  // A member may lag behind the end of a seal.
-  if (i->second.outcome != f.outcome && i->second.after_seal != f.outcome) {
+  // A member may lag behind the repetition of an epoch, and behind the end of a seal.
+  const auto& epochs = i->second.earlier_epochs;
+  const auto earlier = std::ranges::find_if(epochs, [&](const auto& entry) { return entry.second == f.outcome; });
+  if (earlier == epochs.end() && i->second.outcome != f.outcome && i->second.after_seal != f.outcome) {
     return world_.fail(
         fmt::format("{} answered with another outcome than the log's, index {}", world_.name(p), i->second.index));
   }
   answered_++;
-  answered_up_to_ = std::max(answered_up_to_, i->second.index);
+  answered_up_to_ = std::max(answered_up_to_, earlier != epochs.end() ? earlier->first : i->second.index);
 }
 
 }  // namespace ndb::sim

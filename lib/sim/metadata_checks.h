@@ -42,6 +42,8 @@ class MetadataChecks {
     Version index = 0;  // of its first entry; 0 = not seen yet
     meta::CommandResult outcome;
     std::optional<meta::CommandResult> after_seal;
+    // The catalog does not remember an epoch, so each entry that repeats it has an outcome of its own.
+    std::map<Version, meta::CommandResult> earlier_epochs;
   };
   void first_seen(const control::Member::Applied& a);
   void follow_seals(const control::Member::Applied& a);
