@@ -1,4 +1,4 @@
-// Whole zones fail, one after the other. The cluster goes on exactly if meta::Layout has not named the zone.
+// Whole zones fail, one after the other. meta::Layout must have named those that stop the cluster.
 #include "meta/layout.h"
 #include "sim/keeper.h"
 #include "view/status.h"
@@ -32,18 +32,21 @@ class ZoneFailures {
   void fail_one() {
     run_.world.run_for(kVotesReturn);
     const std::uint32_t zone = zones_.at(run_.prng.below(zones_.size()));
-    const bool is_needed = is_single_point(zone, voters());
+    const std::set<NodeId> votes = voters();
+    const bool is_needed = is_single_point(zone, votes);
+    const bool may_go_on = !is_needed || holds_just_half(zone, votes);
     const bool has_three = std::set(zones_.begin(), zones_.end()).size() >= 3;
     if (has_three && is_needed != is_single_point(zone, {}))
       return run_.world.fail(fmt::format("zone {} has too many votes: {}", zone, run_.cluster.describe()));
     strike(zone);
     run_.world.run_for(2 * kSecond);
     const std::uint64_t enough = rows_.acked + 20;
-    if (run_.world.run_until([&] { return rows_.acked >= enough; }, kZoneFailover) == is_needed) {
+    const bool goes_on = run_.world.run_until([&] { return rows_.acked >= enough; }, kZoneFailover);
+    if (goes_on ? !may_go_on : !is_needed) {
       return run_.world.fail(fmt::format("without zone {}, the cluster {}: {}", zone, is_needed ? "goes on" : "stops",
                                          run_.cluster.describe()));
     }
-    survived_ += is_needed ? 0 : 1;
+    survived_ += goes_on ? 1 : 0;
     heal();
   }
   int survived() const { return survived_; }
@@ -61,6 +64,16 @@ class ZoneFailures {
   bool is_single_point(std::uint32_t zone, const std::set<NodeId>& voters) const {
     const auto points = meta::Layout::of(*run_.cluster.newest()).single_points(voters);
     return std::ranges::count(points, fmt::format("zone {}", zone), &meta::SinglePoint::place) != 0;
+  }
+
+  // The zone has no whole node group, and exactly half of the votes. A leader elsewhere may then demote a dead voter
+  // before it steps down, which gives the others a majority.
+  bool holds_just_half(std::uint32_t zone, const std::set<NodeId>& voters) const {
+    const auto points = meta::Layout::of(*run_.cluster.newest()).single_points(voters);
+    const auto point = std::ranges::find(points, fmt::format("zone {}", zone), &meta::SinglePoint::place);
+    if (point == points.end() || !point->groups.empty()) return false;
+    return 2 * std::ranges::count_if(point->nodes, [&](NodeId id) { return voters.contains(id); }) ==
+           std::ssize(voters);
   }
 
   void strike(std::uint32_t zone) {
