@@ -239,7 +239,8 @@ if(TARGET ndb-sim)
   foreach(known append:1573 append:85000432 backup:155 backup:362 backup:572 backup:1386 backup:951064 bank:20881 ddl:3028 ddl:21210 ddl:310087 ddl:842181 ddl:61000018 ddl:71000049 drain:3110 move:3110 move:5008 move:200007 move:842126 register:91000193 restart:169 restart:31142 restart:810046
                 restart:40000010 restart:40000278 restart:50000404 restart:60001135 restart:60001307 restart:92000045 second_cluster:842021
                 locks:270102019 locks:270103037 move:1798275477 log:123002 ddl:189067 two_way:5030 two_way:5034 two_way:5038 two_way:80175 second_cluster:46
-                log:88123004 isolation:127000024 move:126000058 two_way:126000016 workers:127000002 second_cluster:270103080 log:270103163)
+                log:88123004 isolation:127000024 move:126000058 two_way:126000016 workers:127000002 second_cluster:270103080 log:270103163
+                zones:270103268 ddl:270103295)
     string(REPLACE ":" ";" known ${known})
     list(GET known 0 workload)
     list(GET known 1 seed)

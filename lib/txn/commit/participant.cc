@@ -104,9 +104,11 @@ void Participant::fail(std::uint32_t id, Error e) {
     answer_client(id, e, TxnState::aborted);
     return;
   }
+  const bool logs_on_request =
+      branches_[id].state == BranchState::logging && (branches_[id].flags & kBranchPrepare) == 0;
   if (branches_[id].moves_rows()) {
     tell_row_locked(id, false);
-  } else if (branches_[id].state == BranchState::staging) {
+  } else if (logs_on_request || branches_[id].state == BranchState::staging) {
     tell_coordinator(id, Type::branch_prepared, e);
   } else {
     reply(id, e, false);
@@ -408,10 +410,9 @@ void Participant::prepare_committed(std::uint32_t id) {
   end_pieces(id);
   Branch& branch = branches_[id];
   // In a takeover, the node was demoted since the record, and its successor's records about this transaction follow.
-  if (branch.replica->role != Role::primary) {
-    end(id);
-    return;
-  }
+  // The coordinator needs an answer, because it may skip the views in which another node is the primary.
+  if (branch.replica->role != Role::primary)
+    return fail(id, why_branch_is_lost(*context_.catalog, branch.replica->ref));
   branch.state = BranchState::prepared;
   branch.since = context_.now;
   Prepared& q = *branch.replica->prepared.find(branch.txn);

@@ -136,3 +136,38 @@ TEST_CASE("replicas agree after two primaries have given one number to different
   w.pass_time(kSecond);
   CHECK((w.read(0) == 7 && w.read(c) == 8));
 }
+
+// The coordinator learns of both views at once, so the fragment seems to have kept its primary.
+TEST_CASE("a commit ends if its participant is demoted while it prepares, and then leads again") {
+  const bool is_record_lost = GENERATE(false, true);
+  World w({1, 2, 3, 4});
+  w.make_table();
+  const auto key_of = [&](NodeId primary) {
+    int key = 0;
+    while (key < 1000 && w.primary_of(key, true) != primary) key++;
+    return key;
+  };
+  const int anchor = key_of(3), other = key_of(1);
+  lose(w, 1);
+  w.join(1);
+  w.pass_time(100 * kMillisecond);
+  const std::uint64_t t = w.new_number();
+  REQUIRE(w.exec({{Op::insert, anchor, 1}, {Op::insert, other, 1}}, wire::kBegin, t).head.state == TxnState::open);
+  const NodeId from = is_record_lost ? 2 : 1, to = is_record_lost ? 1 : 2;
+  w.hold(from, to);
+  const std::uint32_t commit = w.send({}, wire::kCommit, t);
+  REQUIRE_FALSE(w.replies.contains(commit));
+
+  const meta::NodeInSync in_sync{1, w.catalog().node(1)->incarnation, w.catalog().group(0)->content_view()};
+  REQUIRE(w.run(in_sync).error == Error::ok);
+  w.tell(1);
+  w.tell(2);
+  w.release(from, to);
+  w.pass_time(50 * kMillisecond);
+  lose(w, 1);
+  w.pass_time(kSecond);
+
+  REQUIRE(w.replies.contains(commit));
+  CHECK(w.replies[commit].head.state == TxnState::aborted);
+  CHECK(w.exec({{Op::insert, anchor, 2}, {Op::insert, other, 2}}).head.state == TxnState::committed);
+}
