@@ -120,6 +120,7 @@ Failure LogFile::write_incident(const std::string& reason) {
 
 // All rows of an event have the same columns, so one that lacks a value gets an event of its own.
 Failure LogFile::add_row(TABLE& table, const TABLE* before, const TABLE* after) {
+  NDB_CHECK(before != nullptr || after != nullptr);
   if (!std::exchange(has_rows_, true)) {
     if (trans_begin(thd_) || thd_->binlog_setup_trx_data() == nullptr) return write_failure();
     thd_->binlog_start_trans_and_stmt();

@@ -25,10 +25,10 @@ const CHARSET_INFO* charset_of_new_columns(THD* thd) {
 // At least. The column is as the parser has left it, with its length in characters.
 std::uint64_t key_bytes_of(THD* thd, const Create_field& column, uint prefix) {
   const Type_handler& type = *column.type_handler();
+  const Item_result kind = type.cmp_type();
   if (dynamic_cast<const Type_handler_general_purpose_int*>(&type) != nullptr) return type.calc_pack_length(0);
-  if (type.cmp_type() == DECIMAL_RESULT) return column.pack_length;
-  if (type.cmp_type() == TIME_RESULT || type.cmp_type() == REAL_RESULT)
-    return type.calc_pack_length(static_cast<uint32>(column.length));
+  if (kind == DECIMAL_RESULT) return column.pack_length;
+  if (kind == TIME_RESULT || kind == REAL_RESULT) return type.calc_pack_length(static_cast<uint32>(column.length));
   if (!type.type_can_have_key_part()) return 1;
   if (prefix == 0 && dynamic_cast<const Type_handler_blob_common*>(&type) != nullptr) return kUnboundedKeyBytes;
   const CHARSET_INFO* charset = column.charset != nullptr ? column.charset : charset_of_new_columns(thd);
