@@ -143,6 +143,13 @@ void Leader::confirm(Time now, Member& member) {
   member.propose(now, std::move(nothing));
 }
 
+namespace {
+bool is_voter(const std::vector<log::MemberInfo>& members, std::uint64_t raft_id) {
+  const auto member = std::ranges::find(members, raft_id, &log::MemberInfo::raft_id);
+  return member != members.end() && member->role == log::Role::voter;
+}
+}  // namespace
+
 void Leader::want_members(Time now, Member& member, const Peers& peers) {
   if (keep_votes_) {
     if (!member.wanted_members().empty()) member.want_members({});
@@ -166,26 +173,26 @@ void Leader::want_members(Time now, Member& member, const Peers& peers) {
           raft, WantedMember{.raft_id = raft, .wants_vote = true, .alive = true, .management = true, .missed = true});
   }
   const std::vector<log::MemberInfo> members = member.log().members();
-  auto votes = [&](std::uint64_t raft) {
-    return std::any_of(members.begin(), members.end(),
-                       [&](const log::MemberInfo& m) { return m.raft_id == raft && m.role == log::Role::voter; });
-  };
   std::map<NodeId, std::uint64_t> present;  // node -> the raft id that it has now
   for (const auto& [id, node] : catalog->nodes) {
     if (node.type == meta::NodeType::api || node.disabled) continue;
     const env::LinkId link = peers.link_of(id);
     if (node.type == meta::NodeType::data && node.raft_id != 0) {
       const bool up = node.state != meta::NodeState::down;
+      const bool votes = is_voter(members, node.raft_id);
       // The node may have returned without files, under another raft id: then this id is gone for good.
       const bool linked = peers.link_of_raft(node.raft_id) != 0;
+      // After a shutdown all nodes are down. Demoting those that are about to join would leave two voters.
+      const bool returns = linked && !up && votes && now - since_ < kMemberGrace;
       const bool alive =
-          linked ? up || !votes(node.raft_id) || speaks(now, id) : up && link == 0 && heard_lately(now, node);
+          linked ? up || returns || !votes || speaks(now, id) : up && link == 0 && heard_lately(now, node);
       // A joining node gets no vote, but keeps one that it has: a restart of all nodes from their disks may need it.
-      const bool joining = node.state == meta::NodeState::joining;
-      const bool wants_vote = up && !node.removed && (!joining || votes(node.raft_id));
+      const bool joining = returns || node.state == meta::NodeState::joining;
+      const bool wants_vote = (up || returns) && !node.removed && (!joining || votes);
       const WantedMember wish{node.raft_id, wants_vote, alive, false, joining || node.removed};
       WantedMember& w = wanted.try_emplace(node.raft_id, wish).first->second;
       w.retires = node.removed;
+      w.missed = w.missed || returns;
       if (const meta::Group* group = catalog->group(node.group))
         w.place = std::ranges::find(group->members, id) - group->members.begin();
       present[id] = node.raft_id;

@@ -218,3 +218,24 @@ TEST_CASE("with a thousand tables, no step of a failover or a restart does too m
   CHECK(o.writes_within(500 * kMillisecond));
   o.finish();
 }
+
+TEST_CASE("after a shutdown, a node that dies as it joins does not take the majority along") {
+  ClusterRun run(GENERATE(range(1U, 9U)), {});
+  REQUIRE(run.begin());
+  run.world.run_for(2 * kSecond);
+  REQUIRE(run.ask({"stop all", {{"stop", "mgm,db"}, {"abort", "0"}}, {}, false, {}, {}}).ok());
+  const sim::ProcessId server = run.cluster.management()[0];
+  REQUIRE(run.world.run_until([&] { return !run.world.running(server); }, kRecoveryLimit));
+  const auto admits = [&](NodeId id) {
+    run.world.start(run.cluster.data()[id - 1U]);
+    const auto has_joined = [&] {
+      const meta::Node* node = run.cluster.newest()->node(id);
+      return node != nullptr && node->incarnation > 1;
+    };
+    return run.world.run_until(has_joined, kRecoveryLimit);
+  };
+  run.world.start(server);
+  REQUIRE(admits(1));
+  run.world.kill(run.cluster.data()[0], false);
+  CHECK(admits(2));
+}
