@@ -1,6 +1,7 @@
 #include "sim/metadata_checks.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 
@@ -37,8 +38,10 @@ std::string broken_nodes(const meta::Catalog& c) {
 
 std::string broken_map(const meta::Catalog& c, const meta::Distribution& d, const std::vector<FragmentId>& map) {
   if (map.size() != limits::kBuckets) return fmt::format("{} buckets", map.size());
+  std::vector<char> is_checked(d.groups.size());
   for (FragmentId f : map) {
     if (f >= d.groups.size()) return fmt::format("a bucket on fragment {}, which does not exist", f);
+    if (std::exchange(is_checked[f], char{1}) != 0) continue;
     if (d.groups[f] == kNoGroup) return fmt::format("a bucket on fragment {}, which is gone", f);
     if (!c.group(d.groups[f])) return fmt::format("fragment {} on group {}, which does not exist", f, d.groups[f]);
   }

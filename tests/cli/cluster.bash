@@ -155,7 +155,7 @@ end_and_wait() {
 }
 
 # tree_state DIRECTORY: names, sizes, times and sums of all files there; two equal answers: nothing was changed.
-tree_state() { (cd "$1" && find . ! -type f -printf '%p %y %m\n' | sort && find . -type f -printf '%p %s %T@ %m\n' -exec md5sum {} + | sort); }
+tree_state() { (cd "$1" && find . ! -type f -printf '%p %y %m\n' | sort && find . -type f -printf '%p %s %T@ %m\n' -exec cksum {} + | sort); }
 
 # json EXPRESSION: of the JSON on standard input, called j
 json() {
