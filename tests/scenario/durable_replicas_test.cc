@@ -4,7 +4,9 @@
 #include "findings_of.h"
 #include "sim/keeper.h"
 
-namespace ndb::simtest {
+using namespace ndb;
+using namespace ndb::simtest;
+
 namespace {
 
 struct DurableTraffic {
@@ -68,4 +70,3 @@ TEST_CASE("a node with a full disk leaves its group unless its peer has one too,
 }
 
 }  // namespace
-}  // namespace ndb::simtest

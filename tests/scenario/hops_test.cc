@@ -5,7 +5,9 @@
 #include "handler/row_source.h"
 #include "sim/front_end.h"
 
-namespace ndb::simtest {
+using namespace ndb;
+using namespace ndb::simtest;
+
 namespace {
 
 class HopCounter {
@@ -116,4 +118,3 @@ TEST_CASE("common operations wait for their recorded hops") {
 }
 
 }  // namespace
-}  // namespace ndb::simtest

@@ -5,7 +5,10 @@
 #include "client/reads/index_range.h"
 #include "client/reads/snapshot.h"
 
-namespace ndb::simtest::isolation_story {
+using namespace ndb;
+using namespace ndb::simtest;
+
+namespace isolation_story {
 
 using client::Isolation;
 using client::Lock;
@@ -154,4 +157,4 @@ TEST_CASE("isolation: with 48 nodes, the messages of snapshots do not grow with 
   run.world.network().on_send = nullptr;
 }
 
-}  // namespace ndb::simtest::isolation_story
+}  // namespace isolation_story

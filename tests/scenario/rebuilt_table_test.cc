@@ -4,7 +4,9 @@
 #include "sim/alteration.h"
 #include "sim/application.h"
 
-namespace ndb::simtest {
+using namespace ndb;
+using namespace ndb::simtest;
+
 namespace {
 
 using store::Value;
@@ -77,4 +79,3 @@ TEST_CASE_METHOD(OldDefinition, "a table that has lost a column has to be looked
 }
 
 }  // namespace
-}  // namespace ndb::simtest

@@ -4,7 +4,9 @@
 #include "probe_hits.h"
 #include "sim/front_end.h"
 
-namespace ndb::simtest {
+using namespace ndb;
+using namespace ndb::simtest;
+
 namespace {
 
 struct ShorterPaths : TwoApplications {
@@ -163,4 +165,3 @@ TEST_CASE("a last insert is not blamed for a row that its statement has replaced
 }
 
 }  // namespace
-}  // namespace ndb::simtest

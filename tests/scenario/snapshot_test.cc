@@ -3,7 +3,10 @@
 
 #include "sim/cluster_run.h"
 
-namespace ndb::simtest::snapshot_story {
+using namespace ndb;
+using namespace ndb::simtest;
+
+namespace snapshot_story {
 
 // Opens and closes one snapshot after the other.
 class Opener : public sim::Actor {
@@ -49,4 +52,4 @@ TEST_CASE("frequent snapshots neither wait for the periodic epochs nor put off d
   CHECK(run.cluster.newest()->durable_epoch >= halfway);
 }
 
-}  // namespace ndb::simtest::snapshot_story
+}  // namespace snapshot_story
