@@ -11,7 +11,7 @@
 #include "partitions.h"
 #include "server_image.h"
 #include "shortcuts.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_copy.h"
 #include "table_rewrite.h"
 
@@ -99,7 +99,7 @@ Failure ha_ndb::bind() {
 }
 
 int ha_ndb::open(const char*, int, uint) {
-  stands_in_ = table_share->tmp_table != NO_TMP_TABLE && are_tables_final(ha_thd());
+  stands_in_ = table_share->tmp_table != NO_TMP_TABLE && notes_of(ha_thd()).are_tables_final;
   if (stands_in_) return 0;
   const TableCopy* copy = TableCopy::of(ha_thd());
   is_copy_ = copy != nullptr && copy->is_at(table_share->normalized_path.str);
@@ -152,7 +152,7 @@ Failure ha_ndb::await_other_servers(std::optional<thr_lock_type> type) const {
   const enum_sql_command command = thd->lex->sql_command;
   if (!type || (sql_command_flags[command] & CF_STATUS_COMMAND) != 0) return {};
   return await_access(thd, definition(),
-                      *type >= TL_FIRST_WRITE || alters_table(command) ? Access::write : Access::read);
+                      *type >= TL_FIRST_WRITE || has_trait(*thd->lex, kAltersTable) ? Access::write : Access::read);
 }
 
 // ---- statements
@@ -170,6 +170,7 @@ int ha_ndb::external_lock(THD* thd, int type) {
     if (Session* session = Session::existing(thd)) session->unlock_tables_if_done();
     return 0;
   }
+  lock_.note_table_lock(thd);
   if (const int error = start_stmt(thd, lock_.type)) return error;
   if (const Failure failure = Session::of(thd).lock_tables_if_asked()) return report_change(thd, failure);
   if (type != F_WRLCK) return 0;

@@ -6,6 +6,7 @@
 #include "meta/names.h"
 #include "os/files.h"
 #include "schema_client.h"
+#include "session.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -88,9 +89,8 @@ Failure adopt_position_table() {
 }
 
 // Once for each start of a replica's thread.
-void warn_of_repeats(const std::string& reason) {
-  static thread_local bool warned = false;
-  if (!std::exchange(warned, true))
+void warn_of_repeats(THD* thd, const std::string& reason) {
+  if (!std::exchange(Session::of(thd).notes().has_warned_of_repeats, true))
     sql_print_warning("NDB: this replica may apply transactions twice after a crash: %s", reason.c_str());
 }
 
@@ -99,17 +99,17 @@ void warn_of_repeats(const std::string& reason) {
 void keep_position_in_cluster(THD* thd) {
   if (thd->rgi_slave == nullptr || !thd->in_multi_stmt_transaction_mode()) return;  // not a replicated transaction
   if (thd->rgi_slave->rli->mi->using_gtid == Master_info::USE_GTID_NO)
-    warn_of_repeats("it does not use GTIDs; see CHANGE MASTER TO master_use_gtid = slave_pos");
+    warn_of_repeats(thd, "it does not use GTIDs; see CHANGE MASTER TO master_use_gtid = slave_pos");
   static std::mutex mutex;
-  static thread_local Time next_attempt = 0;
+  Time& next_attempt = Session::of(thd).notes().next_position_attempt;
   const std::lock_guard lock(mutex);
   if (PositionTables().is_complete()) return;
-  if (!PositionTables().take_over_creation()) return warn_of_repeats("gtid_pos_auto_engines lacks ndbcluster");
+  if (!PositionTables().take_over_creation()) return warn_of_repeats(thd, "gtid_pos_auto_engines lacks ndbcluster");
   if (os::monotonic_now() < next_attempt) return;
   const Failure failure = adopt_position_table();
   if (!failure) return;
   next_attempt = os::monotonic_now() + kPositionRetry;
-  warn_of_repeats("the cluster has no table for its position: " + failure.sentence());
+  warn_of_repeats(thd, "the cluster has no table for its position: " + failure.sentence());
 }
 
 // Only scan_all_gtid_slave_pos_table() and DROP DATABASE list a database under this lock.

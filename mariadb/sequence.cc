@@ -12,7 +12,7 @@
 #include "sequence_lock.h"
 #include "sequence_state.h"
 #include "settings.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -296,7 +296,7 @@ class SequenceHandler final : public ha_ndb {
       if (Failure f = reserve().follow(row_.value(), moved)) return f;
       return reserve().install(sequence), Failure{};
     }
-    if (alters && may_draw_) after_statement(ha_thd(), [this] { install_again(); });
+    if (alters && may_draw_) Statement::of(ha_thd()).finally([this] { install_again(); });
     const bool keeps_place = alters && !restarts(written, sequence);
     return reserve().renew(row_.value(), may_draw_ ? 1 : 0, [&](SequenceState& state) {
       keeps_place ? state.take_options(written) : void(state = written);

@@ -10,6 +10,7 @@
 
 #include "base/errors.h"
 #include "base/text.h"
+#include "commands.h"
 
 namespace ndb::mariadb {
 

@@ -98,6 +98,8 @@ inline bool has_unsigned_type(const sequence_definition&) { return false; }
 
 #else
 
+#define NDB_HAS_SHOW_CREATE_SERVER
+
 using DatabaseToList = const LEX_CSTRING;
 using TimestampValue = my_timeval;
 // An online copy of this server would miss the writes of the others.

@@ -9,11 +9,17 @@
 #include "repetition.h"
 #include "replica_position.h"
 #include "settings.h"
-#include "statement_hooks.h"
 #include "table_copy.h"
 #include "table_writer.h"
 
 namespace ndb::mariadb {
+
+struct Session::Sources {
+  explicit Sources(THD* thd) : buffer(x, [thd] { return settings::lock_wait_timeout(thd); }) {}
+  handler::Transaction x;
+  handler::WriteBuffer buffer;
+  bool is_in_use = false;
+};
 
 Session::Session(THD* thd) : thd_(thd), buffer_(x_, [thd] { return settings::lock_wait_timeout(thd); }) {
   x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
@@ -64,8 +70,9 @@ void Session::will_lock() {
 }
 
 Failure Session::join(handlerton* engine) {
+  statement_.open();
   if (!in_statement_) {
-    save_state_for_repetition(*thd_);
+    statement_.repetition().save_state(*thd_);
     if (thd_->slave_thread) keep_position_in_cluster(thd_);
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
     if (Failure f = locked_tables_ && thd_->locked_tables_mode != LTM_NONE ? locked_tables_->check() : Failure{})
@@ -84,6 +91,18 @@ Failure Session::join(handlerton* engine) {
   trans_register_ha(thd_, false, engine, 0);
   if (in_transaction()) trans_register_ha(thd_, true, engine, 0);
   return {};
+}
+
+handler::WriteBuffer& Session::source_buffer() {
+  if (sources_ == nullptr) sources_ = std::make_unique<Sources>(thd_);
+  if (!std::exchange(sources_->is_in_use, true)) {
+    sources_->x.attach(*cluster_);
+    sources_->x.interrupted = x_.interrupted;
+    sources_->x.set_options(x_.options());
+    sources_->x.set_lock_wait(settings::lock_wait_timeout(thd_));
+    sources_->buffer.begin_statement(true);
+  }
+  return sources_->buffer;
 }
 
 // Every engine gets this call, so a failure must wait for a statement that uses a table of this one.
@@ -115,8 +134,7 @@ void Session::note_use(TableId table) {
 bool Session::has_used(TableId table) const { return x_.active() && std::ranges::count(used_, table) != 0; }
 
 Failure Session::lock_tables_if_asked() {
-  const enum_sql_command command = thd_->lex->sql_command;
-  if ((command != SQLCOM_LOCK_TABLES && command != SQLCOM_FLUSH) || thd_->locked_tables_mode != LTM_NONE ||
+  if (!has_trait(*thd_->lex, kLocksTables) || thd_->locked_tables_mode != LTM_NONE ||
       std::exchange(locking_query_, thd_->query_id) == thd_->query_id)
     return {};
   auto lock = lock_named_tables(thd_, cluster_);
@@ -127,7 +145,7 @@ Failure Session::lock_tables_if_asked() {
 // Under LOCK TABLES, a statement may close a table for a moment, or drop the last one.
 void Session::unlock_tables_if_done() {
   if (locked_tables_ == nullptr) return;
-  const bool is_side_effect = (sql_command_flags[thd_->lex->sql_command] & CF_AUTO_COMMIT_TRANS) != 0;
+  const bool is_side_effect = commits_implicitly(*thd_->lex);
   const auto unlock = [this, is_side_effect] {
     if (is_side_effect && locked_tables_ != nullptr && locked_tables_->check()) locks_.note_lost_tables();
     locked_tables_.reset();
@@ -136,7 +154,7 @@ void Session::unlock_tables_if_done() {
     locking_query_ = 0;
     return unlock();
   }
-  after_statement(thd_, [this, unlock] {
+  statement_.finally([this, unlock] {
     for (const TABLE* t = thd_->open_tables; t != nullptr; t = t->next) {
       if (is_ours(t->s->db_type())) return;
     }
@@ -145,8 +163,8 @@ void Session::unlock_tables_if_done() {
 }
 
 std::uint64_t Session::table_lock() const {
-  if (rewrite_lock_ != nullptr) return rewrite_lock_->id();
-  return copy_ != nullptr ? copy_->lock().id() : locked_tables_ != nullptr ? locked_tables_->id() : 0;
+  if (const std::uint64_t lock = statement_.table_lock()) return lock;
+  return locked_tables_ != nullptr ? locked_tables_->id() : 0;
 }
 
 // ---- fences and the global read lock
@@ -166,10 +184,9 @@ Failure Session::check_locks() const {
 
 // An autocommitted statement may commit at any point. A change of definitions has its own lock.
 Failure Session::will_write() {
-  const enum_sql_command command = thd_->lex->sql_command;
-  if (command == SQLCOM_LOCK_TABLES) return {};
+  if (thd_->lex->sql_command == SQLCOM_LOCK_TABLES) return {};
   if (Failure f = locks_.check_may_write()) return f;
-  if ((sql_command_flags[command] & CF_AUTO_COMMIT_TRANS) != 0 || change_.is_open) return {};
+  if (commits_implicitly(*thd_->lex) || statement_.change().is_open) return {};
   writes_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
 }
@@ -229,6 +246,10 @@ void Session::end_statement() {
 void Session::end_transaction() {
   buffer_.end_transaction();
   x_.end_snapshot();
+  if (sources_ != nullptr && std::exchange(sources_->is_in_use, false)) {
+    sources_->buffer.end_transaction();
+    sources_->x.end_snapshot();
+  }
   snapshot_failure_ = {};
   log_position_.end_transaction();
   has_level_ = false;
@@ -249,6 +270,9 @@ Failure Session::check_bounds() {
 Failure Session::commit_writes(bool ends_transaction) {
   if (Failure failure = check_bounds()) return failure;
   if (!ends_transaction) return buffer_.end_statement();
+  if (sources_ != nullptr && sources_->x.active()) {
+    if (Failure failure = sources_->buffer.commit(false)) return failure;  // it has lost its locks
+  }
   if (Failure failure = begin_commit()) return failure;
   if (bounds_.empty()) return buffer_.commit(settings::durable(thd_));
   return buffer_.attempt([&] {
@@ -269,7 +293,7 @@ int Session::prepare_xa() {
 }
 
 int Session::prepare(bool all) {
-  NDB_CHECK(!late_error_.is_pending());
+  NDB_CHECK(!statement_.late_error().is_pending());
   if (thd_->lex->sql_command == SQLCOM_XA_PREPARE) return all ? prepare_xa() : 0;
   Failure failure = buffer_.prepare();
   if (!failure) failure = check_bounds();
@@ -278,7 +302,7 @@ int Session::prepare(bool all) {
 }
 
 int Session::commit(bool all) {
-  NDB_CHECK(!late_error_.is_pending());
+  NDB_CHECK(!statement_.late_error().is_pending());
   const bool ends = all || !in_transaction();
   if (const Failure failure = commit_writes(ends)) {
     const bool is_refused_row = !all && buffer_.culprit() && StatementTraits::of(thd_).commits_one_row;
@@ -295,7 +319,7 @@ int Session::commit(bool all) {
 }
 
 int Session::roll_back(bool all) {
-  late_error_.restore(thd_);
+  statement_.late_error().restore(thd_);
   if (thd_->is_error()) {  // MariaDB may have counted rows that were refused late
     thd_->set_row_count_func(-1);
     if (in_statement_) thd_->affected_rows = affected_before_;

@@ -7,17 +7,24 @@
 
 #include "handler/write_buffer.h"
 #include "held_answer.h"
-#include "late_error.h"
 #include "log_position.h"
 #include "session_locks.h"
-#include "statement_change.h"
+#include "statement.h"
 #include "tested_bounds.h"
 #include "write_gate.h"
 
 namespace ndb::mariadb {
 
-class TableCopy;
 class TableWriter;
+
+// What a hook leaves for a later one, beyond the end of a statement.
+struct SessionNotes {
+  bool is_logging_in = false;
+  bool is_limited_to_one_statement = false;  // until the rewritten query has ended
+  bool is_event_run_decided = false;         // each run has a session of its own
+  bool has_warned_of_repeats = false;        // a replica's thread has
+  Time next_position_attempt = 0;
+};
 
 class Session {
  public:
@@ -28,6 +35,9 @@ class Session {
 
   handler::Transaction& transaction() { return x_; }
   handler::WriteBuffer& buffer() { return buffer_; }
+  handler::WriteBuffer& source_buffer();  // of a second transaction, which only locks (read_lock_mode.h)
+  Statement& statement() { return statement_; }
+  SessionNotes& notes() { return notes_; }
   std::optional<HeldAnswer>& held_answer() { return held_answer_; }
   bool in_transaction() const;  // one of several statements
 
@@ -39,18 +49,15 @@ class Session {
   LogPosition& log_position() { return log_position_; }
 
   Result<std::shared_ptr<client::Cluster>> connection();
-  void will_lock();                    // the statement may wait for locks
-  void note_use(TableId table);        // the statement may lock rows of it
-  bool has_used(TableId table) const;  // an earlier statement of the transaction has
-  Failure lock_tables_if_asked();      // by the statement, for all its tables at once
-  void unlock_tables_if_done();        // MariaDB has unlocked a table
-  std::uint64_t table_lock() const;    // under which it changes definitions; 0 = none
-  std::unique_ptr<TableCopy>& copy() { return copy_; }
-  std::unique_ptr<HeldLock>& rewrite_lock() { return rewrite_lock_; }  // table_rewrite.h
-  TestedBounds& bounds() { return bounds_; }                           // of the statement
+  void will_lock();                           // the statement may wait for locks
+  void note_use(TableId table);               // the statement may lock rows of it
+  bool has_used(TableId table) const;         // an earlier statement of the transaction has
+  Failure lock_tables_if_asked();             // by the statement, for all its tables at once
+  void unlock_tables_if_done();               // MariaDB has unlocked a table
+  std::uint64_t table_lock() const;           // under which it changes definitions; 0 = none
+  TestedBounds& bounds() { return bounds_; }  // of the statement
   Failure check_bounds();
   SessionLocks& locks() { return locks_; }
-  StatementChange& change() { return change_; }
   wire::Fence fence() const;
   Failure check_locks() const;  // it has lost none
   Failure will_write();         // the statement may change rows
@@ -62,7 +69,7 @@ class Session {
   }
   int fail(const Failure& cause);  // reports it, and tells the server if the transaction is lost
   bool has_failed_statement() const { return has_failed_statement_; }  // by fail(), not by an error of MariaDB
-  void keep_late_error() { late_error_.keep(thd_); }
+  void keep_late_error() { statement_.late_error().keep(thd_); }
 
   // The calls of a handlerton; `all`: for the transaction, else for the statement.
   int prepare(bool all);
@@ -85,22 +92,23 @@ class Session {
 
   THD* thd_;
   std::optional<HeldAnswer> held_answer_;
-  LateError late_error_;
+  SessionNotes notes_;
   LogPosition log_position_{thd_};
   std::shared_ptr<client::Cluster> cluster_;
   std::uint64_t pool_generation_ = 0;
   Version known_version_ = 0;
   handler::Transaction x_;
   handler::WriteBuffer buffer_;
+  struct Sources;
+  std::unique_ptr<Sources> sources_;
   std::vector<TableWriter*> writers_;
   std::vector<TableId> used_;
-  std::unique_ptr<HeldLock> locked_tables_, rewrite_lock_;
+  std::unique_ptr<HeldLock> locked_tables_;
   SessionLocks locks_;
-  StatementChange change_;
+  Statement statement_{thd_};
   WriteGate::Pass statement_pass_{servers::Space::statements}, commit_pass_{servers::Space::commits};
   bool writes_ = false;  // a statement of the transaction may have
   query_id_t locking_query_ = 0;
-  std::unique_ptr<TableCopy> copy_;
   TestedBounds bounds_;
   Failure snapshot_failure_;     // the next statement gets it
   ha_rows affected_before_ = 0;  // by the earlier statements of a stored program

@@ -137,13 +137,10 @@ unsigned connections() {
 
 Time wait_connected() { return wait_connected_value * kSecond; }
 Time definition_lease() { return lease_value * kMillisecond; }
-// A definition is durable at once, so the rows that it copies must be, too: their original goes next. Under
-// enforce_storage_engine, each of these statements can move a table into the cluster.
+// A definition is durable at once, so the rows that it copies must be, too: their original goes next.
 bool durable(THD* thd) {
-  constexpr enum_sql_command kCopying[] = {SQLCOM_ALTER_TABLE, SQLCOM_CREATE_TABLE, SQLCOM_CREATE_INDEX,
-                                           SQLCOM_DROP_INDEX,  SQLCOM_OPTIMIZE,     SQLCOM_REPAIR};
   if (TableCopy::of(thd) != nullptr) return false;  // the exchange waits for the disks
-  return durability::is_wanted(thd) || std::ranges::count(kCopying, thd->lex->sql_command) != 0;
+  return durability::is_wanted(thd) || has_trait(*thd->lex, kMayCopyTable);
 }
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
 // FOR UPDATE WAIT n sets InnoDB's variable and the server's own for the statement.

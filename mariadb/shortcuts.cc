@@ -4,6 +4,7 @@
 
 #include "log_settings.h"
 #include "settings.h"
+#include "statement.h"
 #include "used_tables.h"
 #include <sql_trigger.h>
 
@@ -13,25 +14,7 @@ namespace {
 // An expression of a stored program has no command of its own. Neither has the server's own work on its tables, and
 // most of its LEX is then uninitialised, or left from an earlier statement.
 bool is_query(const THD& thd) {
-  const enum_sql_command command = thd.lex->sql_command;
-  return command == SQLCOM_SELECT || command == SQLCOM_SET_OPTION || (command == SQLCOM_END && thd.spcont != nullptr);
-}
-
-bool changes_rows(enum_sql_command command) {
-  switch (command) {
-    case SQLCOM_INSERT:
-    case SQLCOM_INSERT_SELECT:
-    case SQLCOM_REPLACE:
-    case SQLCOM_REPLACE_SELECT:
-    case SQLCOM_UPDATE:
-    case SQLCOM_UPDATE_MULTI:
-    case SQLCOM_DELETE:
-    case SQLCOM_DELETE_MULTI:
-    case SQLCOM_CREATE_TABLE:
-      return true;
-    default:
-      return false;
-  }
+  return has_trait(*thd.lex, kQueries) || (thd.lex->sql_command == SQLCOM_END && thd.spcont != nullptr);
 }
 
 // Events of rows pass for statements, but have none.
@@ -51,23 +34,11 @@ bool is_scalar_subquery(JOIN& join) {
   return typeid(*join.result) == typeid(select_singlerow_subselect) && join.fields_list.head()->name.str != nullptr;
 }
 
-// These three keep other items where RETURNING has its own.
-bool returns_rows(LEX& statement) {
-  const enum_sql_command command = statement.sql_command;
-  if (command == SQLCOM_UPDATE || command == SQLCOM_UPDATE_MULTI || command == SQLCOM_DELETE_MULTI) return false;
-  return statement.has_returning();
-}
-
-bool loads_rows(enum_sql_command command) {
-  constexpr enum_sql_command kLoads[] = {SQLCOM_LOAD, SQLCOM_CREATE_TABLE, SQLCOM_ALTER_TABLE, SQLCOM_CREATE_INDEX,
-                                         SQLCOM_DROP_INDEX};
-  return std::ranges::count(kLoads, command) != 0;
-}
+bool returns_rows(LEX& statement) { return !has_trait(statement, kLacksReturning) && statement.has_returning(); }
 
 bool has_many_new_rows(const LEX& statement) {
-  const enum_sql_command command = statement.sql_command;
-  if (command == SQLCOM_INSERT || command == SQLCOM_REPLACE) return statement.many_values.elements > 1;
-  return command == SQLCOM_INSERT_SELECT || command == SQLCOM_REPLACE_SELECT || command == SQLCOM_LOAD;
+  if (has_trait(statement, kInsertsValues)) return statement.many_values.elements > 1;
+  return has_trait(statement, kInsertsSelected) || statement.sql_command == SQLCOM_LOAD;
 }
 
 // Its own commit follows, and nothing else has to succeed before that.
@@ -104,7 +75,8 @@ bool may_handle_errors(const Trigger& trigger) {
 bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
   LEX& statement = *thd->lex;
   const enum_sql_command command = statement.sql_command;
-  const bool reads = is_query(*thd) || changes_rows(command);
+  const bool changes_rows = has_trait(statement, kChangesRows);
+  const bool reads = is_query(*thd) || changes_rows;
   switch (shortcut) {
     case Shortcut::pushed_condition:
       return reads && settings::pushes_conditions(thd) && statement.limit_rows_examined == nullptr;
@@ -117,11 +89,10 @@ bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
     case Shortcut::batched_read:
       return reads;
     case Shortcut::batched_write:
-      return changes_rows(command) || command == SQLCOM_LOAD || command == SQLCOM_ALTER_TABLE || thd->slave_thread;
+      return changes_rows || command == SQLCOM_LOAD || command == SQLCOM_ALTER_TABLE || thd->slave_thread;
     case Shortcut::late_verdict:
     case Shortcut::foreseen_conflict:
-      return ((changes_rows(command) && command != SQLCOM_CREATE_TABLE) || command == SQLCOM_LOAD) &&
-             !applies_binary_log(*thd);
+      return ((changes_rows && command != SQLCOM_CREATE_TABLE) || command == SQLCOM_LOAD) && !applies_binary_log(*thd);
     case Shortcut::top_rows:
       return permits(thd, traits, Shortcut::pushed_condition) && !observes_its_reads(statement);
     case Shortcut::direct_update:
@@ -136,9 +107,11 @@ bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
 StatementTraits StatementTraits::compute(THD* thd) {
   LEX& statement = *thd->lex;
   StatementTraits traits;
+  traits.lex_ = &statement;
+  traits.command_ = statement.sql_command;
   traits.calls_routines = statement.uses_stored_routines();
   traits.is_logged = logs_own_writes();
-  traits.is_load = loads_rows(statement.sql_command);
+  traits.is_load = has_trait(statement, kLoads);
   if (!settings::takes_shortcuts(thd)) return traits;
   for (unsigned shortcut = 0; shortcut <= static_cast<unsigned>(Shortcut::direct_update); shortcut++) {
     if (permits(thd, traits, static_cast<Shortcut>(shortcut))) traits.shortcuts_ |= 1U << shortcut;
@@ -162,19 +135,14 @@ StatementTraits StatementTraits::compute(THD* thd) {
 }
 
 StatementTraits StatementTraits::of(THD* thd) {
-  struct Known {
-    std::tuple<query_id_t, const LEX*, enum_sql_command> statement;
-    StatementTraits traits;
-  };
-  thread_local Known known;
-  const decltype(known.statement) running{thd->query_id, thd->lex, thd->lex->sql_command};
-  if (known.statement != running) known = {running, compute(thd)};
-  return known.traits;
+  std::optional<StatementTraits>& known = notes_of(thd).traits;
+  const bool is_current = known && known->lex_ == thd->lex && known->command_ == thd->lex->sql_command;
+  return is_current ? *known : known.emplace(compute(thd));
 }
 
 // The statement's lists include the tables and routines of its triggers.
 bool has_only_plain_triggers(THD* thd) {
-  if (thd->in_sub_stmt != 0 || thd->is_bulk_op() || !changes_rows(thd->lex->sql_command)) return false;
+  if (thd->in_sub_stmt != 0 || thd->is_bulk_op() || !has_trait(*thd->lex, kChangesRows)) return false;
   const StatementTraits traits = StatementTraits::of(thd);
   if (!traits.calls_routines || !traits.allows(Shortcut::late_verdict)) return false;
   if (!routines_in(thd->lex->sroutines).empty()) return false;

@@ -42,6 +42,8 @@ class StatementTraits {
   static StatementTraits compute(THD* thd);
 
   unsigned shortcuts_ = 0;
+  enum_sql_command command_ = SQLCOM_END;  // MariaDB changes these two for its own work within a statement
+  const LEX* lex_ = nullptr;
 };
 
 inline bool allows(THD* thd, Shortcut shortcut) { return StatementTraits::of(thd).allows(shortcut); }

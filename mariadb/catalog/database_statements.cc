@@ -7,7 +7,7 @@
 #include "errors.h"
 #include "meta/names.h"
 #include "schema_client.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 void fail_drop(THD* thd, const Failure& failure) {
   warn(thd, "the cluster may still have the database: " + failure.sentence());
   const bool can_fail = thd->spcont == nullptr;  // a stored program would go on in spite of a late error
-  after_statement(thd, [thd, failure, can_fail] {
+  Statement::of(thd).finally([thd, failure, can_fail] {
     dictionary().restore_folders();
     if (!can_fail || !thd->get_stmt_da()->is_ok()) return;
     thd->get_stmt_da()->reset_diagnostics_area();
@@ -40,12 +40,9 @@ meta::Database local_database(THD* thd, const std::string& name) {
 }
 
 void publish_defined_database(THD* thd) {
-  static thread_local query_id_t published = 0;
   const LEX& lex = *thd->lex;
   const bool creates = lex.sql_command == SQLCOM_CREATE_DB;
   if ((!creates && lex.sql_command != SQLCOM_ALTER_DB) || thd->is_error() || lex.name.str == nullptr) return;
-  // Once the client has its answer, a second attempt could undo its next statement on another server.
-  if (std::exchange(published, thd->query_id) == thd->query_id) return;
   const std::string name = decoded_name(folder_name(std::string(view_of(lex.name))));
   if (same_name(name, "performance_schema") || same_name(name, "sys")) return;  // mariadb-upgrade creates them anew
   const bool built_in = name == meta::kDefaultDatabase || name == meta::kInfoDatabase;
@@ -58,8 +55,7 @@ void publish_defined_database(THD* thd) {
 }
 
 Failure check_database_can_go(THD* thd, const std::string& name) {
-  const bool drops =
-      thd->lex->sql_command == SQLCOM_DROP_DB || thd->lex->sql_command == SQLCOM_CREATE_DB;  // OR REPLACE
+  const bool drops = has_trait(*thd->lex, kMayDropDatabase);
   return drops && is_listed_database(name) ? SchemaClient(thd).reach() : Failure{};
 }
 
@@ -69,7 +65,7 @@ void drop_database(handlerton* engine, char* path) {
   backlog().forget_database(name);
   if (is_recovering()) return;
   // MariaDB removes the folder after this call, and fails if the thread that shares objects has come first.
-  if (current_thd != nullptr) after_statement(current_thd, [spared = std::make_shared<SparedFolder>(name)] {});
+  if (current_thd != nullptr) Statement::of(current_thd).finally([spared = std::make_shared<SparedFolder>(name)] {});
   if (const Failure failure = SchemaClient(current_thd).drop_database(name)) fail_drop(current_thd, failure);
 }
 

@@ -9,7 +9,6 @@
 #include "guard.h"
 #include "index_flushes.h"
 #include "local_tables.h"
-#include "long_hash_keys.h"
 #include "membership.h"
 #include "meta/databases.h"
 #include "meta/names.h"
@@ -19,7 +18,7 @@
 #include "replica_position.h"
 #include "schema/server_image.h"
 #include "server_image.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -42,7 +41,7 @@ void take_version(TABLE_SHARE* share, const KnownTable& known) {
 int define_by_statement(THD* thd, TABLE_SHARE* share, const meta::Table& t, bool writes_file) {
   const std::string statement = create_statement(t);
   // The session's settings must not change what the statement means.
-  SCOPE_VALUE(is_discovering_by_statement, true);
+  SCOPE_VALUE(notes_of(thd).is_discovering, true);
   const system_variables saved = thd->variables;
   thd->variables.time_zone = my_tz_OFFSET0;
   thd->variables.option_bits |= OPTION_EXPLICIT_DEF_TIMESTAMP;
@@ -194,7 +193,7 @@ void remove_own_frm(const char* path) {
 }
 
 void remove_frm_afterwards(THD* thd, const char* path) {
-  after_statement(thd, [thd, path = std::string(path)] {
+  Statement::of(thd).finally([thd, path = std::string(path)] {
     for (const TABLE* t = thd->locked_tables_mode == LTM_NONE ? nullptr : thd->open_tables; t != nullptr; t = t->next) {
       if (view_of(t->s->normalized_path) == path) return;
     }

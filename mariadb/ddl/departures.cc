@@ -2,7 +2,7 @@
 
 #include "os/files.h"
 #include "schema_client.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -69,7 +69,7 @@ Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table) {
                                        table_path(database, copy.c_str(), FN_IS_TMP),
                                        table_path(database, renames ? statement.name.str : share.table_name.str, 0));
   const std::string path = in_data_directory(fmt::format("{}{}", kNotePrefix, thd->thread_id));
-  after_statement(thd, [path] { my_delete(path.c_str(), MYF(0)); });
+  Statement::of(thd).finally([path] { my_delete(path.c_str(), MYF(0)); });
   return os::write_file_atomically(path, text, 0660);
 }
 

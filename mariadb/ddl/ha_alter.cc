@@ -12,7 +12,7 @@
 #include "partition_removal.h"
 #include "partitions.h"
 #include "schema_client.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
@@ -48,7 +48,7 @@ void remove_frm_under_lock(THD* thd, const TABLE& table) {
   MDL_REQUEST_INIT_BY_KEY(&copy, table.mdl_ticket->get_key(), table.mdl_ticket->get_type(), MDL_EXPLICIT);
   if (thd->locked_tables_mode == LTM_NONE && !thd->mdl_context.try_acquire_lock(&copy) && copy.ticket != nullptr) {
     const TableName name{table.s->db.str, table.s->table_name.str};
-    after_statement(thd, [thd, name, ticket = copy.ticket] {  // after an error, MariaDB may have released it
+    Statement::of(thd).finally([thd, name, ticket = copy.ticket] {  // after an error, MariaDB may have released it
       if (thd->mdl_context.is_lock_owner(MDL_key::TABLE, name.database.c_str(), name.table.c_str(), MDL_SHARED))
         thd->mdl_context.release_lock(ticket);
     });
@@ -95,7 +95,7 @@ bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
   const Failure failure = planned == nullptr ? SchemaClient(thd).reorganise(definition()) : planned->online.carry_out();
   thd_progress_end(thd);
   if (fails(thd, failure)) return true;
-  note_tables_are_final(thd);
+  notes_of(thd).are_tables_final = true;
   return false;
 }
 
@@ -105,7 +105,7 @@ bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool c
   info->group_commit_ctx = nullptr;
   if (!commit) return false;
   if (planned != nullptr && planned->awaits_commit && fails(thd, planned->online.carry_out())) return true;
-  note_tables_are_final(thd);
+  notes_of(thd).are_tables_final = true;
   remove_frm_under_lock(thd, *table);
   return false;
 }
@@ -145,7 +145,7 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
       thd_progress_init(thd, 1);
       Failure failure = planned.online.carry_out();
       thd_progress_end(thd);
-      if (!failure) note_tables_are_final(thd);
+      if (!failure) notes_of(thd).are_tables_final = true;
       return failure;
     }
   }

@@ -17,7 +17,7 @@
 #include "sequence.h"
 #include "server_image.h"
 #include "spared_triggers.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_copy.h"
 #include "table_rewrite.h"
 #include "temporary_table.h"
@@ -79,7 +79,7 @@ int drop_table(handlerton* engine, const char* path) {
   }
   substitute_engine(thd);
   const TableCopy* copy = TableCopy::of(thd);
-  if (are_tables_final(thd) || (copy != nullptr && copy->stays_in_cluster())) return 0;
+  if (notes_of(thd).are_tables_final || (copy != nullptr && copy->stays_in_cluster())) return 0;
   const auto known = dictionary().find(TableName::of_path(path));
   const auto catalog = dictionary().catalog();
   if (!known || !catalog || (*known)->engine != engine) return ENOENT;
@@ -107,13 +107,13 @@ int ha_ndb::rename_table(const char* from, const char* to) {
   remove_frm_afterwards(ha_thd(), to);
   if (is_recovering()) return recover_table(TableName::of_path(from), TableName::of_path(to).table), 0;
   THD* thd = ha_thd();
-  if (are_tables_final(thd)) return 0;
+  if (notes_of(thd).are_tables_final) return 0;
   Failure failure;
   if (TableCopy* copy = TableCopy::of(thd); copy == nullptr || !copy->stays_in_cluster()) {
     failure = Renames::add(thd, TableName::of_path(from), TableName::of_path(to));
   } else if (copy->is_at(from)) {
     failure = copy->exchange(TableName::of_path(to));
-    if (!failure) note_tables_are_final(thd);
+    if (!failure) notes_of(thd).are_tables_final = true;
   }
   if (failure.error == Error::no_such_table) return HA_ERR_NO_SUCH_TABLE;
   return failure ? report_change(thd, failure) : 0;

@@ -5,7 +5,7 @@
 #include "partition_move.h"
 #include "partition_removal.h"
 #include "partitions.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_rows.h"
 
 namespace ndb::mariadb {
@@ -96,7 +96,8 @@ void ha_ndb::end_disguise() {
 bool ha_ndb::rebuild_partitions(const Alter_info& statement) {
   THD* thd = ha_thd();
   if (!named_partitions(statement, *table) || optimize(thd, nullptr) != HA_ADMIN_OK) return false;
-  if (locked_file_.exists()) after_statement(thd, [this, thd] { write_own_frm(thd, *table_share, binding_->known()); });
+  if (locked_file_.exists())
+    Statement::of(thd).finally([this, thd] { write_own_frm(thd, *table_share, binding_->known()); });
   return true;
 }
 

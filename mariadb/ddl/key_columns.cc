@@ -1,12 +1,11 @@
 #include "key_columns.h"
 
 #include "conversions.h"
+#include "statement.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
-
-thread_local query_id_t hiding_query = 0;
 
 struct KeyColumn {
   const Create_field* given = nullptr;  // null: it is dropped
@@ -76,10 +75,8 @@ bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_in
     if (column.given == nullptr || (column.is_named_elsewhere && column.is_renamed())) return false;
     if (!keeps_values(old.in_use, *column.given->field, *altered.field[column.number])) return false;
   }
-  hiding_query = old.in_use->query_id;
+  notes_of(old.in_use).hides_key_columns = true;
   return true;
 }
-
-bool are_key_columns_hidden(const THD* thd) { return hiding_query != 0 && hiding_query == thd->query_id; }
 
 }  // namespace ndb::mariadb

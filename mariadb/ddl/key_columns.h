@@ -11,7 +11,6 @@ bool changes_key_column(TABLE& old, const Alter_info& statement);  // so that Ma
 // True: the statement changes such columns, all keep their values, and no other table needs a new name for one.
 // They are then hidden until the statement ends.
 bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_inplace_info& info);
-bool are_key_columns_hidden(const THD* thd);
 void warn_of_retyped_key_column(TABLE& old, const Alter_info& statement);
 
 }  // namespace ndb::mariadb

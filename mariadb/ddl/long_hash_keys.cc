@@ -4,6 +4,8 @@
 
 #include <span>
 
+#include "statement.h"
+
 namespace ndb::mariadb {
 namespace {
 
@@ -52,10 +54,8 @@ std::uint64_t key_bytes_of(THD* thd, const Key_part_spec& part) {
 }  // namespace
 
 bool defines_long_hash_key(THD* thd) {
-  if (thd == nullptr || is_discovering_by_statement || !thd->lex->is_lex_started) return false;
-  const enum_sql_command command = thd->lex->sql_command;
-  if (command != SQLCOM_CREATE_TABLE && command != SQLCOM_ALTER_TABLE && command != SQLCOM_CREATE_INDEX) return false;
-  if (thd->lex->query_tables == nullptr) return false;
+  if (thd == nullptr || !thd->lex->is_lex_started || !has_trait(*thd->lex, kDefinesKeys)) return false;
+  if (thd->lex->query_tables == nullptr || notes_of(thd).is_discovering) return false;
   for (const Key& key : items_of(thd->lex->alter_info.key_list)) {
     if (key.type != Key::UNIQUE || key.key_create_info.algorithm != HA_KEY_ALG_HASH) continue;
     std::uint64_t bytes = 0;

@@ -7,6 +7,4 @@ namespace ndb::mariadb {
 
 bool defines_long_hash_key(THD* thd);  // it may be null
 
-inline thread_local bool is_discovering_by_statement = false;  // the keys of that statement are the cluster's
-
 }  // namespace ndb::mariadb

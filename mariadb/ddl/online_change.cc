@@ -13,7 +13,7 @@
 #include "schema/change.h"
 #include "schema_client.h"
 #include "statement_change.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_copy.h"
 #include "table_rows.h"
 #include "without_copy.h"
@@ -83,7 +83,6 @@ bool has_zero_month_or_day(Field& field) {
 // The statement has succeeded, and is in the binary log, whatever becomes of the wait.
 void end_with(THD* thd, const std::function<Failure()>& await) {
   if (thd->is_error()) return;
-  finish_statement(thd);
   thd_proc_info(thd, "altering table");
   if (const Failure failure = await()) warn(thd, failure.sentence());
   end_change(thd);
@@ -234,7 +233,7 @@ Failure OnlineChange::redefine() const {
   };
   const bool waits_later = alteration_.cost() != schema::Cost::instant && thd->locked_tables_mode == LTM_NONE &&
                            alteration_.postponed_keys().empty();
-  if (waits_later) after_statement(thd, [thd, await] { end_with(thd, await); });
+  if (waits_later) Statement::of(thd).after_publication([thd, await] { end_with(thd, await); });
   if (Failure f = SchemaClient(thd).redefine(alteration_.old(), alteration_.change(), alteration_.next_number()))
     return f;
   return waits_later ? Failure{} : await();

@@ -19,8 +19,8 @@ Failure exclude_readers_too(TABLE& table, const meta::Table& t) {
   if (!cluster) return cluster.failure();
   const auto between = HeldLock::take(thd, *cluster, {{t.name, meta::TableLockMode::write}});
   if (!between) return between.failure();
-  if (Failure f = session.copy()->lock().check()) return f;
-  session.copy().reset();
+  if (Failure f = session.statement().copy()->lock().check()) return f;
+  session.statement().copy().reset();
   if (Failure f = begin_rewrite(thd, t)) return f;
   return (*between)->check();
 }

@@ -1,9 +1,9 @@
 #include "partitions.h"
 
+#include "statement.h"
+
 namespace ndb::mariadb {
 namespace {
-
-thread_local query_id_t repartitioning_query = 0;
 
 bool takes_any_row(const partition_info& partitions) {
   return partitions.part_type == HASH_PARTITION || (partitions.defined_max_value && !partitions.column_list);
@@ -104,12 +104,12 @@ void allow_online_partitioning(const TABLE& table, HA_CREATE_INFO& options) {
                       options.db_type != table.s->db_type();
   if (copies || (!is_by_key && statement.partition_flags != ALTER_PARTITION_REMOVE)) return;
   statement.flags |= ALTER_PARTITIONED;  // or MariaDB would see nothing to do
-  repartitioning_query = thd->query_id;
+  notes_of(thd).claims_auto_partitioning = true;
 }
 
 uint partition_abilities() {
-  const query_id_t query = std::exchange(repartitioning_query, 0);
-  const bool claims = query != 0 && current_thd != nullptr && query == current_thd->query_id;
+  Statement* statement = Statement::existing(current_thd);
+  const bool claims = statement != nullptr && std::exchange(statement->notes().claims_auto_partitioning, false);
   return HA_CAN_PARTITION | HA_CAN_PARTITION_UNIQUE | (claims ? HA_USE_AUTO_PARTITION : 0);
 }
 

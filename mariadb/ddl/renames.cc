@@ -3,12 +3,10 @@
 #include "errors.h"
 #include "os/files.h"
 #include "schema_client.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
-
-thread_local std::optional<Renames> renames_of_statement;
 
 TableName name_in(const TABLE_LIST& named) {
   return {std::string(view_of(named.db)), std::string(view_of(named.table_name))};
@@ -16,7 +14,10 @@ TableName name_in(const TABLE_LIST& named) {
 
 }  // namespace
 
-const Renames* Renames::pending() { return renames_of_statement ? &*renames_of_statement : nullptr; }
+const Renames* Renames::pending() {
+  Statement* statement = Statement::existing(current_thd);
+  return statement != nullptr ? statement->notes().renames.get() : nullptr;
+}
 
 std::optional<TableName> Renames::present_name(TableName name) const {
   for (auto pair = pairs_.rbegin(); pair != pairs_.rend(); ++pair) {
@@ -56,16 +57,17 @@ Failure Renames::submit() { return pairs_.empty() ? Failure{} : SchemaClient(thd
 
 Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   if (thd->lex->sql_command != SQLCOM_RENAME_TABLE) return SchemaClient(thd).rename({{from, to}});
-  if (!renames_of_statement) {
-    renames_of_statement.emplace(thd);
+  std::shared_ptr<Renames>& noted = notes_of(thd).renames;
+  if (noted == nullptr) {
+    noted = std::make_shared<Renames>(thd);
     // A local table may hide what seemed to be the last table of the cluster.
-    after_statement(thd, [thd] {
-      Renames left = *std::exchange(renames_of_statement, std::nullopt);
+    Statement::of(thd).finally([thd, &noted] {
+      Renames left = *std::exchange(noted, nullptr);
       if (const Failure f = thd->is_error() ? Failure{} : left.submit())
         push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ERROR_ON_RENAME, ("NDB: " + f.sentence()).c_str());
     });
   }
-  Renames& all = *renames_of_statement;
+  Renames& all = *noted;
   const auto is_this_call = [&](const TABLE_LIST& pair) {
     return from.is(name_in(pair)) && to.is(name_in(*pair.next_local));
   };

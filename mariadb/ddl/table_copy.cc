@@ -6,7 +6,7 @@
 #include "schema_client.h"
 #include "session.h"
 #include "settings.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 
@@ -34,8 +34,8 @@ Failure await_readers(TABLE& table) {
 }
 
 TableCopy* TableCopy::of(THD* thd) {
-  Session* session = thd != nullptr ? Session::existing(thd) : nullptr;
-  return session != nullptr ? session->copy().get() : nullptr;
+  Statement* statement = Statement::existing(thd);
+  return statement != nullptr ? statement->copy().get() : nullptr;
 }
 
 bool TableCopy::is_possible() {
@@ -68,9 +68,9 @@ Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const
   if (now == nullptr || now->id != old.id || now->server_image != old.server_image || now->columns != old.columns ||
       now->foreign != old.foreign)
     return Failure{Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", old.name)};
-  session.copy().reset(new TableCopy(source, old, std::move(*lock)));
-  after_statement(thd, [thd] { Session::of(thd).copy().reset(); });
-  return session.copy().get();
+  session.statement().copy().reset(new TableCopy(source, old, std::move(*lock)));
+  Statement::of(thd).finally([thd] { Statement::of(thd).copy().reset(); });
+  return session.statement().copy().get();
 }
 
 Failure TableCopy::create(const char* path, meta::Table result, std::size_t first_new_key,

@@ -24,7 +24,7 @@ Failure await_readers(TABLE& table);              // of this server; new ones wa
 
 class TableCopy {
  public:
-  // It belongs to the session until the statement ends. `parents`: of the foreign keys that the table gains.
+  // It belongs to the statement. `parents`: of the foreign keys that the table gains.
   // `companion`: another table that changes with the exchange.
   static Result<TableCopy*> begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents = {},
                                   const std::optional<meta::LockedTable>& companion = {});

@@ -1,7 +1,7 @@
 #include "table_rewrite.h"
 
 #include "session.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
@@ -18,15 +18,15 @@ bool is_filled_by_statement(const TABLE& table) {
 
 Failure begin_rewrite(THD* thd, const meta::Table& t) {
   Session& session = Session::of(thd);
-  NDB_CHECK(session.copy() == nullptr);
+  NDB_CHECK(session.statement().copy() == nullptr);
   const auto cluster = session.connection();
   if (!cluster) return cluster.failure();
   auto lock =
       HeldLock::take(thd, *cluster, {{t.name, meta::TableLockMode::alter}, {t.name, meta::TableLockMode::write}});
   if (!lock) return lock.failure();
   (*lock)->end_everywhere();  // a worker that is behind would refuse the session's next snapshot
-  session.rewrite_lock() = std::move(*lock);
-  after_statement(thd, [thd] { Session::of(thd).rewrite_lock().reset(); });
+  session.statement().rewrite_lock() = std::move(*lock);
+  Statement::of(thd).finally([thd] { Statement::of(thd).rewrite_lock().reset(); });
   return {};
 }
 
@@ -40,7 +40,7 @@ Failure prepare_to_fill(const TABLE& table, const meta::Table& t) {
 
 Failure begin_to_fill(const TABLE& table, const meta::Table& t) {
   if (!is_filled_by_statement(table) || !TableCopy::is_possible()) return {};
-  if (Session::of(table.in_use).rewrite_lock() != nullptr) return {};
+  if (Statement::of(table.in_use).rewrite_lock() != nullptr) return {};
   const Failure failure = begin_rewrite(table.in_use, t);
   return failure.error == Error::no_write_right ? Failure{} : failure;  // the SELECT may have no rows
 }
@@ -48,7 +48,7 @@ Failure begin_to_fill(const TABLE& table, const meta::Table& t) {
 // After an error MariaDB drops the table, which the cluster would refuse under a lock that is lost.
 void stop_filling(const TABLE& table) {
   if (!is_filled_by_statement(table)) return;
-  std::unique_ptr<HeldLock>& lock = Session::of(table.in_use).rewrite_lock();
+  std::unique_ptr<HeldLock>& lock = Statement::of(table.in_use).rewrite_lock();
   if (lock != nullptr && lock->check()) lock.reset();
 }
 

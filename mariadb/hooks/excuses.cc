@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "object_statements.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -25,7 +25,7 @@ bool says_it_is_done(uint error) {
 
 // `applies` is asked when the statement has released its locks.
 void excuse(THD* thd, uint error, const char* reason, bool (*applies)(THD*) = nullptr) {
-  after_statement(thd, [thd, error, reason, applies] {
+  Statement::of(thd).finally([thd, error, reason, applies] {
     if (!thd->is_error() || thd->get_stmt_da()->sql_errno() != error) return;
     if (applies != nullptr && !applies(thd)) return;
     thd->clear_error();

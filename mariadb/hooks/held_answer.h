@@ -21,13 +21,16 @@ class HeldAnswer final : public Protocol_text {
 
  private:
   bool send_ok(uint status, uint, ulonglong rows, ulonglong insert_id, const char* message) override {
+    const bool goes_on = (status & SERVER_MORE_RESULTS_EXISTS) != 0 && thd->killed == NOT_KILLED;
     contain([this] { work_(thd); });
     const Diagnostics_area& outcome = *thd->get_stmt_da();
-    if (outcome.is_error())
-      return Protocol_text::send_error(outcome.sql_errno(), outcome.message(), outcome.get_sqlstate());
-    return Protocol_text::send_ok(status, outcome.unsafe_statement_warn_count(), rows, insert_id, message);
+    if (!outcome.is_error())
+      return Protocol_text::send_ok(status, outcome.unsafe_statement_warn_count(), rows, insert_id, message);
+    if (goes_on) cancel_rest_of_query();
+    return Protocol_text::send_error(outcome.sql_errno(), outcome.message(), outcome.get_sqlstate());
   }
   bool send_error(uint code, const char* message, const char* state) override {
+    if (std::exchange(is_rest_cancelled_, false)) return false;
     const Diagnostics_area& outcome = *thd->get_stmt_da();
     if (!outcome.is_error()) return Protocol_text::send_error(code, message, state);
     contain([this] { work_(thd); });
@@ -38,6 +41,15 @@ class HeldAnswer final : public Protocol_text {
     return Protocol_text::send_result_set_metadata(columns, flags);
   }
 
+  // MariaDB has already decided to go on, but an error is the last answer that the client reads. So the next statement
+  // gets a syntax error, which is not sent.
+  void cancel_rest_of_query() {
+    char* end = thd->query() + thd->query_length();
+    is_rest_cancelled_ = *end == ';';
+    if (is_rest_cancelled_) end[1] = ')';
+  }
+
+  bool is_rest_cancelled_ = false;
   void (*work_)(THD*);
   bool (*admits_result_)(THD*);
 };

@@ -6,12 +6,10 @@
 #include "dictionary.h"
 #include "meta/names.h"
 #include "settings.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
-
-thread_local query_id_t substituting_query = 0;
 
 std::mutex hiding_mutex;
 std::set<std::pair<std::string, std::string>> hiding_tables;
@@ -75,13 +73,13 @@ void substitute_engine(THD* thd, const char* database) {
     return;
   const TABLE_LIST* table = thd->lex->query_tables;
   if (database == nullptr && table != nullptr) database = table->db.str;
-  if (is_engine_substituted(thd) || database == nullptr || thd->lex->tmp_table() || is_system_database(database) ||
-      !is_substituted(requested_engine(thd)))
+  if (notes_of(thd).is_engine_substituted || database == nullptr || thd->lex->tmp_table() ||
+      is_system_database(database) || !is_substituted(requested_engine(thd)))
     return;
   system_variables& session = thd->variables;
   if (session.enforced_table_plugin != nullptr && !is_ours(plugin_hton(session.enforced_table_plugin))) return;
-  substituting_query = thd->query_id;
-  after_statement(thd, [&session, mode = session.sql_mode, enforced = session.enforced_table_plugin] {
+  notes_of(thd).is_engine_substituted = true;
+  Statement::of(thd).finally([&session, mode = session.sql_mode, enforced = session.enforced_table_plugin] {
     session.sql_mode |= mode & MODE_NO_ENGINE_SUBSTITUTION;
     session.enforced_table_plugin = enforced;
   });
@@ -93,8 +91,6 @@ void substitute_engine(THD* thd, const char* database) {
     std::ranges::for_each(items_of(partitions->partitions), substitute_in);
   }
 }
-
-bool is_engine_substituted(const THD* thd) { return substituting_query != 0 && substituting_query == thd->query_id; }
 
 void warn_of_new_local_table(THD* thd) {
   const LEX& lex = *thd->lex;

@@ -13,7 +13,6 @@ bool is_local_table(const TableName& name);                                    /
 // enforce_storage_engine allows it. It works at any call of the engine before MariaDB checks the table's engine.
 // `database`: of the new table. CREATE .. SELECT takes that table off the statement's list.
 void substitute_engine(THD* thd, const char* database = nullptr);
-bool is_engine_substituted(const THD* thd);
 
 void warn_of_new_local_table(THD* thd);  // after a statement
 // Logs the new tables that a local one hides. `before` may be null.

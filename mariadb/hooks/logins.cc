@@ -7,6 +7,7 @@
 #include "guard.h"
 #include "object_thread.h"
 #include "password_errors.h"
+#include "session.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -14,7 +15,6 @@ namespace {
 
 st_mysql_auth* default_authentication = nullptr;
 decltype(st_mysql_auth::authenticate_user) own_authentication = nullptr;
-thread_local my_thread_id logging_in = 0;
 
 int authenticate_when_current(MYSQL_PLUGIN_VIO* connection, MYSQL_SERVER_AUTH_INFO* login) {
   contain([&] { begin_login(login->thd); });
@@ -30,19 +30,19 @@ my_bool find_default_authentication(THD*, plugin_ref plugin, void*) {
 }  // namespace
 
 void begin_login(THD* thd) {
-  if (std::exchange(logging_in, thd->thread_id) == thd->thread_id) return;
+  if (std::exchange(Session::of(thd).notes().is_logging_in, true)) return;
   const bool has_account = thd->get_command() == COM_CHANGE_USER;  // MariaDB has looked it up already
-  note_statement_begins();
+  note_statement_begins(thd);
   hold_answers(thd);
   dictionary().renew(thd);
   object_thread().catch_up(thd);
   if (has_account) return;
-  if (!standing().is_certain_since(statement_began())) standing().await_pull(thd);
-  note_statement_begins();
+  if (!standing().is_certain_since(statement_began(thd))) standing().await_pull(thd);
+  note_statement_begins(thd);
 }
 
 bool finish_login(THD* thd) {
-  if (std::exchange(logging_in, 0) != thd->thread_id) return false;
+  if (!std::exchange(Session::of(thd).notes().is_logging_in, false)) return false;
   if (thd->get_command() != COM_CONNECT && thd->get_command() != COM_CHANGE_USER) return false;
   const bool was_accepted = !thd->is_error();
   if (count_login(thd)) {

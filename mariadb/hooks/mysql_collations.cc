@@ -56,10 +56,7 @@ void remove_mysql_collations() {
 }
 
 void note_replaced_collation(THD* thd) {
-  const enum_sql_command command = thd->lex->sql_command;
-  if (thd->is_error() || (command != SQLCOM_CREATE_TABLE && command != SQLCOM_ALTER_TABLE &&
-                          command != SQLCOM_CREATE_DB && command != SQLCOM_ALTER_DB))
-    return;
+  if (thd->is_error() || !has_trait(*thd->lex, kNamesCollation)) return;
   const std::string_view query(thd->query(), thd->query_length());
   for (const charset_info_st& alias : collation_aliases) {
     const char* name = alias.coll_name.str;

@@ -6,6 +6,7 @@
 #include "os/files.h"
 #include "log_settings.h"
 #include "settings.h"
+#include "statement.h"
 #include "statistics.h"
 
 namespace ndb::mariadb {
@@ -13,45 +14,6 @@ namespace {
 
 constexpr ulong kPauseMicroseconds =
     20'000;  // at most; two statements that have blocked each other draw different ones
-
-// What a statement inherits from earlier ones, and uses up or overwrites even if it fails.
-class InheritedState {
- public:
-  void save(const THD& thd) {
-    if (std::exchange(query_, thd.query_id) == thd.query_id) return;
-    row_count_ = thd.get_row_count_func();
-    found_rows_ = thd.limit_found_rows;
-    random_ = thd.rand;
-    isolation_ = thd.tx_isolation;
-    read_only_ = thd.tx_read_only;
-    null_is_insert_id_ = thd.substitute_null_with_insert_id;
-    const Discrete_interval* forced = thd.auto_inc_intervals_forced.get_current();
-    insert_id_.reset();
-    if (forced != nullptr) insert_id_ = forced->minimum();
-  }
-
-  void restore(THD* thd) const {
-    thd->set_row_count_func(row_count_);
-    thd->limit_found_rows = found_rows_;
-    thd->rand = random_;
-    thd->tx_isolation = isolation_;
-    thd->tx_read_only = read_only_;
-    thd->substitute_null_with_insert_id = null_is_insert_id_;
-    if (insert_id_) thd->force_one_auto_inc_interval(*insert_id_);
-  }
-
- private:
-  query_id_t query_ = 0;
-  longlong row_count_ = 0;
-  ulonglong found_rows_ = 0;
-  my_rnd_struct random_{};
-  enum_tx_isolation isolation_ = ISO_REPEATABLE_READ;  // SET TRANSACTION chooses these two for one transaction
-  bool read_only_ = false;
-  bool null_is_insert_id_ = false;  // for sql_auto_is_null
-  std::optional<ulonglong> insert_id_;
-};
-
-thread_local InheritedState inherited_state;
 
 // Such as GET_LOCK(). It may say yes in vain.
 bool calls_with_effects(LEX& lex) {
@@ -64,10 +26,7 @@ bool calls_with_effects(LEX& lex) {
 }
 
 bool only_uses_rows(LEX& lex) {
-  constexpr enum_sql_command kCommands[] = {SQLCOM_SELECT,       SQLCOM_INSERT,         SQLCOM_INSERT_SELECT,
-                                            SQLCOM_REPLACE,      SQLCOM_REPLACE_SELECT, SQLCOM_UPDATE,
-                                            SQLCOM_UPDATE_MULTI, SQLCOM_DELETE,         SQLCOM_DELETE_MULTI};
-  if (std::ranges::count(kCommands, lex.sql_command) == 0 || lex.uses_stored_routines() || calls_with_effects(lex) ||
+  if (!has_trait(lex, kRepeatable) || lex.uses_stored_routines() || calls_with_effects(lex) ||
       (lex.sql_command == SQLCOM_SELECT && lex.result != nullptr && lex.result->result_interceptor() != nullptr) ||
       !lex.set_var_list.is_empty() || !lex.old_var_list.is_empty())  // INTO, @v := and SET STATEMENT
     return false;
@@ -103,69 +62,76 @@ bool take_back_result(THD* thd) {
   return true;
 }
 
-// As the last of a statement's items, it is destroyed when nothing else of the execution is left.
-class Repeater final : public Item_null {
- public:
-  static void request(THD* thd, Reprepare_observer* observer) {
-    if (std::exchange(requested_, true) || running_) return;
-    Item* others = std::exchange(thd->free_list, nullptr);
-    Item** end = &others;
-    while (*end != nullptr) end = &(*end)->next;
-    alignas(Repeater) static thread_local std::byte place[sizeof(Repeater)];
-    *end = ::new (place) Repeater(thd, observer);  // thd->mem_root may be a short-lived one just now
-    thd->free_list = others;
-  }
-
-  void cleanup() override {
-    running_ = true;
-    while (std::exchange(requested_, false)) {
-      const bool repeats = thd_->is_error() && is_temporary_error(thd_->get_stmt_da()->sql_errno()) &&
-                           !thd_->is_fatal_error && thd_->killed == NOT_KILLED && take_back_result(thd_);
-      if (repeats) {
-        counters.repeated_statements++;
-        my_sleep(os::random_seed() % kPauseMicroseconds);
-        inherited_state.restore(thd_);
-      }
-      if (repeats && observer_ == nullptr) parse_again();
-      if (!repeats && observer_ != nullptr) observer_->reset_reprepare_observer();
-    }
-    running_ = false;
-  }
-
- private:
-  Repeater(THD* thd, Reprepare_observer* observer) : Item_null(thd), thd_(thd), observer_(observer) {}
-
-  // It copies the text, since the query cache writes behind its end, where the next statement may be.
-  void parse_again() {
-    const uint more_results = thd_->server_status & SERVER_MORE_RESULTS_EXISTS;
-    Parser_state parser;
-    if (alloc_query(thd_, thd_->query(), thd_->query_length()) ||
-        parser.init(thd_, thd_->query(), thd_->query_length()))
-      return;
-    delete_explain_query(thd_->lex);
-    thd_->get_stmt_da()->clear_warning_info(thd_->query_id);
-    if (thd_->m_digest != nullptr) thd_->m_digest->reset(thd_->m_token_array, max_digest_length);
-    mysql_parse(thd_, thd_->query(), thd_->query_length(), &parser);
-    thd_->server_status |= more_results;
-  }
-
-  static inline thread_local bool requested_ = false, running_ = false;
-  THD* thd_;
-  Reprepare_observer* observer_;  // null: the statement is not a prepared one
-};
+// It copies the text, since the query cache writes behind its end, where the next statement may be.
+void parse_again(THD* thd) {
+  const uint more_results = thd->server_status & SERVER_MORE_RESULTS_EXISTS;
+  Parser_state parser;
+  if (alloc_query(thd, thd->query(), thd->query_length()) || parser.init(thd, thd->query(), thd->query_length()))
+    return;
+  delete_explain_query(thd->lex);
+  thd->get_stmt_da()->clear_warning_info(thd->query_id);
+  if (thd->m_digest != nullptr) thd->m_digest->reset(thd->m_token_array, max_digest_length);
+  mysql_parse(thd, thd->query(), thd->query_length(), &parser);
+  thd->server_status |= more_results;
+}
 
 }  // namespace
 
-void save_state_for_repetition(const THD& thd) { inherited_state.save(thd); }
+void Repetition::save_state(const THD& thd) {
+  if (std::exchange(query_, thd.query_id) == thd.query_id) return;
+  row_count_ = thd.get_row_count_func();
+  found_rows_ = thd.limit_found_rows;
+  random_ = thd.rand;
+  isolation_ = thd.tx_isolation;
+  read_only_ = thd.tx_read_only;
+  null_is_insert_id_ = thd.substitute_null_with_insert_id;
+  const Discrete_interval* forced = thd.auto_inc_intervals_forced.get_current();
+  insert_id_.reset();
+  if (forced != nullptr) insert_id_ = forced->minimum();
+}
+
+void Repetition::restore_state(THD* thd) const {
+  NDB_CHECK(query_ == thd->query_id);
+  thd->set_row_count_func(row_count_);
+  thd->limit_found_rows = found_rows_;
+  thd->rand = random_;
+  thd->tx_isolation = isolation_;
+  thd->tx_read_only = read_only_;
+  thd->substitute_null_with_insert_id = null_is_insert_id_;
+  if (insert_id_) thd->force_one_auto_inc_interval(*insert_id_);
+}
+
+void Repetition::request(Reprepare_observer* observer) {
+  is_requested_ = true;
+  observer_ = observer;
+}
+
+void Repetition::run_if_requested(THD* thd) {
+  if (is_running_) return;  // the loop below takes the request
+  SCOPE_VALUE(is_running_, true);
+  while (std::exchange(is_requested_, false)) {
+    const bool repeats = thd->is_error() && is_temporary_error(thd->get_stmt_da()->sql_errno()) &&
+                         !thd->is_fatal_error && thd->killed == NOT_KILLED && take_back_result(thd);
+    if (repeats) {
+      counters.repeated_statements++;
+      my_sleep(os::random_seed() % kPauseMicroseconds);
+      restore_state(thd);
+    }
+    if (repeats && observer_ == nullptr) parse_again(thd);
+    if (!repeats && observer_ != nullptr) observer_->reset_reprepare_observer();
+  }
+}
 
 void repeat_statement_if_safe(THD* thd) {
   const bool prepared = !thd->stmt_arena->is_conventional();
   // While the statement's own arena is active, new items outlast the execution.
   if (prepared && (thd->m_reprepare_observer == nullptr || thd->mem_root == thd->stmt_arena->mem_root)) return;
   if (!is_safe_to_repeat(thd)) return;
-  inherited_state.save(*thd);                       // it may have failed while it opened its tables
+  Statement& statement = Statement::of(thd);
+  statement.end_promptly();
+  statement.repetition().save_state(*thd);          // it may have failed while it opened its tables
   thd->first_successful_insert_id_in_cur_stmt = 0;  // LAST_INSERT_ID() stays as it was
-  Repeater::request(thd, prepared ? thd->m_reprepare_observer : nullptr);
+  statement.repetition().request(prepared ? thd->m_reprepare_observer : nullptr);
   if (!prepared) return;
   thd->m_reprepare_observer->report_error(thd);
   thd->clear_error();  // if MariaDB has tried often enough, the client gets the engine's error

@@ -2,24 +2,28 @@
 
 #include <sql_parse.h>
 
+#include "session.h"
+
 namespace ndb::mariadb {
 namespace {
 
-thread_local const THD* limited_session = nullptr;
-
 // MariaDB has noted the old end of the query, and would use it to find a second statement.
 void take_as_one_statement(THD* thd) {
-  if ((thd->client_capabilities & CLIENT_MULTI_STATEMENTS) != 0) limited_session = thd;
+  if ((thd->client_capabilities & CLIENT_MULTI_STATEMENTS) != 0)
+    Session::of(thd).notes().is_limited_to_one_statement = true;
   thd->client_capabilities &= ~CLIENT_MULTI_STATEMENTS;
+}
+
+void allow_several_statements(THD* thd) {
+  if (std::exchange(Session::of(thd).notes().is_limited_to_one_statement, false))
+    thd->client_capabilities |= CLIENT_MULTI_STATEMENTS;
 }
 
 void rewrite_event(THD* thd, unsigned int, const void* data) {
   const auto& event = *static_cast<const mysql_event_general*>(data);
-  if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS && thd != nullptr && thd == limited_session) {
-    thd->client_capabilities |= CLIENT_MULTI_STATEMENTS;
-    limited_session = nullptr;
-  }
-  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd == nullptr || thd->get_command() != COM_QUERY) return;
+  if (thd == nullptr) return;
+  if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS) return allow_several_statements(thd);
+  if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG || thd->get_command() != COM_QUERY) return;
   // Stored programs and EXECUTE log statements that are parsed already.
   if (thd->spcont != nullptr || event.general_query != thd->query() ||
       std::string_view(event.general_command, event.general_command_length) != "Query")

@@ -3,7 +3,6 @@
 #include <sql_parse.h>
 
 #include "admission.h"
-#include "database_statements.h"
 #include "discovery.h"
 #include "durability.h"
 #include "excuses.h"
@@ -11,71 +10,16 @@
 #include "local_tables.h"
 #include "log_settings.h"
 #include "logins.h"
-#include "mysql_collations.h"
-#include "named_locks.h"
 #include "object_statements.h"
 #include "object_thread.h"
-#include "os/files.h"
-#include "read_lock.h"
 #include "session.h"
-#include "statement_change.h"
 
 namespace ndb::mariadb {
 namespace {
 
-// MariaDB destroys a statement's items between its execution and its answer.
-class Epilogue final : public Item_null {
- public:
-  Epilogue(THD* thd, std::function<void()> work) : Item_null(thd), work_(std::move(work)) {}
-  void cleanup() override {
-    if (work_) contain(std::exchange(work_, {}));
-  }
-
- private:
-  std::function<void()> work_;
-};
-
-thread_local query_id_t final_query = 0, finished_query = 0;
-thread_local const THD* awaits_early_end = nullptr;
-
-bool may_define(const LEX& lex) {
-  return (sql_command_flags[lex.sql_command] & CF_AUTO_COMMIT_TRANS) != 0 || may_change_objects(lex);
-}
-
-bool has_statement(const THD& thd) {
-  const enum_server_command command = thd.get_command();
-  return command == COM_QUERY || command == COM_STMT_EXECUTE || command == COM_STMT_BULK_EXECUTE ||
-         thd.spcont != nullptr || thd.slave_thread || thd.bootstrap;
-}
-
-// Several hooks can reach the end of the same statement. The first one comes before the client's answer.
-void share_definitions(THD* thd) {
-  if (!has_statement(*thd) || !may_define(*thd->lex) || std::exchange(finished_query, thd->query_id) == thd->query_id)
-    return;
-  if (!thd->bootstrap) publish_defined_database(thd);
-  warn_of_new_local_table(thd);
-  note_replaced_collation(thd);
-  share_changed_objects(thd);
-  await_reset_log(thd);
-}
-
 bool begins_statement(std::string_view command) {
   return command == "Query" || command == "Execute" || command == "Prepare" || command == "Init DB" ||
          command == "Field List";
-}
-
-void end_before_answer(THD* thd) {
-  admit_end(thd);
-  finish_statement(thd);
-}
-
-// MariaDB decides to go on with a query's next statement before it answers, so a held answer would fail too late.
-void end_early(THD* thd) {
-  awaits_early_end = thd;
-  after_statement(thd, [thd] {
-    awaits_early_end = nullptr;
-    end_before_answer(thd);
-  });
 }
 
 void begin_statement(THD* thd, std::string_view command) {
@@ -87,27 +31,23 @@ void begin_statement(THD* thd, std::string_view command) {
   object_thread().catch_up(thd);
   if (command == "Execute") {
     admit_parsed(thd);
-    if (may_define(*thd->lex)) after_statement(thd, [thd] { finish_statement(thd); });
+    if (may_define(*thd->lex)) Statement::of(thd).end_promptly();
   } else if (command == "Query" && thd->get_command() == COM_QUERY && !thd->slave_thread) {
     hold_answers(thd);
     admit_query(thd);
     catch_up_with_replica(thd);
-    if (std::memchr(thd->query(), ';', thd->query_length()) != nullptr) end_early(thd);
   } else {
-    note_statement_begins();
+    note_statement_begins(thd);
   }
 }
 
 // The further statements of a query are not announced. EXECUTE reports its inner statement before it has answered.
 void on_status(THD* thd) {
-  uphold_refusal(thd);
-  finish_statement(thd);
-  if (Session* session = Session::existing(thd)) session->locks().end_statement(*thd);
+  Session& session = Session::of(thd);
+  session.statement().answer();
+  session.locks().end_statement(*thd);
   if (thd->spcont != nullptr || thd->get_command() != COM_QUERY || !thd->stmt_arena->is_conventional()) return;
-  if (awaits_early_end == thd) thd->free_items();  // the query cache has answered, and frees none
-  if ((thd->server_status & SERVER_MORE_RESULTS_EXISTS) == 0 || thd->is_error() || thd->killed != NOT_KILLED) return;
-  note_statement_begins();
-  end_early(thd);
+  if ((thd->server_status & SERVER_MORE_RESULTS_EXISTS) != 0) note_statement_begins(thd);
 }
 
 void on_table_lock(THD* thd, const mysql_event_table& event) {
@@ -133,7 +73,8 @@ void on_general_event(THD* thd, const mysql_event_general& event) {
   if (command == "Change user") return begin_login(thd);
   if (command == "Connect") return dictionary().renew(thd);
   if (!begins_statement(command)) return;
-  if (thd->slave_thread && event.general_query == thd->query()) finish_statement(thd);  // a replica logs afterwards
+  const bool has_run = thd->slave_thread && event.general_query == thd->query();  // a replica logs afterwards
+  if (has_run) Statement::of(thd).answer();
   begin_statement(thd, command);
 }
 
@@ -156,26 +97,14 @@ void hear_of_logins() {
   logger.unlock();
 }
 
-void after_statement(THD* thd, std::function<void()> work) { new (thd->mem_root) Epilogue(thd, std::move(work)); }
-
 // It stays, since it costs next to nothing.
 void hold_answers(THD* thd) {
   const auto before_answer = [](THD* session) {
-    if (!finish_login(session)) end_before_answer(session);
+    if (!finish_login(session)) Statement::of(session).end();
   };
   const auto admits_result = [](THD* session) { return !has_statement(*session) || admit_result(session); };
   if (thd->protocol == &thd->protocol_text) Session::of(thd).held_answer().emplace(thd, before_answer, admits_result);
 }
-
-void finish_statement(THD* thd) {
-  release_ended_names(thd);
-  follow_read_lock(thd);
-  SCOPE_EXIT([thd] { contain([thd] { end_change(thd); }); });
-  share_definitions(thd);
-}
-
-void note_tables_are_final(const THD* thd) { final_query = thd->query_id; }
-bool are_tables_final(const THD* thd) { return final_query != 0 && final_query == thd->query_id; }
 
 st_mysql_audit synchroniser = {
     MYSQL_AUDIT_INTERFACE_VERSION, nullptr, on_event, {MYSQL_AUDIT_GENERAL_CLASSMASK | MYSQL_AUDIT_TABLE_CLASSMASK}};

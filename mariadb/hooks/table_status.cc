@@ -5,13 +5,12 @@
 #include <sql_i_s.h>
 
 #include "settings.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
 
 decltype(ST_SCHEMA_TABLE::process_table) describe_in_server = nullptr;
-
-thread_local bool is_describing_table = false;
 
 plugin_ref plugin_of(const handlerton* engine) { return plugin_int_to_ref(hton2plugin[engine->slot]); }
 
@@ -21,7 +20,7 @@ int describe_table(THD* thd, TABLE_LIST* listed, TABLE* result, bool has_failed,
   const bool is_table = !has_failed && listed->view == nullptr && listed->table != nullptr;
   if (!is_table || !is_ours(listed->table->s->db_type()))
     return describe_in_server(thd, listed, result, has_failed, database, name);
-  SCOPE_VALUE(is_describing_table, true);
+  SCOPE_VALUE(notes_of(thd).is_listing_tables, true);
   TABLE_SHARE* const share = listed->table->s;
   alignas(TABLE_SHARE) std::array<char, sizeof(TABLE_SHARE)> room{};
   auto* copy = static_cast<TABLE_SHARE*>(std::memcpy(room.data(), static_cast<const void*>(share), room.size()));
@@ -36,8 +35,6 @@ int describe_table(THD* thd, TABLE_LIST* listed, TABLE* result, bool has_failed,
 }
 
 }  // namespace
-
-bool is_listing_tables() { return is_describing_table; }
 
 void report_partitioned_tables(bool reports) {
   auto& describe = get_schema_table(SCH_TABLES)->process_table;

@@ -6,6 +6,5 @@
 namespace ndb::mariadb {
 
 void report_partitioned_tables(bool reports);  // false: before the plugin is unloaded
-bool is_listing_tables();                      // this thread is making a row of that table
 
 }  // namespace ndb::mariadb

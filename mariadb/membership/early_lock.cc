@@ -10,7 +10,7 @@ namespace {
 // It must not wait for any of that under the cluster's lock.
 Failure lock_listed_tables(THD* thd) {
   const auto catalog = dictionary().catalog();
-  if (!catalog || Session::of(thd).change().is_open) return Session::of(thd).change().refusal;
+  if (!catalog || Statement::of(thd).change().is_open) return Statement::of(thd).change().refusal;
   ClusterLock::Resources resources;
   for (const TABLE_LIST* named = thd->lex->query_tables; named != nullptr; named = named->next_global) {
     const bool is_temporary = named->table != nullptr && named->table->s->tmp_table != NO_TMP_TABLE;
@@ -32,17 +32,11 @@ Failure lock_listed_tables(THD* thd) {
 
 }  // namespace
 
-bool alters_table(enum_sql_command command) {
-  return command == SQLCOM_ALTER_TABLE || command == SQLCOM_CREATE_INDEX || command == SQLCOM_DROP_INDEX;
-}
-
 Failure lock_before_opening(THD* thd, const TABLE_SHARE& share, const meta::Table& t) {
-  const enum_sql_command command = thd->lex->sql_command;
   if (share.tmp_table != NO_TMP_TABLE || !membership().is_active()) return {};
-  if (command == SQLCOM_LOCK_TABLES) return lock_listed_tables(thd);
-  const bool excludes_all =
-      command == SQLCOM_CREATE_TRIGGER || command == SQLCOM_DROP_TRIGGER || command == SQLCOM_TRUNCATE;
-  if (!excludes_all && !alters_table(command)) return {};
+  if (thd->lex->sql_command == SQLCOM_LOCK_TABLES) return lock_listed_tables(thd);
+  const bool excludes_all = has_trait(*thd->lex, kExcludesReaders);
+  if (!excludes_all && !has_trait(*thd->lex, kAltersTable)) return {};
   if (!thd->mdl_context.is_lock_owner(MDL_key::TABLE, share.db.str, share.table_name.str, MDL_SHARED_UPGRADABLE))
     return {};
   return lock_for_change(
@@ -50,7 +44,7 @@ Failure lock_before_opening(THD* thd, const TABLE_SHARE& share, const meta::Tabl
 }
 
 bool has_early_lock(THD* thd) {
-  const StatementChange& change = Session::of(thd).change();
+  const StatementChange& change = Statement::of(thd).change();
   return change.is_open && !change.changed && thd->locked_tables_mode == LTM_NONE;
 }
 

@@ -7,7 +7,6 @@
 
 namespace ndb::mariadb {
 
-bool alters_table(enum_sql_command command);
 Failure lock_before_opening(THD* thd, const TABLE_SHARE& share, const meta::Table& t);  // nothing, for most statements
 bool has_early_lock(THD* thd);
 // MariaDB is about to let go of its own locks. Another session could take them, and then wait for this one.

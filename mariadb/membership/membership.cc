@@ -9,6 +9,7 @@
 #include "lock_wait.h"
 #include "log_thread.h"
 #include "os/files.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -159,17 +160,16 @@ bool Membership::is_current() const { return !is_active_ || os::monotonic_now() 
 
 Failure Membership::await_current(THD* thd) {
   if (unreachable_node_ == 0 && is_current()) return {};
-  static thread_local query_id_t refused = 0;
   const LockWait shown(thd, "Waiting for the cluster");
   for (Time waited = 0; unreachable_node_ == 0; waited += kAgentBeat) {
     if (wait(kAgentBeat, [this] { return is_current(); })) return {};
     if (shown.is_killed()) return {Error::cancelled, {}};
-    if (thd != nullptr && refused != 0 && refused == thd->query_id) break;
+    if (thd != nullptr && notes_of(thd).has_waited_for_lease) break;
     if (waited >= (has_serving_node() ? kLeasePatience : kPatienceWithoutNodes)) break;
   }
   const std::string clause = own_trouble();
   if (clause.empty()) return {};
-  if (thd != nullptr) refused = thd->query_id;
+  if (thd != nullptr) notes_of(thd).has_waited_for_lease = true;
   return {Error::unreachable, "this server " + clause};
 }
 

@@ -115,7 +115,6 @@ Failure stop_other_servers(THD* thd, Reach reach, ClusterLocks* locks) {
 // Without the cluster, the lock still serves for the local tables. The session then cannot use the others.
 void follow_read_lock(THD* thd) {
   const Reach reach = reach_at_home(*thd);
-  if (reach == Reach::nothing && Session::existing(thd) == nullptr) return;
   SessionLocks::ReadLock& held = Session::of(thd).locks().read_lock();
   if (reach < held.reach) held = {};
   if (std::exchange(held.reach, reach) == reach || !settings::shares_read_lock(thd)) return;

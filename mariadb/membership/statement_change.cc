@@ -2,27 +2,15 @@
 
 #include "dictionary.h"
 #include "session.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
 
-// Such a statement gives its change to the cluster only when it has ended, and needs its locks until then.
-bool shares_afterwards(const StatementChange& change, enum_sql_command command) {
-  if (command == SQLCOM_CREATE_TRIGGER || command == SQLCOM_DROP_TRIGGER) return true;
-  if (command == SQLCOM_ALTER_TABLE) return true;  // a table from another engine brings its triggers
-  return std::ranges::count(change.locked, servers::Space::objects, &servers::Resource::space) != 0;
-}
-
-// A statement that has its outcome may be past its epilogues. Then finish_statement() is running, or will.
 StatementChange& open_change(THD* thd) {
-  StatementChange& change = Session::of(thd).change();
-  if (!change.is_open) change.own_definitions = std::make_unique<OwnDefinitions>();
-  if (std::exchange(change.is_open, true) || thd->get_stmt_da()->is_set()) return change;
-  after_statement(thd, [thd, &change, command = thd->lex->sql_command] {
-    if (thd->spcont == nullptr && shares_afterwards(change, command)) finish_statement(thd);
-    end_change(thd);
-  });
+  Statement::of(thd).end_promptly();
+  StatementChange& change = Statement::of(thd).change();
+  if (!std::exchange(change.is_open, true)) change.own_definitions = std::make_unique<OwnDefinitions>();
   return change;
 }
 
@@ -53,11 +41,11 @@ Failure lock_for_change(THD* thd, ClusterLock::Resources resources) {
 
 Failure lock_named_tables_for_change(THD* thd) {
   const auto catalog = dictionary().catalog();
-  if (!catalog || !Session::of(thd).change().locked.empty()) return {};
+  if (!catalog || !Statement::of(thd).change().locked.empty()) return {};
   std::vector<const meta::Table*> tables;
   for (const TABLE_LIST* t = thd->lex->query_tables; t != nullptr; t = t->next_global)
     tables.push_back(find_table(**catalog, {std::string(view_of(t->db)), std::string(view_of(t->table_name))}));
-  if (thd->lex->sql_command == SQLCOM_DROP_DB || thd->lex->sql_command == SQLCOM_CREATE_DB)
+  if (has_trait(*thd->lex, kMayDropDatabase))
     tables = tables_in(**catalog, TableName{std::string(view_of(thd->lex->name)), {}}.cluster_database());
   ClusterLock::Resources resources;
   for (const meta::Table* t : tables) {
@@ -74,9 +62,9 @@ void note_change(THD* thd, Changed what) {
 }
 
 void end_change(THD* thd) {
-  Session* session = Session::existing(thd);
-  if (session == nullptr || !session->change().is_open || thd->in_sub_stmt != 0) return;
-  const StatementChange change = std::exchange(session->change(), {});
+  StatementChange& open = Statement::of(thd).change();
+  if (!open.is_open || thd->in_sub_stmt != 0) return;
+  const StatementChange change = std::exchange(open, {});
   if (!change.changed) return;
   if (const Failure failure = publish(thd, *change.changed))
     warn(thd, "the change is made, but the other servers have not confirmed it: " + failure.sentence());

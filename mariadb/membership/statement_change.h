@@ -7,7 +7,7 @@
 
 namespace ndb::mariadb {
 
-// What a session keeps for the functions below.
+// What a Statement keeps for the functions below.
 struct StatementChange {
   std::vector<std::unique_ptr<ClusterLock>> locks;
   std::set<servers::Resource> locked;

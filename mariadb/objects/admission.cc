@@ -9,19 +9,16 @@
 #include "os/files.h"
 #include "repetition.h"
 #include "standing.h"
+#include "statement.h"
 #include "used_tables.h"
 
 namespace ndb::mariadb {
 namespace {
 
-thread_local struct {
-  Time began = 0;
-  bool had_lease = true;
-  bool is_tested = false;
-  bool is_refused = false;  // by admit_parsed()
-} admission;
+Admission& admission_of(THD* thd) { return Statement::of(thd).admission(); }
 
-bool has_always_been_certain() {
+bool has_always_been_certain(THD* thd) {
+  const Admission& admission = admission_of(thd);
   return admission.had_lease && membership().is_current() && standing().is_certain_since(admission.began);
 }
 
@@ -68,7 +65,7 @@ Failure await_unchanged(THD* thd, const ObjectNames& subjects) {
   const auto is_subject = [&](const ObjectName& name) {
     return std::ranges::any_of(subjects, [&](const ObjectName& subject) { return subject.folded() == name; });
   };
-  for (const auto& [name, touch] : standing().touched_since(admission.began, is_subject)) {
+  for (const auto& [name, touch] : standing().touched_since(statement_began(thd), is_subject)) {
     if (touch.cause == Standing::Touch::Cause::pushed) continue;
     if (name.family() != kTriggers || has_old_triggers(*thd, name))
       return {Error::version_moved, fmt::format("another server has changed {}; try again", name.title())};
@@ -107,7 +104,7 @@ Failure await_by_text(THD* thd) {
   }
   const auto is_named = [&](const ObjectName& name) { return !name.is_account() && words.has(name, view_of(thd->db)); };
   (void)standing().await(thd, standing().select(is_named));
-  note_statement_begins();
+  note_statement_begins(thd);
   return {};
 }
 
@@ -123,8 +120,8 @@ Failure earlier_refusal() {
 
 }  // namespace
 
-void note_statement_begins() { admission = {os::monotonic_now(), membership().is_current()}; }
-Time statement_began() { return admission.began; }
+void note_statement_begins(THD* thd) { admission_of(thd) = {os::monotonic_now(), membership().is_current()}; }
+Time statement_began(THD* thd) { return admission_of(thd).began; }
 
 void veto_statement(THD* thd, const Failure& failure) {
   if (thd->get_stmt_da()->is_ok()) thd->get_stmt_da()->reset_diagnostics_area();
@@ -134,8 +131,8 @@ void veto_statement(THD* thd, const Failure& failure) {
 }
 
 void admit_query(THD* thd) {
-  note_statement_begins();
-  if (has_always_been_certain()) return;
+  note_statement_begins(thd);
+  if (has_always_been_certain(thd)) return;
   const Failure failure = await_by_text(thd);
   if (!failure) return;
   const bool is_killed = thd->killed != NOT_KILLED;
@@ -147,35 +144,30 @@ void admit_query(THD* thd) {
 }
 
 void admit_parsed(THD* thd) {
+  Admission& admission = admission_of(thd);
   Failure failure;
   const bool is_covered = thd->in_sub_stmt != 0 && admission.is_tested;  // by the test of the calling statement
-  if (thd->spcont != nullptr && !is_covered && !has_always_been_certain())
+  if (thd->spcont != nullptr && !is_covered && !has_always_been_certain(thd))
     failure = await_program(thd, *thd->spcont->m_sp);
   if (thd->in_sub_stmt == 0) {
-    note_statement_begins();
-    if (!failure && !has_always_been_certain()) failure = await_by_text(thd);
+    note_statement_begins(thd);
+    if (!failure && !has_always_been_certain(thd)) failure = await_by_text(thd);
   }
   if (thd->spcont != nullptr) {
     if (thd->in_sub_stmt == 0) admission.is_tested = true;  // a CALL that has done its work must not fail at its end
-  } else if (!failure && !has_always_been_certain()) {
+  } else if (!failure && !has_always_been_certain(thd)) {
     failure = standing().await(thd, objects_used_by(thd));
   }
   admission.is_refused = static_cast<bool>(failure);
   if (failure) thd->set_killed(KILL_QUERY, static_cast<int>(ER_GET_ERRMSG), refusal_text(failure).c_str());
 }
 
-void uphold_refusal(THD* thd) {
-  if (!std::exchange(admission.is_refused, false) || !thd->get_stmt_da()->is_ok()) return;
-  veto_statement(thd, earlier_refusal());
-}
-
 bool admit_use(THD* thd) {
+  Admission& admission = admission_of(thd);
   admission.is_tested = true;
-  if (has_always_been_certain() || thd->is_error()) return true;
+  if (has_always_been_certain(thd) || thd->is_error()) return true;
   ObjectNames subjects = objects_used_by(thd);
-  const bool shows_state =
-      thd->lex->sql_command == SQLCOM_SHOW_STATUS || thd->lex->sql_command == SQLCOM_SHOW_VARIABLES;
-  if (subjects.empty() || shows_state) return true;
+  if (subjects.empty() || has_trait(*thd->lex, kShowsServerState)) return true;
   subjects.merge(accounts_of(*thd));
   const Failure failure = await_unchanged(thd, subjects);
   if (!failure) return true;
@@ -183,7 +175,7 @@ bool admit_use(THD* thd) {
     if (thd->in_multi_stmt_transaction_mode()) thd->mark_transaction_to_rollback(true);  // as error 1213 promises
     repeat_statement_if_safe(thd);
     my_message(ER_LOCK_DEADLOCK, refusal_text(failure).c_str(), MYF(0));
-    note_statement_begins();
+    note_statement_begins(thd);
   }
   admission.is_tested = false;  // DO clears its error
   veto_statement(thd, failure);
@@ -191,20 +183,24 @@ bool admit_use(THD* thd) {
 }
 
 bool admit_result(THD* thd) {
-  if (!admission.is_refused) return (thd->lock != nullptr && thd->lock->table_count != 0) || admit_use(thd);
+  if (!admission_of(thd).is_refused) return (thd->lock != nullptr && thd->lock->table_count != 0) || admit_use(thd);
   veto_statement(thd, earlier_refusal());
   return false;
 }
 
 void admit_end(THD* thd) {
-  if (admission.is_tested || !thd->get_stmt_da()->is_ok() || has_always_been_certain()) return;
-  constexpr enum_sql_command kCallers[] = {SQLCOM_SELECT, SQLCOM_SET_OPTION, SQLCOM_CALL, SQLCOM_DO};
-  if (std::ranges::count(kCallers, thd->lex->sql_command) == 0 || thd->get_command() != COM_QUERY) return;
+  Admission& admission = admission_of(thd);
+  const bool was_refused = std::exchange(admission.is_refused, false);
+  if (!thd->get_stmt_da()->is_ok()) return;
+  if (was_refused) return veto_statement(thd, earlier_refusal());  // one without tables overlooks that it was killed
+  if (admission.is_tested || !has_trait(*thd->lex, kCallsWithoutTables)) return;
+  const bool is_query_of_client = thd->get_command() == COM_QUERY && thd->spcont == nullptr && !thd->slave_thread;
+  if (!is_query_of_client || has_always_been_certain(thd)) return;
   if (const Failure failure = await_unchanged(thd, objects_used_by(thd))) veto_statement(thd, failure);
 }
 
 Failure admit_account(THD* thd) {
-  return has_always_been_certain() ? Failure{} : await_unchanged(thd, accounts_of(*thd));
+  return has_always_been_certain(thd) ? Failure{} : await_unchanged(thd, accounts_of(*thd));
 }
 
 }  // namespace ndb::mariadb

@@ -10,15 +10,22 @@
 
 namespace ndb::mariadb {
 
-void note_statement_begins();
-Time statement_began();
+// What a Statement keeps for the functions below.
+struct Admission {
+  Time began = 0;
+  bool had_lease = true;
+  bool is_tested = false;
+  bool is_refused = false;  // by admit_parsed()
+};
 
-void admit_query(THD* thd);     // before it is parsed; a refusal replaces its text
-void admit_parsed(THD* thd);    // a prepared statement, or one of a stored program, is about to run
-void uphold_refusal(THD* thd);  // after it: one without tables overlooks that it was killed
-bool admit_use(THD* thd);       // false: the statement has its error, and ends
-bool admit_result(THD* thd);    // the same, unless it has locked tables
-void admit_end(THD* thd);       // of a statement that has reached no other test
+void note_statement_begins(THD* thd);
+Time statement_began(THD* thd);
+
+void admit_query(THD* thd);   // before it is parsed; a refusal replaces its text
+void admit_parsed(THD* thd);  // a prepared statement, or one of a stored program, is about to run
+bool admit_use(THD* thd);     // false: the statement has its error, and ends
+bool admit_result(THD* thd);  // the same, unless it has locked tables
+void admit_end(THD* thd);     // of a statement that has reached no other test
 Failure admit_account(THD* thd);
 
 // Gives the statement this error, also in place of its success, and keeps it from locking tables.

@@ -1,4 +1,4 @@
-// The names and families of the objects that servers share.
+// The names of the objects that servers share.
 #pragma once
 #include "server.h"
 
@@ -6,15 +6,6 @@
 #include <set>
 
 namespace ndb::mariadb {
-
-enum ObjectFamily : std::uint8_t {
-  kViews = 1,
-  kTriggers = 2,
-  kRoutines = 4,
-  kEvents = 8,
-  kAccounts = 16,
-  kAllFamilies = 31
-};
 
 struct ObjectName {
   std::string kind;      // VIEW, TRIGGER, EVENT, ACCOUNT, or the type of a routine

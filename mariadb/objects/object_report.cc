@@ -50,8 +50,7 @@ std::function<bool(const ObjectName&)> objects_in_text(const THD& thd) {
 
 void report_accounts(THD* thd, ObjectReport* report) {
   const enum_sql_command command = thd->lex->sql_command;
-  const bool may_create = command == SQLCOM_CREATE_USER || command == SQLCOM_CREATE_ROLE || command == SQLCOM_GRANT ||
-                          command == SQLCOM_GRANT_ROLE || command == SQLCOM_FLUSH;
+  const bool may_create = has_trait(*thd->lex, kMayCreateAccount);
   report->shares_new = may_create && settings::shares_accounts(thd);
   if (command == SQLCOM_FLUSH || command == SQLCOM_SET_OPTION) return;  // the list is stale
   const auto users = items_of(thd->lex->users_list);
@@ -116,58 +115,13 @@ void report_table(const THD& thd, ObjectReport* report) {
 
 }  // namespace
 
-// The creator of a routine gets privileges on it.
 unsigned families_of(const LEX& lex) {
-  switch (lex.sql_command) {
-    case SQLCOM_CREATE_VIEW:
-    case SQLCOM_DROP_VIEW:
-      return kViews;
-    case SQLCOM_RENAME_TABLE:
-      return kViews | kTriggers;
-    case SQLCOM_CREATE_TRIGGER:
-    case SQLCOM_DROP_TRIGGER:
-    case SQLCOM_CREATE_TABLE:
-    case SQLCOM_ALTER_TABLE:
-    case SQLCOM_DROP_TABLE:
-      return lex.tmp_table() ? 0 : kTriggers;
-    case SQLCOM_CREATE_PROCEDURE:
-    case SQLCOM_CREATE_SPFUNCTION:
-    case SQLCOM_CREATE_PACKAGE:
-    case SQLCOM_CREATE_PACKAGE_BODY:
-    case SQLCOM_ALTER_PROCEDURE:
-    case SQLCOM_ALTER_FUNCTION:
-    case SQLCOM_DROP_PROCEDURE:
-    case SQLCOM_DROP_FUNCTION:
-    case SQLCOM_DROP_PACKAGE:
-    case SQLCOM_DROP_PACKAGE_BODY:
-      return kRoutines | kAccounts;
-    case SQLCOM_CREATE_EVENT:
-    case SQLCOM_ALTER_EVENT:
-    case SQLCOM_DROP_EVENT:
-      return kEvents;
-    case SQLCOM_CREATE_DB:
-      return lex.create_info.or_replace() ? kAllFamilies & ~kAccounts : 0;
-    case SQLCOM_DROP_DB:
-      return kAllFamilies & ~kAccounts;
-    case SQLCOM_CREATE_USER:
-    case SQLCOM_ALTER_USER:
-    case SQLCOM_RENAME_USER:
-    case SQLCOM_DROP_USER:
-    case SQLCOM_CREATE_ROLE:
-    case SQLCOM_DROP_ROLE:
-    case SQLCOM_GRANT:
-    case SQLCOM_GRANT_ROLE:
-    case SQLCOM_REVOKE:
-    case SQLCOM_REVOKE_ROLE:
-    case SQLCOM_REVOKE_ALL:
-      return kAccounts;
-    case SQLCOM_FLUSH:
-      return (lex.type & REFRESH_GRANT) != 0 ? kAccounts : 0;
-    case SQLCOM_SET_OPTION:
-      return sets_account(lex) ? kAccounts : 0;
-    default:
-      return 0;
-  }
+  const unsigned families = kind_of(lex).families;
+  if (families == kTriggers && lex.tmp_table()) return 0;
+  if (lex.sql_command == SQLCOM_CREATE_DB && !lex.create_info.or_replace()) return 0;
+  if (lex.sql_command == SQLCOM_FLUSH && (lex.type & REFRESH_GRANT) == 0) return 0;
+  if (lex.sql_command == SQLCOM_SET_OPTION && !sets_account(lex)) return 0;
+  return families;
 }
 
 std::uint64_t hash_of_statement(const THD& thd) {
@@ -191,7 +145,7 @@ ObjectReport report_of(THD* thd, bool is_running) {
   report.shares_new = settings::shares_objects(thd) && cluster_shares_objects();
   if (command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE || command == SQLCOM_RENAME_TABLE)
     report.may_move_table = report.shares_new && !thd->is_error();
-  if (command == SQLCOM_CREATE_DB || command == SQLCOM_DROP_DB) {
+  if (has_trait(*thd->lex, kMayDropDatabase)) {
     report.creates = 0;
   } else if (report.families == kAccounts) {
     report_accounts(thd, &report);

@@ -9,14 +9,12 @@
 #include "local_tables.h"
 #include "object_thread.h"
 #include "password_errors.h"
+#include "session.h"
 #include "statement_change.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
-
-thread_local query_id_t prepared_query = 0;
-thread_local ObjectReport* prepared_report = nullptr;  // the statement's epilogue owns it
 
 // A failure would end the server's start, or lose the change for a replica.
 bool must_go_on(const THD& thd) { return thd.bootstrap || thd.slave_thread; }
@@ -78,7 +76,7 @@ Failure lock_beforehand(THD* thd, ObjectReport* report) {
   report->needs_lock = false;
   standing().await_pull(thd);
   Failure failure = standing().await(thd, report->named);
-  note_statement_begins();
+  note_statement_begins(thd);
   return failure;
 }
 
@@ -126,7 +124,7 @@ Failure check_overtaken(THD* thd, const ObjectReport& report, const PushResult& 
   const bool must_be_new = lex.sql_command == SQLCOM_CREATE_VIEW && !thd->is_error() &&
                            lex.create_view->mode == VIEW_CREATE_NEW && !lex.create_info.if_not_exists() &&
                            !lex.create_info.or_replace();
-  for (const auto& [name, touch] : standing().touched_since(statement_began(), is_named)) {
+  for (const auto& [name, touch] : standing().touched_since(statement_began(thd), is_named)) {
     if (touch.cause == Cause::pushed) {
       note_change(thd, Changed::objects);
     } else if (touch.cause == Cause::undone || name.is_account()) {
@@ -151,13 +149,6 @@ void tell_of_failure(THD* thd, const ObjectReport& report, Failure failure, Push
   if (!thd->is_error()) fail_object_change(thd, failure);
 }
 
-// As MariaDB does with its own counts.
-void clear_password_errors(const LEX& lex, const ObjectReport& report) {
-  constexpr enum_sql_command kCommands[] = {SQLCOM_FLUSH,       SQLCOM_ALTER_USER,  SQLCOM_DROP_USER,
-                                            SQLCOM_CREATE_USER, SQLCOM_RENAME_USER, SQLCOM_SET_OPTION};
-  if (std::ranges::count(kCommands, lex.sql_command) != 0) forget_password_errors(report.may_name);
-}
-
 unsigned family_in_table(std::string_view system_table) {
   if (system_table == "proc") return kRoutines;
   if (system_table == "event") return kEvents;
@@ -172,25 +163,23 @@ bool may_change_objects(const LEX& lex) { return families_of(lex) != 0; }
 void prepare_object_change(THD* thd, std::string_view system_table) {
   const unsigned families = families_of(*thd->lex);
   if ((families & family_in_table(system_table)) == 0 || (families & kTriggers) != 0 || opt_bootstrap) return;
-  if (std::exchange(prepared_query, thd->query_id) == thd->query_id) return;
+  if (std::exchange(notes_of(thd).is_object_change_prepared, true)) return;
   if (has_shared_mark(*thd) && (thd->security_ctx->master_access & CREATE_USER_ACL) == NO_ACL)
     return veto_statement(thd, server_error(ER_SPECIFIC_ACCESS_DENIED_ERROR, "CREATE USER"));
   const auto report = std::make_shared<ObjectReport>(report_of(thd, true));
   if (thd->bootstrap && !names_shared_object(*report)) return;
   const Failure failure = lock_beforehand(thd, report.get());
   if (failure && !must_go_on(*thd)) return fail_object_change(thd, failure);
-  const std::shared_ptr<void> pause = families == kEvents ? EventRunner::begin_statement() : nullptr;
+  Statement::of(thd).end_promptly();
+  if (families == kEvents) notes_of(thd).event_pause = EventRunner::begin_statement();
   // The thread must know the old states, and must not be noting a run in the event's row.
   if (families == kEvents || mysqld_server_started == 0) (void)object_thread().run(thd, [](ObjectSharer&) {});
-  after_statement(thd, [thd, report, pause] {
-    SCOPE_EXIT([] { prepared_report = nullptr; });
-    finish_statement(thd);
-  });
-  prepared_report = report.get();
+  notes_of(thd).object_report = report;
 }
 
 void share_changed_objects(THD* thd) {
   const unsigned families = families_of(*thd->lex);
+  const ObjectReport* prepared_report = notes_of(thd).object_report.get();
   if (opt_bootstrap || (thd->bootstrap && prepared_report == nullptr)) return;
   if (thd->lex->sql_command == SQLCOM_CREATE_DB)  // whatever comes into it from now on is new
     (void)object_thread().run(thd, [](ObjectSharer& sharer) { sharer.pull(ObjectSharer::Pull::tables); });
@@ -200,8 +189,8 @@ void share_changed_objects(THD* thd) {
   if (thd->is_error()) {
     report.shares = nullptr;
     report.unshares.clear();
-  } else if (families == kAccounts) {
-    clear_password_errors(*thd->lex, report);
+  } else if (has_trait(*thd->lex, kClearsPasswordErrors)) {
+    forget_password_errors(report.may_name);  // as MariaDB does with its own counts
   }
   if (must_go_on(*thd)) report.can_be_undone = false;
   const Result<PushResult> result = lock_and_push(thd, report);
@@ -227,7 +216,7 @@ bool repeats_another_server(THD* thd) {
 }
 
 void admit_event_run(THD* thd) {
-  static thread_local bool is_decided = false;  // each run has a thread of its own
+  bool& is_decided = Session::of(thd).notes().is_event_run_decided;
   const sp_head& program = *thd->spcont->m_sp;
   if ((program.m_flags & sp_head::LOG_GENERAL_LOG) == 0 || std::exchange(is_decided, true)) return;
   const ObjectName event = ObjectName::of("EVENT", program.m_db, program.m_name);

@@ -1,6 +1,6 @@
 #include "spared_triggers.h"
 
-#include "statement_hooks.h"
+#include "statement.h"
 #include "trigger_files.h"
 
 namespace ndb::mariadb {
@@ -19,7 +19,7 @@ void spare_triggers(THD* thd, const TableName& table) {
   MDL_REQUEST_INIT(&request, MDL_key::TABLE, table.database.c_str(), table.table.c_str(), MDL_EXCLUSIVE, MDL_EXPLICIT);
   if (thd->mdl_context.try_acquire_lock(&request) || request.ticket == nullptr) return;
   const auto missing = std::make_shared<std::unique_lock<std::recursive_mutex>>(await_spared_triggers());
-  after_statement(thd, [thd, table, triggers, missing, ticket = request.ticket] {
+  Statement::of(thd).finally([thd, table, triggers, missing, ticket = request.ticket] {
     SCOPE_EXIT([&] { thd->mdl_context.release_lock(ticket); });
     if (const Failure failure = write_triggers(thd, table, {}, *triggers))
       sql_print_error("NDB: table %s has lost its triggers: %s", table.in_cluster().c_str(),

@@ -21,7 +21,7 @@ Failure Cursor::use_prefetcher(bool is_point, const Options& options) {
   prefetcher_ = options.ahead != nullptr ? options.ahead->prefetcher(key_, is_point, options) : nullptr;
   if (prefetcher_ == nullptr) return {};
   fetched_ = options.ahead->fields();
-  return session_.attempt([&] { return prefetcher_->copy_if_cheaper(); });
+  return buffer_.attempt([&] { return prefetcher_->copy_if_cheaper(); });
 }
 
 // ---- one row
@@ -32,7 +32,7 @@ Failure Cursor::by_primary_key(Bytes key, const Options& options, Fetched fetche
   bounded_ = true;
   loose_ = backwards_ = false;
   fetched_.clear();
-  return arrive(session_.attempt([&] { return rows_.by_key(key, fetched); }));
+  return arrive(buffer_.attempt([&] { return rows_.by_key(key, fetched); }));
 }
 
 Failure Cursor::point(const Options& options) {
@@ -44,7 +44,7 @@ Failure Cursor::point(const Options& options) {
   if ((bound.primary ? binding_.table().shape().encode_key(values_, encoded_)
                      : encode_unique_key(binding_.table(), unique, values_, encoded_)) != Error::ok)
     return {};
-  return arrive(session_.attempt([&] {
+  return arrive(buffer_.attempt([&] {
     const Result<Fetched> fetched = prefetcher_ != nullptr ? options.ahead->rows_of(encoded_.view()) : Fetched();
     if (!fetched) return fetched.failure();
     if (prefetcher_ != nullptr && !*fetched) prefetcher_->note_request();
@@ -67,7 +67,7 @@ client::ScanOptions Cursor::scan_of(std::optional<client::RangeOptions> range, c
 Failure Cursor::ask(const client::ScanOptions& scan) {
   counters.scans++;
   if (prefetcher_ != nullptr) prefetcher_->note_request();
-  return arrive(session_.attempt([&] { return rows_.scan(scan, true); }));
+  return arrive(buffer_.attempt([&] { return rows_.scan(scan, true); }));
 }
 
 Fetched Cursor::part_of_group(const client::RangeOptions& range) const {
@@ -90,20 +90,20 @@ Result<Fetched> Cursor::prefetched(const client::RangeOptions& range, const Opti
   constexpr std::size_t kSortedBytesMax = 32u << 10;  // more take longer than a round trip
   if (const handler::IndexCopy* copy = prefetcher_->copy()) {
     const Bytes rows = copy->between({range.first, range.behind_first}, {range.last, range.behind_last});
-    const bool needs_sort = session_.transaction().changed(binding_.table().id()) != nullptr;
+    const bool needs_sort = buffer_.transaction().changed(binding_.table().id()) != nullptr;
     return needs_sort && rows.size() > kSortedBytesMax ? Fetched() : Fetched(rows);
   }
   Result<Fetched> rows = Fetched();
   if (loose_) return rows;
   if (!range_.is_value()) return part_of_group(range);
-  if (Failure f = session_.attempt([&] { return (rows = options.ahead->rows_of(range.first)).failure(); })) return f;
+  if (Failure f = buffer_.attempt([&] { return (rows = options.ahead->rows_of(range.first)).failure(); })) return f;
   return rows;
 }
 
 Failure Cursor::start(client::RangeOptions range, const Options& options) {
   range.descending = backwards_;
   const handler::IndexCopy* copy = prefetcher_ != nullptr ? prefetcher_->copy() : nullptr;
-  if (copy != nullptr && backwards_ && session_.transaction().changed(binding_.table().id()) == nullptr)
+  if (copy != nullptr && backwards_ && buffer_.transaction().changed(binding_.table().id()) == nullptr)
     return arrive(rows_.scan_backwards(*copy, range));
   const Result<Fetched> rows = prefetcher_ != nullptr ? prefetched(range, options) : Fetched();
   if (!rows) return rows.failure();
@@ -121,9 +121,9 @@ Failure Cursor::scan(const Options& options) {
   if (const store::SortOrder* order = binding_.primary_order()) all.emplace().index = order->id();
   if (all && prefetcher_ != nullptr) return start(*all, options);
   client::ScanOptions scan = scan_of(all, options);
-  TopRows top(binding_, session_.transaction());
+  TopRows top(binding_, buffer_.transaction());
   if (rows_.locks() || !top.applies()) return ask(scan);
-  if (Failure f = session_.attempt([&] { return top.narrow(&scan); })) return f;
+  if (Failure f = buffer_.attempt([&] { return top.narrow(&scan); })) return f;
   return top.has_all() ? arrive(rows_.given(top.rows(), scan, true)) : ask(scan);
 }
 
@@ -166,7 +166,7 @@ Failure Cursor::next() {
 
 Failure Cursor::complete_row() {
   store::KeyBuffer buffer;
-  handler::RowSource row(session_.transaction(), binding_.table());
+  handler::RowSource row(buffer_.transaction(), binding_.table());
   Failure failure = row.by_key(binding_.table().shape().key_of(rows_.image(), buffer));
   whole_ = row.at_end() ? Bytes() : row.image();
   completed_ = true;

@@ -23,8 +23,8 @@ class Cursor {
     ReadAhead* ahead = nullptr;  // it may have the rows already
   };
   // Both must outlive it.
-  Cursor(Binding& binding, Session& session)
-      : binding_(binding), session_(session), rows_(session.transaction(), binding.table()) {}
+  Cursor(Binding& binding, handler::WriteBuffer& buffer)
+      : binding_(binding), buffer_(buffer), rows_(buffer.transaction(), binding.table()) {}
 
   // Each positions it on the first row, if there is one.
   Failure by_primary_key(Bytes key, const Options& options, handler::RowSource::Fetched fetched = {});
@@ -58,7 +58,7 @@ class Cursor {
   Failure arrive(Failure failure);
 
   Binding& binding_;
-  Session& session_;
+  handler::WriteBuffer& buffer_;
   handler::RowSource rows_;
   handler::Prefetcher* prefetcher_ = nullptr;  // or null
   uint key_ = MAX_KEY;

@@ -2,9 +2,8 @@
 #include "ha_ndb.h"
 #include "partitions.h"
 #include "plan.h"
-#include "statement_hooks.h"
+#include "statement.h"
 #include "table_facts.h"
-#include "table_status.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -40,7 +39,7 @@ void plan_for_limit(THD* thd) {
   for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
     if (t->derived == nullptr && (t->table == nullptr || !is_ours(t->table->file->ht))) return;
   }
-  after_statement(thd, [&gain] { gain = 0; });
+  Statement::of(thd).finally([&gain] { gain = 0; });
   gain = kGainForLimit;
 }
 
@@ -163,7 +162,7 @@ void ha_ndb::describe_for_people(uint flags) {
 
 std::uint64_t ha_ndb::next_number() {
   const NumberSource source(ha_thd(), nullptr, cluster_table());
-  if (is_listing_tables() && !source.has_blocks()) {
+  if (notes_of(ha_thd()).is_listing_tables && !source.has_blocks()) {
     const std::optional<TableSize> size = size_of(ha_thd(), definition());
     if (size && size->next_number != 0) return size->next_number;
   }

@@ -37,7 +37,7 @@ class TextMatches final : public FT_INFO {
   // The statement may see another version of this row than the search has.
   bool may_differ(std::size_t place) const {
     if (reader_.row_lock() != client::Lock::none) return true;
-    return session_.transaction().own(binding_.table().id(), hits_[place].key) != nullptr;
+    return reader_.buffer().transaction().own(binding_.table().id(), hits_[place].key) != nullptr;
   }
 
   // UPDATE and DELETE scan the table, and ask for the rank of each row.
@@ -61,8 +61,9 @@ class TextMatches final : public FT_INFO {
     locking.wait = client::Wait::refuse;
     std::vector<Bytes> keys;
     for (std::size_t place = next_; place < end; place++) keys.emplace_back(hits_[place].key);
-    return session_.attempt([&] {
-      const Failure failure = session_.transaction().lock(binding_.table(), keys, locking, [](std::size_t, Bytes) {});
+    return reader_.buffer().attempt([&] {
+      const Failure failure =
+          reader_.buffer().transaction().lock(binding_.table(), keys, locking, [](std::size_t, Bytes) {});
       return failure.error == Error::row_locked ? Failure{} : failure;
     });
   }
@@ -79,7 +80,7 @@ class TextMatches final : public FT_INFO {
     }
     const std::size_t place = next_++;
     if (reads_ahead && !may_differ(place)) return hits_.searched_row(place);
-    Cursor row(binding_, session_);
+    Cursor row(binding_, reader_.buffer());
     if (Failure f = row.by_primary_key(hits_[place].key, reader_.cursor_options(TableReader::Extent::whole))) return f;
     return std::string(row.at_end() ? Bytes() : row.image());
   }

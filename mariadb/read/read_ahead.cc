@@ -205,7 +205,7 @@ ReadAhead::Index ReadAhead::open(uint key, client::Access::Way way, const Cursor
   const bool is_careful = needed != 0 || options.locking.lock != client::Lock::none;
   o.first_batch = is_careful ? std::clamp<std::size_t>(needed, kFirstKeysMin, kFirstKeysOfAll) : kFirstKeysOfAll;
   return {key, std::move(fields),
-          std::make_unique<handler::Prefetcher>(session_.transaction(), binding_.table(), std::move(o))};
+          std::make_unique<handler::Prefetcher>(buffer_.transaction(), binding_.table(), std::move(o))};
 }
 
 handler::Prefetcher* ReadAhead::prefetcher(uint key, bool is_point, const Cursor::Options& options) {
@@ -266,7 +266,7 @@ Failure ReadAhead::fetch_listed(uint key, const Cursor::Options& options) {
                : set_places(binding_, key, next.range, &places))
       keys.push_back(next.key = std::move(places.first));
   }
-  Failure failure = session_.attempt([&] { return rows->fetch(keys); });
+  Failure failure = buffer_.attempt([&] { return rows->fetch(keys); });
   count_batches(*rows);
   return failure;
 }
@@ -278,7 +278,7 @@ void ReadAhead::note_position(Bytes key) {
 }
 
 Result<ReadAhead::Rows> ReadAhead::row_at(Bytes key, const Cursor::Options& options) {
-  handler::Transaction& x = session_.transaction();
+  handler::Transaction& x = buffer_.transaction();
   const client::Lock lock = options.locking.lock;
   const auto is_at_hand = [&](Bytes k) {
     return x.own(binding_.table().id(), k) != nullptr ||

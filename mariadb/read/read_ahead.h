@@ -31,8 +31,8 @@ class ReadAhead {
   void preview_columns(std::span<Field* const> columns, const std::function<bool()>& each);  // next_records.h
 
   // All must outlive it.
-  ReadAhead(Binding& binding, Session& session, const std::optional<Cursor>& cursor)
-      : binding_(binding), session_(session), cursor_(cursor) {}
+  ReadAhead(Binding& binding, Session& session, handler::WriteBuffer& buffer, const std::optional<Cursor>& cursor)
+      : binding_(binding), session_(session), buffer_(buffer), cursor_(cursor) {}
 
   // ---- for the handler
   bool can_foresee(const TABLE_REF& ref) const;
@@ -78,6 +78,7 @@ class ReadAhead {
 
   Binding& binding_;
   Session& session_;
+  handler::WriteBuffer& buffer_;
   const std::optional<Cursor>& cursor_;
   std::list<Index> indexes_;
   Index* present_ = nullptr;

@@ -7,12 +7,11 @@
 #include "client/inspection.h"
 #include "connections.h"
 #include "partitions.h"
+#include "statement.h"
 #include "table_locks.h"
 
 namespace ndb::mariadb {
 namespace {
-
-using TableSizes = std::map<TableId, TableSize>;
 
 TableSizes ask_for_sizes() {
   if (!connections().in_contact()) return {};
@@ -33,12 +32,9 @@ TableSizes ask_for_sizes() {
   return sizes;
 }
 
-TableSizes& sizes_of_statement(const THD* thd) {
-  thread_local query_id_t query = -1;
-  thread_local TableSizes sizes;
-  if (query != thd->query_id) sizes = ask_for_sizes();
-  query = thd->query_id;
-  return sizes;
+TableSizes& sizes_of_statement(THD* thd) {
+  std::optional<TableSizes>& sizes = notes_of(thd).sizes;
+  return sizes ? *sizes : sizes.emplace(ask_for_sizes());
 }
 
 // True: it has seen all rows.

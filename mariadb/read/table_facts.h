@@ -12,6 +12,8 @@ struct TableSize {
   std::uint64_t next_number = 0;  // of AUTO_INCREMENT; 0 = only the counter itself can tell
   std::uint64_t written_s = 0;    // since 1970; 0 = unknown
 };
+using TableSizes = std::map<TableId, TableSize>;
+
 // The first call of a statement asks the data nodes about all tables. Nothing: they cannot tell for this one.
 std::optional<TableSize> size_of(THD* thd, const meta::Table& table);
 

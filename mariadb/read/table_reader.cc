@@ -12,27 +12,6 @@ namespace {
 
 constexpr std::uint32_t kFirstRowsOfAll = 4096;  // of a range that the statement will probably read to its end
 
-// InnoDB locks the rows from which a statement computes what it writes. CREATE .. SELECT commits in parts, which would
-// lose these locks, so it reads a snapshot.
-bool locks_its_sources(const THD& thd) {
-  switch (thd.lex->sql_command) {
-    case SQLCOM_INSERT_SELECT:
-    case SQLCOM_REPLACE_SELECT:
-    case SQLCOM_UPDATE:
-      return thd.tx_isolation >= ISO_REPEATABLE_READ;
-    case SQLCOM_INSERT:
-    case SQLCOM_REPLACE:
-    case SQLCOM_UPDATE_MULTI:
-    case SQLCOM_DELETE:
-    case SQLCOM_DELETE_MULTI:
-    case SQLCOM_SET_OPTION:
-    case SQLCOM_DO:
-      return true;
-    default:
-      return false;
-  }
-}
-
 // The statement is a SELECT that names one table once, perhaps through views that MariaDB has merged into it.
 bool has_one_source(THD& thd) {
   const LEX& lex = *thd.lex;
@@ -44,34 +23,17 @@ bool has_one_source(THD& thd) {
 
 }  // namespace
 
-// A server whose certificate may not lock the table reads a snapshot instead of locking its sources.
-Failure ReadLock::choose(THD* thd, const client::Table& table) {
-  handler::Transaction& x = Session::of(thd).transaction();
-  const bool is_asked = type == TL_READ_WITH_SHARED_LOCKS || type == TL_READ_SKIP_LOCKED;
-  const bool is_serializable = thd->tx_isolation == ISO_SERIALIZABLE && thd->in_multi_stmt_transaction_mode();
-  mode = client::Lock::none;
-  if (is_for_writes()) {
-    mode = client::Lock::exclusive;
-  } else if (is_asked || (is_serializable && !x.has_snapshot())) {
-    mode = client::Lock::shared;
-  } else if (x.reads_moments() && locks_its_sources(*thd)) {
-    const Result<bool> may = x.may_lock(table);
-    if (!may) return may.failure();
-    if (*may) mode = client::Lock::shared;
-  }
-  return {};
-}
-
 TableReader::TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, ReadPosition& position)
     : owner_(owner),
       binding_(binding),
       form_(binding.form()),
       session_(Session::of(form_.in_use)),
+      buffer_(lock.buffer(form_.in_use)),
       lock_(lock),
       position_(position) {}
 
 // Nobody writes to it then.
-bool TableReader::is_source_of_copy() const { return session_.copy() != nullptr && !owner_.is_copy(); }
+bool TableReader::is_source_of_copy() const { return session_.statement().copy() != nullptr && !owner_.is_copy(); }
 
 client::Lock TableReader::row_lock() const {
   if (is_source_of_copy()) return client::Lock::none;
@@ -126,7 +88,7 @@ void TableReader::close_cursor() {
 int TableReader::take(Bytes image, uchar* record) {
   position_.image = image;
   position_.missed_key.clear();
-  handler::ProvisionalLocks* locks = session_.transaction().provisional_locks();
+  handler::ProvisionalLocks* locks = buffer_.transaction().provisional_locks();
   may_reject_ = locks != nullptr && row_lock() != client::Lock::none;
   if (may_reject_) locks->use(binding_.table(), position_.image);
   if (ahead_) ahead_->note_row();
@@ -135,14 +97,14 @@ int TableReader::take(Bytes image, uchar* record) {
   if (changes) owner_.writer().will_change(position_.image);
   const Failure failure = binding_.decode(
       position_.image, {record, changes, owner_.active_index, lock_.mode != client::Lock::none, ahead_.get()},
-      session_.transaction());
+      buffer_.transaction());
   return failure ? session_.fail(failure) : 0;
 }
 
 void TableReader::reject_current() {
   if (!std::exchange(may_reject_, false)) return;
   if (sorted_rows(form_) != nullptr) return;  // MariaDB means a row of its sort buffer
-  if (auto* locks = session_.transaction().provisional_locks()) locks->reject(binding_.table(), position_.image);
+  if (auto* locks = buffer_.transaction().provisional_locks()) locks->reject(binding_.table(), position_.image);
 }
 
 int TableReader::deliver(Failure failure, uchar* record) {
@@ -170,17 +132,17 @@ int TableReader::next_in_scan(uchar* record) {
   Cursor& rows = cursor();
   const int status =
       deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);
-  if (status != HA_ERR_END_OF_FILE || session_.copy() == nullptr) return status;
+  if (status != HA_ERR_END_OF_FILE || session_.statement().copy() == nullptr) return status;
   // On the way to another engine, this is the last moment at which the statement can fail.
   dictionary().refresh(os::monotonic_now());
-  const Failure failure = session_.copy()->lock().check();
+  const Failure failure = session_.statement().copy()->lock().check();
   return failure ? report(form_.in_use, failure) : status;
 }
 
 void TableReader::note_position(Bytes key) {
   if (!ahead_ || key.empty() || !cursor_ || cursor().at_end()) return;
   ahead_->note_position(key);
-  if (row_lock() != client::Lock::none) session_.transaction().hold(binding_.table(), key, row_lock(), position_.image);
+  if (row_lock() != client::Lock::none) buffer_.transaction().hold(binding_.table(), key, row_lock(), position_.image);
 }
 
 // Another transaction may have deleted a row that was not locked.
@@ -189,22 +151,22 @@ int TableReader::read_at(Bytes key, uchar* record) {
   const Cursor::Options options = cursor_options(Extent::whole);
   Result<ReadAhead::Rows> fetched = ReadAhead::Rows();
   if (ahead_) {
-    const Failure failure = session_.attempt([&] {
+    const Failure failure = buffer_.attempt([&] {
       fetched = ahead_->row_at(key, options);
       return fetched.failure();
     });
     if (failure) return session_.fail(failure);
   }
-  Cursor single(binding_, session_);  // a scan may be under way
+  Cursor single(binding_, buffer_);  // a scan may be under way
   if (const Failure failure = single.by_primary_key(key, options, *fetched)) return session_.fail(failure);
   return single.at_end() ? HA_ERR_KEY_NOT_FOUND : take(single.image(), record);
 }
 
 // For count(*). Once it plans a join, MariaDB asks again only to compare indexes, which is not worth a scan.
 ha_rows TableReader::count() {
-  if (session_.copy() != nullptr) return owner_.stats.records;  // for its progress
+  if (session_.statement().copy() != nullptr) return owner_.stats.records;  // for its progress
   if (form_.reginfo.join_tab != nullptr || !allows(form_.in_use, Shortcut::pushed_count)) return HA_POS_ERROR;
-  handler::Transaction& x = session_.transaction();
+  handler::Transaction& x = buffer_.transaction();
   if (row_lock() != client::Lock::none) return HA_POS_ERROR;  // MariaDB then reads the rows
   if (x.changed(binding_.table().id()) != nullptr) {
     const double estimate = binding_.known().statistics->get(binding_.table())->rows;

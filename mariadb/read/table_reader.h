@@ -5,19 +5,11 @@
 
 #include "cursor.h"
 #include "read_ahead.h"
+#include "read_lock_mode.h"
 
 namespace ndb::mariadb {
 
 class ha_ndb;
-
-// How a statement locks the rows that it reads.
-struct ReadLock {
-  thr_lock_type type = TL_READ;            // as MariaDB has asked
-  client::Lock mode = client::Lock::none;  // as choose() has decided
-
-  bool is_for_writes() const { return type >= TL_FIRST_WRITE; }
-  Failure choose(THD* thd, const client::Table& table);
-};
 
 // Where the handler stands. It outlasts the statement, because HANDLER .. READ NEXT goes on from there.
 struct ReadPosition {
@@ -37,10 +29,11 @@ class TableReader {
   TableReader(const TableReader&) = delete;
   TableReader& operator=(const TableReader&) = delete;
 
-  void enable_read_ahead() { ahead_ = std::make_unique<ReadAhead>(binding_, session_, cursor_); }
+  void enable_read_ahead() { ahead_ = std::make_unique<ReadAhead>(binding_, session_, buffer_, cursor_); }
   ReadAhead* read_ahead() const { return ahead_.get(); }  // null: the statement reads row by row
   void set_filter(std::string filter) { filter_ = std::move(filter); }
   client::Lock row_lock() const;
+  handler::WriteBuffer& buffer() const { return buffer_; }
   Cursor::Options cursor_options(Extent extent) const;
   Bytes current() const { return position_.image; }
   int take(Bytes image, uchar* record);  // makes it the current row
@@ -91,7 +84,7 @@ class TableReader {
   bool is_source_of_copy() const;
   client::Wait lock_wait() const;
   bool is_only_read() const;
-  Cursor& cursor() { return cursor_ ? *cursor_ : cursor_.emplace(binding_, session_); }
+  Cursor& cursor() { return cursor_ ? *cursor_ : cursor_.emplace(binding_, buffer_); }
   int deliver(Failure failure, uchar* record);
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);
   int read_whole_backwards(uchar* record, KeyRange range);
@@ -107,6 +100,7 @@ class TableReader {
   Binding& binding_;
   TABLE& form_;
   Session& session_;
+  handler::WriteBuffer& buffer_;
   const ReadLock& lock_;
   ReadPosition& position_;
   std::unique_ptr<ReadAhead> ahead_;

@@ -3,8 +3,9 @@
 #include "admin/info_source.h"
 #include "meta/features.h"
 #include "os/memory_limit.h"
+#include "read_lock_mode.h"
 #include "schema_client.h"
-#include "statement_hooks.h"
+#include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -48,12 +49,18 @@ void correct_answer(THD* thd, ulong skipped, ulong replaced) {
   my_ok(thd, affected - skipped + replaced, insert_id, text);
 }
 
+// A part would end the locks on the sources of CREATE TABLE .. SELECT, and commit what its functions have written.
+bool parts_are_noticeable(const THD& thd) {
+  if (thd.lex->sql_command == SQLCOM_CREATE_TABLE) return !locks_sources_apart(thd);
+  return thd.lex->sql_command == SQLCOM_LOAD;
+}
+
 }  // namespace
 
 // Nobody sees a new table or a copy before the statement ends, so its parts do no harm.
 std::optional<handler::LoadBudget> budget_of_load(THD* thd, const meta::Table& table) {
-  if (thd->lex->sql_command != SQLCOM_LOAD) return handler::LoadBudget();
-  if (thd->in_multi_stmt_transaction_mode()) return std::nullopt;
+  if (!parts_are_noticeable(*thd)) return handler::LoadBudget();
+  if (thd->lex->sql_command == SQLCOM_LOAD && thd->in_multi_stmt_transaction_mode()) return std::nullopt;
   const auto catalog = dictionary().catalog();
   if (!catalog || (*catalog)->feature_level < meta::kLevelWithIsolation) return handler::LoadBudget();
   const std::set<GroupId> groups(table.distribution.groups.begin(), table.distribution.groups.end());
@@ -61,12 +68,15 @@ std::optional<handler::LoadBudget> budget_of_load(THD* thd, const meta::Table& t
 }
 
 void warn_of_parts(THD* thd) {
-  if (thd->lex->sql_command != SQLCOM_LOAD) return;
+  if (!parts_are_noticeable(*thd)) return;
+  if (thd->lex->sql_command != SQLCOM_LOAD)
+    return warn(thd,
+                "this copy is too large for one transaction and commits in parts; its sources can change between them");
   warn(thd, "this load is too large for one transaction and commits in parts; if it fails, the earlier parts stay");
 }
 
 void correct_counts_of_load(THD* thd, std::uint64_t skipped, std::uint64_t replaced) {
-  if (skipped + replaced != 0) after_statement(thd, std::bind_front(correct_answer, thd, skipped, replaced));
+  if (skipped + replaced != 0) Statement::of(thd).finally(std::bind_front(correct_answer, thd, skipped, replaced));
 }
 
 }  // namespace ndb::mariadb

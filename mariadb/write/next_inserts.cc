@@ -45,8 +45,7 @@ NextInserts::NextInserts(Binding& binding) : binding_(binding), scratch_(binding
     if (target != nullptr && !is_in_constraint(binding.table().definition(), target->column)) target = nullptr;
     gives_number_ = gives_number_ || (target != nullptr && target->field == form.found_next_number_field);
   }
-  if (statement.sql_command == SQLCOM_INSERT || statement.sql_command == SQLCOM_REPLACE)
-    rows_ = items_of(statement.many_values);
+  if (has_trait(statement, kInsertsValues)) rows_ = items_of(statement.many_values);
   if (form.triggers != nullptr || statement.query_tables->view != nullptr || statement.sql_command == SQLCOM_LOAD)
     return;
   for (const Field* field : std::span(form.field, form.s->fields)) {
@@ -80,8 +79,7 @@ store::Value NextInserts::in_record(std::uint16_t column) {
 
 Failure NextInserts::preview(const Each& each) {
   LEX& statement = *binding_.form().in_use->lex;
-  if (statement.sql_command != SQLCOM_INSERT_SELECT && statement.sql_command != SQLCOM_REPLACE_SELECT)
-    return preview_values(each), Failure{};
+  if (!has_trait(statement, kInsertsSelected)) return preview_values(each), Failure{};
   const bool is_union = statement.unit.is_unit_op() || statement.unit.fake_select_lex != nullptr;
   const SELECT_LEX* select = is_union ? statement.unit.fake_select_lex : statement.first_select_lex();
   JOIN* join = select != nullptr ? select->join : nullptr;

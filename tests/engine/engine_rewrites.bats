@@ -41,6 +41,19 @@ listed_table() {
   gives 2 "SELECT count(*) FROM t" 9
 }
 
+@test "CREATE .. SELECT keeps the locks on its source while it commits its rows in parts" {
+  on 1 "CREATE TABLE source (id INT PRIMARY KEY, n INT); INSERT INTO source VALUES (1, 5)"
+  open_session 1
+  say "DO GET_LOCK('pause', 600)"
+  begin 1 "CREATE TABLE t (PRIMARY KEY (seq)) SELECT seq, n FROM source, seq_1_to_70000
+           WHERE id = 1 AND (seq < 70000 OR GET_LOCK('pause', 600))"
+  until_state 1 'User lock'
+  fails 2 "SELECT * FROM source WHERE id = 1 FOR UPDATE NOWAIT" 1205
+  say "DO RELEASE_LOCK('pause')"
+  outcome
+  gives 2 "SELECT count(*) FROM t; SELECT n FROM source WHERE id = 1 FOR UPDATE" '70000;5'
+}
+
 @test "no other client finds the table of a CREATE .. SELECT empty" {
   begin 1 "$(seq -f 'CREATE OR REPLACE TABLE t SELECT %g n;' 20)"
   counts=$(on 2 "DELIMITER //

@@ -115,3 +115,40 @@ END
   [ "$(on 2 "SHOW BINLOG EVENTS IN '$(on 2 'SHOW MASTER STATUS' | cut -f 1)'" | grep -oE '(Write|Update)_rows' | paste -sd ' ')" \
     = "Write_rows Update_rows" ]
 }
+
+@test "each kind of statement of the server has one row in the engine's table" {
+  local root=$BATS_TEST_DIRNAME/../..
+  sed -n '/^enum enum_sql_command/,/^}/p' "$root/build/mariadb/source/sql/sql_command.h" |
+    grep -oP '\bSQLCOM_\K\w+(?=,)' | sort -u >"$DIR/kinds"
+  grep -oP '^NDB_COMMAND\(\K\w+' "$root/mariadb/commands.def" | sort >"$DIR/rows"
+  [ "$(wc -l <"$DIR/kinds")" -gt 150 ]
+  diff /dev/null <(comm -23 "$DIR/kinds" "$DIR/rows" && uniq -d "$DIR/rows")
+}
+
+@test "an error at the very end of a statement ends its query" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY); CREATE VIEW v AS SELECT id FROM t"
+  open_session 2
+  say "BEGIN; SELECT * FROM v"
+  run mariadb --no-defaults --socket="$(socket_of 1)" -NB --force --unbuffered --skip-print-query-on-error --skip-reconnect \
+    --delimiter=// "$DB" <<'END'
+SET lock_wait_timeout = 0; DROP VIEW v; INSERT INTO t VALUES (1)//
+SELECT 'rows', count(*) FROM t//
+END
+  close_session
+  [[ ${lines[0]} == 'ERROR 1205 '* ]]
+  [ "${lines[1]}" = $'rows\t0' ]
+}
+
+@test "a definition is shared however its statement is run, and not when it is only prepared" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY);
+        PREPARE s FROM 'CREATE DATABASE ${DB}_never';
+        PREPARE s FROM 'CREATE VIEW prepared_again AS SELECT id FROM t'; ALTER TABLE t ADD n INT; EXECUTE s;
+        EXECUTE IMMEDIATE 'CREATE VIEW immediate AS SELECT id FROM t'"
+  on 1 "BEGIN NOT ATOMIC
+          CREATE VIEW nested AS SELECT id FROM t;
+          PREPARE s FROM 'CREATE VIEW nested_again AS SELECT id FROM t'; ALTER TABLE t ADD m INT; EXECUTE s;
+          EXECUTE IMMEDIATE 'CREATE VIEW nested_immediate AS SELECT id FROM t';
+        END" --delimiter=//
+  gives 2 "SELECT count(*) FROM prepared_again, immediate, nested, nested_again, nested_immediate" 0
+  gives 2 "SHOW DATABASES LIKE '${DB}_never'" ''
+}

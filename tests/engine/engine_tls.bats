@@ -33,6 +33,7 @@ teardown_file() { stop_sql; }
   ndb-sql -e 'CREATE TABLE staff.rooms (id INT PRIMARY KEY); INSERT INTO staff.rooms VALUES (1), (2)'
   on 1 'CREATE DATABASE IF NOT EXISTS shop; CREATE TABLE shop.rooms (id INT PRIMARY KEY)'
   gives 1 'BEGIN; INSERT INTO shop.rooms SELECT * FROM staff.rooms; SELECT row_count(); COMMIT' 2
+  [[ $(on 1 'REPLACE INTO shop.rooms SELECT * FROM staff.rooms; SHOW WARNINGS') == *'reads a snapshot'* ]]
 }
 
 @test "a certificate that is confined to one database shares no object, and reads no shared account" {
