@@ -1,7 +1,6 @@
 #include "durability.h"
 
-#include <set_var.h>
-#include <sys_vars_shared.h>
+#include "innodb_settings.h"
 
 namespace ndb::mariadb::durability {
 namespace {
@@ -12,7 +11,7 @@ int check_durable(THD* thd, st_mysql_sys_var* variable, void* checked, st_mysql_
 void set_durable(THD* thd, st_mysql_sys_var*, void* target, const void* checked);
 
 char like_innodb = 0;
-const ulong* flush_of_innodb = nullptr;  // null without InnoDB
+const InnodbSetting flush_at_commit("innodb_flush_log_at_trx_commit");
 
 // NOLINTBEGIN: MariaDB's macros
 MYSQL_SYSVAR_BOOL(durable_like_innodb, like_innodb, PLUGIN_VAR_READONLY | PLUGIN_VAR_OPCMDARG,
@@ -23,9 +22,7 @@ MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it i
 MYSQL_THDVAR_BOOL(has_own_durability, PLUGIN_VAR_NOSYSVAR | PLUGIN_VAR_NOCMDOPT, "", nullptr, nullptr, FALSE);
 // NOLINTEND
 
-bool innodb_is_durable() {
-  return flush_of_innodb == nullptr || __atomic_load_n(flush_of_innodb, __ATOMIC_RELAXED) % 2 != 0;
-}
+bool innodb_is_durable() { return flush_at_commit.number(nullptr).value_or(1) % 2 != 0; }
 
 // `scope`: a session, or null for the global value.
 bool is_outdated(THD* scope) {
@@ -52,19 +49,6 @@ void set_durable(THD* thd, st_mysql_sys_var*, void* target, const void* checked)
   update(scope);
 }
 
-// find_sys_var() would lock the variable's plugin for good.
-sys_var* variable_named(std::string_view name) {
-  mysql_prlock_rdlock(&LOCK_system_variables_hash);
-  sys_var* variable = intern_find_sys_var(name.data(), name.size());
-  mysql_prlock_unlock(&LOCK_system_variables_hash);
-  return variable;
-}
-
-bool is_in_options(std::string_view name) {
-  const sys_var* variable = variable_named(name);
-  return variable != nullptr && variable->value_origin != sys_var::COMPILE_TIME;
-}
-
 }  // namespace
 
 std::vector<st_mysql_sys_var*> variables() {
@@ -72,15 +56,12 @@ std::vector<st_mysql_sys_var*> variables() {
 }
 
 void start() {
-  const sys_var* flush = variable_named("innodb_flush_log_at_trx_commit");
-  const bool is_chosen = is_in_options("ndb_durable");
+  const bool is_chosen = is_configured("ndb_durable");
   mysql_mutex_lock(&LOCK_global_system_variables);
-  if (flush != nullptr)
-    flush_of_innodb = reinterpret_cast<const ulong*>(flush->value_ptr(nullptr, OPT_GLOBAL, &null_clex_str));
   if (is_chosen) THDVAR(nullptr, has_own_durability) = 1;
   update(nullptr);
   mysql_mutex_unlock(&LOCK_global_system_variables);
-  if (is_chosen || is_in_options("ndb_durable_like_innodb") || !innodb_is_durable()) return;
+  if (is_chosen || is_configured("ndb_durable_like_innodb") || !innodb_is_durable()) return;
   sql_print_warning(
       "NDB: unlike InnoDB's commits, those of the last seconds are lost if all members of a node group fail; add "
       "'ndb_durable_like_innodb = ON' to the option file to prevent that, or 'ndb_durable = OFF' to accept it");

@@ -1,9 +1,8 @@
 #include "settings.h"
 
-#include <set_var.h>
-
 #include "durability.h"
 #include "ignored_settings.h"
+#include "innodb_settings.h"
 #include "log_settings.h"
 #include "object_statements.h"
 #include "table_copy.h"
@@ -95,13 +94,7 @@ MYSQL_SYSVAR_STR(
     share_existing_objects, nullptr, nullptr);
 // NOLINTEND
 
-// `otherwise`: without InnoDB.
-ulonglong value_in_innodb(THD* thd, std::string_view name, ulonglong otherwise) {
-  sys_var* variable = find_sys_var(thd, name.data(), name.size(), true);
-  bool is_null = false;
-  return variable == nullptr ? otherwise
-                             : static_cast<ulonglong>(variable->val_int(&is_null, thd, OPT_DEFAULT, &null_clex_str));
-}
+const InnodbSetting innodb_lock_wait("innodb_lock_wait_timeout");
 
 }  // namespace
 
@@ -145,10 +138,9 @@ bool durable(THD* thd) {
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
 // FOR UPDATE WAIT n sets InnoDB's variable and the server's own for the statement.
 Time lock_wait_timeout(THD* thd) {
-  static sys_var* const of_innodb = find_sys_var(thd, STRING_WITH_LEN("innodb_lock_wait_timeout"), true);
   ulonglong seconds = THDVAR(thd, lock_wait_timeout);
-  if (bool is_null = false; seconds == kLockWaitDefault && of_innodb != nullptr && has_isolation_levels(thd))
-    seconds = static_cast<ulonglong>(of_innodb->val_int(&is_null, thd, OPT_SESSION, &null_clex_str));
+  if (seconds == kLockWaitDefault && has_isolation_levels(thd))
+    seconds = innodb_lock_wait.number(thd).value_or(seconds);
   return static_cast<Time>(std::min<ulonglong>(seconds, thd->variables.lock_wait_timeout)) * kSecond;
 }
 
@@ -162,20 +154,18 @@ bool shares_locks(THD* thd) { return THDVAR(thd, share_locks) != 0; }
 
 std::string stop_word_table(THD* thd) {
   for (const std::string_view name : {"innodb_ft_user_stopword_table", "innodb_ft_server_stopword_table"}) {
-    sys_var* variable = find_sys_var(thd, name.data(), name.size(), true);
-    if (variable == nullptr) continue;
-    String buffer;
-    if (const String* table = variable->val_str(&buffer, thd, OPT_DEFAULT, &null_clex_str))
-      return {table->ptr(), table->length()};
+    if (const auto table = InnodbSetting(name).text(thd)) return *table;
   }
   return {};
 }
 
 meta::FullTextIndex fulltext_rules(THD* thd) {
   meta::FullTextIndex rules;
-  rules.shortest = static_cast<std::uint8_t>(value_in_innodb(thd, "innodb_ft_min_token_size", rules.shortest));
-  rules.longest = static_cast<std::uint8_t>(value_in_innodb(thd, "innodb_ft_max_token_size", rules.longest));
-  rules.skips_stop_words = value_in_innodb(thd, "innodb_ft_enable_stopword", 1) != 0;
+  if (const auto size = InnodbSetting("innodb_ft_min_token_size").number(thd))
+    rules.shortest = static_cast<std::uint8_t>(*size);
+  if (const auto size = InnodbSetting("innodb_ft_max_token_size").number(thd))
+    rules.longest = static_cast<std::uint8_t>(*size);
+  rules.skips_stop_words = InnodbSetting("innodb_ft_enable_stopword").number(thd).value_or(1) != 0;
   return rules;
 }
 
