@@ -42,11 +42,15 @@ inline bool is_stored(const Field& field) {
 inline bool is_long_unique(const KEY& key) { return key.algorithm == HA_KEY_ALG_LONG_HASH; }
 inline bool is_fulltext(const KEY& key) { return key.algorithm == HA_KEY_ALG_FULLTEXT; }
 
-// It stays a warning in a strict sql_mode.
+// It stays a warning in a strict sql_mode. A statement gives each text once.
 inline void warn(THD* thd, const std::string& text,
                  Sql_condition::enum_warning_level level = Sql_condition::WARN_LEVEL_WARN) {
   const Abort_on_warning_instant_set goes_on(thd, false);
-  push_warning(thd, level, ER_GET_ERRMSG, ("NDB: " + text).c_str());
+  const std::string message = "NDB: " + text;
+  Diagnostics_area& conditions = *thd->get_stmt_da();
+  const bool are_its_own = conditions.warning_info_id() == static_cast<ulonglong>(thd->query_id);
+  if (are_its_own && conditions.has_sql_condition(message.c_str(), message.size())) return;
+  push_warning(thd, level, ER_GET_ERRMSG, message.c_str());
 }
 
 // For a definition that earlier releases have accepted. scripts/suites/lockstep.py looks for these words.
