@@ -67,6 +67,9 @@ class GuardedHandler final : public ha_ndb {
   int rnd_pos(uchar* record, uchar* place) override {
     return guarded([&] { return ha_ndb::rnd_pos(record, place); }, kReported);
   }
+  int cmp_ref(const uchar* first, const uchar* second) override {
+    return guarded([&] { return ha_ndb::cmp_ref(first, second); }, 0);
+  }
   void unlock_row() override {
     return guarded([&] { return ha_ndb::unlock_row(); });
   }
@@ -136,7 +139,8 @@ class GuardedHandler final : public ha_ndb {
     return guarded([&] { return ha_ndb::write_row(record); }, kReported);
   }
   int update_row(const uchar* before, const uchar* after) override {
-    return guarded([&] { return ha_ndb::update_row(before, after); }, kReported);
+    if (const int status = guarded([&] { return ha_ndb::update_row(before, after); }, kReported)) return status;
+    return guarded([&] { return tell_aliases_of_update(); }, kReported);
   }
   int direct_update_rows_init(List<Item>* fields) override {
     return guarded([&] { return ha_ndb::direct_update_rows_init(fields); }, kReported);
@@ -160,6 +164,12 @@ class GuardedHandler final : public ha_ndb {
   }
   ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range* pages) override {
     return guarded([&] { return ha_ndb::records_in_range(key, first, last, pages); }, HA_POS_ERROR);
+  }
+  ha_rows estimate_rows_upper_bound() override {
+    return guarded([&] { return ha_ndb::estimate_rows_upper_bound(); }, HA_POS_ERROR);
+  }
+  const key_map* keys_to_use_for_scanning() override {
+    return guarded([&] { return ha_ndb::keys_to_use_for_scanning(); }, &key_map_empty);
   }
   void update_create_info(HA_CREATE_INFO* options) override {
     return guarded([&] { return ha_ndb::update_create_info(options); });

@@ -39,8 +39,6 @@ class ha_ndb : public CostedHandler {
   int rnd_init(bool scan) override;
   int rnd_next(uchar* record) override;
   int rnd_end() override { return index_end(); }
-  void position(const uchar* record) override;
-  int rnd_pos(uchar* record, uchar* position) override;
   void unlock_row() override;
   int index_init(uint key, bool sorted) override;
   int index_end() override;
@@ -64,6 +62,12 @@ class ha_ndb : public CostedHandler {
   ReadAhead* read_ahead() const {
     return reader_ ? reader_->read_ahead() : nullptr;
   }  // null: the statement reads row by row
+
+  // ---- ha_positions.cc
+  void position(const uchar* record) override;
+  int rnd_pos(uchar* record, uchar* position) override;
+  int cmp_ref(const uchar* first, const uchar* second) override;
+  int tell_aliases_of_update();  // of the current row, whose new values are in record[0]
 
   // ---- ha_batch.cc: the rows of many keys in one round trip
   bool takes_batches(uint key, RANGE_SEQ_IF* ranges, void* parameter, uint count, uint flags) override;
@@ -96,6 +100,8 @@ class ha_ndb : public CostedHandler {
   // ---- ha_estimates.cc
   int info(uint flags) override;
   ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range*) override;
+  ha_rows estimate_rows_upper_bound() override;
+  const key_map* keys_to_use_for_scanning() override;
   double scan_cost() override;
   double read_cost(uint key, uint ranges, ha_rows rows) override;
   double index_cost(uint key, uint ranges, ha_rows rows) override;
@@ -174,6 +180,7 @@ class ha_ndb : public CostedHandler {
   std::optional<TableReader> reader_;
   std::optional<TableWriter> writer_;
   std::vector<ha_rows> partition_rows_;
+  key_map clustered_keys_{0};
 };
 
 int drop_table(handlerton* engine, const char* path);

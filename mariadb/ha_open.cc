@@ -30,14 +30,15 @@ static bool creates_temporary_table() {
          HA_BINLOG_ROW_CAPABLE | HA_CAN_TABLE_CONDITION_PUSHDOWN | HA_CAN_DIRECT_UPDATE_AND_DELETE |
          (has_hash_keys ? HA_CAN_HASH_KEYS : 0) | HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED |
          HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY | HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | HA_PRIMARY_KEY_IN_READ_INDEX |
-         kNoCopyBesideWriters | (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) |
-         (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
+         HA_CAN_ONLINE_BACKUPS | HA_CONCURRENT_OPTIMIZE | kNoCopyBesideWriters |
+         (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) | (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
 }
 
 // An ordered index leads straight to the rows in memory, so MariaDB may scan it instead of the table, and skip a sort.
 ulong ha_ndb::index_flags(uint key, uint part, bool all_parts) const {
   constexpr ulong kRanges = HA_READ_NEXT | HA_READ_PREV | HA_READ_RANGE | HA_KEYREAD_ONLY | HA_KEY_SCAN_NOT_ROR;
   if (table_share == nullptr || table_share->key_info == nullptr) return kRanges | HA_READ_ORDER;
+  if (clustered_keys_.is_set(key)) return kRanges | HA_READ_ORDER | HA_CLUSTERED_INDEX;
   const KEY& info = table_share->key_info[key];
   if (is_fulltext(info)) return 0;
   // SHOW KEYS asks about single parts, and says of InnoDB's long unique keys that they ascend.
@@ -205,6 +206,10 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
 }
 
 void ha_ndb::leave_statement() {
+  if (!clustered_keys_.is_clear_all()) {
+    clustered_keys_.clear_all();
+    refresh_index_flags(*table, table_share->primary_key);
+  }
   reader_.reset();
   SCOPE_EXIT([&] { writer_.reset(); });
   if (writer_) writer_->close();
@@ -222,6 +227,7 @@ int ha_ndb::extra(ha_extra_function operation) {
   if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY && writer_) writer_->handle_duplicates(false);
   if (operation == HA_EXTRA_ADD_CHILDREN_LIST && ha_thd()->lex->sql_command == SQLCOM_ALTER_TABLE) {
     substitute_engine(ha_thd());
+    substitute_in_new_partitions(*table);
     hide_partitions_from_foreign_keys();
     disguise_partition_move();
   }

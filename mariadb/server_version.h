@@ -42,6 +42,7 @@ inline const char* partition_named(const char* name) { return name; }
 inline bool same_identifier(const char* a, const char* b) { return my_strcasecmp(system_charset_info, a, b) == 0; }
 inline const TYPELIB* typelib_of(const Field& field) { return field.get_typelib(); }
 inline std::size_t bytes_of_weights(std::size_t result) { return result; }  // of strnxfrm()
+inline void refresh_index_flags(TABLE&, uint) {}
 inline bool has_vector_index(const TABLE_SHARE&) { return false; }
 inline bool only_counts_vector_indexes(const TABLE_SHARE&) { return false; }
 inline bool keep_writers_out(const TABLE&) { return true; }
@@ -125,6 +126,9 @@ std::size_t bytes_of_weights(const Transformed& result) {
   } else {
     return result.m_result_length;
   }
+}
+inline void refresh_index_flags(TABLE& table, uint key) {
+  table.key_info[key].index_flags = table.file->index_flags(key, 0, true);
 }
 inline bool has_vector_index(const TABLE_SHARE& share) { return share.total_keys != share.keys; }
 // Around each rename and drop, the server discovers the table into a private share, even under an interim name.

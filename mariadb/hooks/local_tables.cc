@@ -26,13 +26,20 @@ bool names_an_engine(const LEX& lex) {
          (lex.sql_command == SQLCOM_ALTER_TABLE && (lex.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0);
 }
 
-bool is_substituted(const handlerton* engine) {
-  return engine != nullptr &&
-         (engine->db_type == DB_TYPE_INNODB || engine->db_type == DB_TYPE_MYISAM || engine->db_type == DB_TYPE_ARIA);
+bool is_substituted(int type) { return type == DB_TYPE_INNODB || type == DB_TYPE_MYISAM || type == DB_TYPE_ARIA; }
+bool is_substituted(const handlerton* engine) { return engine != nullptr && is_substituted(engine->db_type); }
+
+// As the table's .frm file has it. Nothing: there is no such file, or it is that of a view.
+std::optional<int> local_engine_type(const TableName& name) {
+  constexpr std::size_t kEngineByte = 3, kPartitionEngineByte = 61;
+  char path[FN_REFLEN + 1], head[kPartitionEngineByte + 1] = {};
+  build_table_filename(path, sizeof path - 1, name.database.c_str(), name.table.c_str(), reg_ext, 0);
+  if (!std::ifstream(path).read(head, sizeof head) || !is_binary_frm_header(reinterpret_cast<uchar*>(head))) return {};
+  return static_cast<uchar>(head[head[kEngineByte] == DB_TYPE_PARTITION_DB ? kPartitionEngineByte : kEngineByte]);
 }
 
 // Null: it is not known yet.
-const handlerton* requested_engine(THD* thd) {
+handlerton* requested_engine(THD* thd) {
   const LEX& lex = *thd->lex;
   if (!lex.create_info.like())
     return lex.create_info.db_type != nullptr ? lex.create_info.db_type : ha_default_handlerton(thd);
@@ -40,9 +47,16 @@ const handlerton* requested_engine(THD* thd) {
   return model != nullptr && model->table != nullptr ? model->table->file->partition_ht() : nullptr;
 }
 
-void substitute_in(partition_element& partition) {
-  if (is_substituted(partition.engine_type)) partition.engine_type = ndbcluster_hton;
-  std::ranges::for_each(items_of(partition.subpartitions), substitute_in);
+void substitute_in(partition_element& partition, handlerton* engine) {
+  if (is_substituted(partition.engine_type)) partition.engine_type = engine;
+  for (partition_element& part : items_of(partition.subpartitions)) substitute_in(part, engine);
+}
+
+void substitute_in_partitions(THD* thd, handlerton* engine) {
+  partition_info* partitions = thd->lex->sql_command == SQLCOM_CREATE_TABLE ? thd->work_part_info : thd->lex->part_info;
+  if (partitions == nullptr) return;
+  if (is_substituted(partitions->default_engine_type)) partitions->default_engine_type = engine;
+  for (partition_element& partition : items_of(partitions->partitions)) substitute_in(partition, engine);
 }
 
 std::string hiding_text(const TableName& name) {
@@ -57,14 +71,9 @@ bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {
 }
 
 bool is_local_table(const TableName& name) {
-  constexpr std::size_t kEngineByte = 3;
-  char path[FN_REFLEN + 1], head[kEngineByte + 1] = {};
-  build_table_filename(path, sizeof path - 1, name.database.c_str(), name.table.c_str(), reg_ext, 0);
-  if (!std::ifstream(path).read(head, sizeof head) || !is_binary_frm_header(reinterpret_cast<uchar*>(head)))
-    return false;
-  const auto is_of = [&](const handlerton* engine) {
-    return engine != nullptr && head[kEngineByte] == engine->db_type;
-  };
+  const std::optional<int> type = local_engine_type(name);
+  if (!type) return false;
+  const auto is_of = [&](const handlerton* engine) { return engine != nullptr && *type == engine->db_type; };
   return !is_of(ndbcluster_hton) && !is_of(ndb_hton);
 }
 
@@ -74,8 +83,11 @@ void substitute_engine(THD* thd, const char* database) {
   const TABLE_LIST* table = thd->lex->query_tables;
   if (database == nullptr && table != nullptr) database = table->db.str;
   if (notes_of(thd).is_engine_substituted || database == nullptr || thd->lex->tmp_table() ||
-      is_system_database(database) || !is_substituted(requested_engine(thd)))
+      is_system_database(database))
     return;
+  handlerton* requested = requested_engine(thd);
+  if (is_ours(requested) && !thd->lex->create_info.like()) substitute_in_partitions(thd, requested);
+  if (!is_substituted(requested)) return;
   system_variables& session = thd->variables;
   if (session.enforced_table_plugin != nullptr && !is_ours(plugin_hton(session.enforced_table_plugin))) return;
   notes_of(thd).is_engine_substituted = true;
@@ -85,11 +97,29 @@ void substitute_engine(THD* thd, const char* database) {
   });
   session.sql_mode &= ~MODE_NO_ENGINE_SUBSTITUTION;
   session.enforced_table_plugin = plugin_int_to_ref(hton2plugin[ndbcluster_hton->slot]);
-  if (partition_info* partitions =
-          thd->lex->sql_command == SQLCOM_CREATE_TABLE ? thd->work_part_info : thd->lex->part_info) {
-    if (is_substituted(partitions->default_engine_type)) partitions->default_engine_type = ndbcluster_hton;
-    std::ranges::for_each(items_of(partitions->partitions), substitute_in);
-  }
+  substitute_in_partitions(thd, ndbcluster_hton);
+}
+
+void substitute_in_new_partitions(const TABLE& opened) {
+  THD* thd = opened.in_use;
+  if (names_an_engine(*thd->lex) || settings::local_tables(thd) != settings::LocalTables::ndb) return;
+  const TABLE_LIST* altered = thd->lex->query_tables;
+  if (altered != nullptr && altered->table == &opened) substitute_in_partitions(thd, opened.file->ht);
+}
+
+bool asks_for_myisam_or_aria(THD* thd) {
+  if (!names_an_engine(*thd->lex)) return false;
+  const handlerton* engine = requested_engine(thd);
+  return is_substituted(engine) && engine->db_type != DB_TYPE_INNODB;
+}
+
+void warn_of_changed_meaning(THD* thd, const TABLE_SHARE& share, const meta::Table& t) {
+  const auto differs = [thd](const char* how) { warn(thd, fmt::format("unlike in MyISAM and Aria, {}", how)); };
+  if (share.next_number_keypart != 0) differs("AUTO_INCREMENT has one counter for the table, not one for each group");
+  if (!t.foreign.empty()) differs("the table's foreign keys are enforced");
+  if (!t.fulltext.empty()) differs("full-text searches have InnoDB's stop words, word lengths and ranks");
+  if (share.row_type == ROW_TYPE_FIXED || share.row_type == ROW_TYPE_PAGE || share.key_block_size != 0)
+    differs("CREATE TEMPORARY TABLE .. LIKE fails with this ROW_FORMAT or KEY_BLOCK_SIZE");
 }
 
 void warn_of_new_local_table(THD* thd) {
@@ -100,8 +130,10 @@ void warn_of_new_local_table(THD* thd) {
   const TableName name{std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
   const auto catalog = dictionary().catalog();
   if (!catalog || !is_shared_database(**catalog, name.database) || !is_local_table(name)) return;
-  warn(thd, fmt::format("table {}.{} exists only on this server; ENGINE=NDB or ndb_local_tables=NDB shares it",
-                        name.database, name.table));
+  const bool setting_helps = settings::local_tables(thd) != settings::LocalTables::ndb &&
+                             is_substituted(local_engine_type(name).value_or(DB_TYPE_UNKNOWN));
+  warn(thd, fmt::format("table {}.{} exists only on this server; ENGINE=NDB{} shares it", name.database, name.table,
+                        setting_helps ? " or ndb_local_tables=NDB" : ""));
 }
 
 void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now) {

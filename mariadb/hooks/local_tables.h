@@ -13,6 +13,11 @@ bool is_local_table(const TableName& name);                                    /
 // enforce_storage_engine allows it. It works at any call of the engine before MariaDB checks the table's engine.
 // `database`: of the new table. CREATE .. SELECT takes that table off the statement's list.
 void substitute_engine(THD* thd, const char* database = nullptr);
+void substitute_in_new_partitions(const TABLE& opened);  // the same for an ALTER TABLE that leaves it in the cluster
+
+// While the engine creates a table:
+bool asks_for_myisam_or_aria(THD* thd);
+void warn_of_changed_meaning(THD* thd, const TABLE_SHARE& share, const meta::Table& t);  // of such a definition
 
 void warn_of_new_local_table(THD* thd);  // after a statement
 // Logs the new tables that a local one hides. `before` may be null.

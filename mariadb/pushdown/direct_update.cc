@@ -1,5 +1,6 @@
 #include "direct_update.h"
 
+#include "backup_lock.h"
 #include "client/side_table.h"
 #include "constants.h"
 #include "expressions.h"
@@ -113,6 +114,7 @@ bool DirectUpdate::prepare(Item* condition, List<Item>& fields, List<Item>& valu
     if (!take_value(*form_.field[key.key_part[p].fieldnr - 1], &key_.emplace_back())) return false;
   }
   if (!encode_constants()) return false;
+  if (!form_.in_use->in_multi_stmt_transaction_mode() && !try_to_exclude_backups(form_.in_use)) return false;
   const client::TableRules* rules = binding_.table().definition().has_rules() ? x_.rules_of(binding_.table()) : nullptr;
   return rules == nullptr || !rules->touches(patch_.view());
 }

@@ -69,14 +69,14 @@ bool has_large_groups(const Binding& binding, const Estimates& summary) {
   return false;
 }
 
-// SELECT .. FROM one table ORDER BY its key LIMIT .., with no condition that an index could serve.
-bool pages_by_primary_key(const Binding& binding) {
+// SELECT .. FROM one table ORDER BY its key, with no condition that an index could serve.
+bool sorts_by_primary_key(const Binding& binding) {
   const TABLE& form = binding.form();
   const JOIN_TAB* tab = form.reginfo.join_tab;
   if (tab == nullptr || tab->join == nullptr || form.s->primary_key == MAX_KEY) return false;
   const JOIN& join = *tab->join;
   if (join.table_count != 1 || join.order == nullptr || join.group_list != nullptr) return false;
-  if (!has_limit(join) || !tab->const_keys.is_clear_all() || tab->keyuse != nullptr) return false;
+  if (!tab->const_keys.is_clear_all() || tab->keyuse != nullptr) return false;
   return binding.field_of(*join.order->item) == binding.bound(*form.key_info[form.s->primary_key].key_part[0].field);
 }
 
@@ -214,10 +214,29 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
   return std::max<ha_rows>(static_cast<ha_rows>(rows), 1);  // 0 would be taken for a fact
 }
 
+// A sort sizes its buffer by this. The statistics lack the transaction's own rows, and may be some seconds old.
+ha_rows ha_ndb::estimate_rows_upper_bound() {
+  constexpr ha_rows kSpareRows = 1024;
+  const ndb::handler::OwnRows* own = Session::of(ha_thd()).transaction().changed(definition().id);
+  return 2 * stats.records + (own != nullptr ? own->all().size() : 0) + kSpareRows;
+}
+
+// MariaDB has its plan, and looks for an index that saves it a sort of the whole table. For ORDER BY, it takes only a
+// clustered one. The primary key counts as that only from here on, or MariaDB would refuse to update it through two
+// aliases, and would estimate its ranges in pages.
+const key_map* ha_ndb::keys_to_use_for_scanning() {
+  const uint key = table_share->primary_key;
+  if (key != MAX_KEY && binding_->key(key).order != nullptr && !binding_->has_own_order(key)) {
+    clustered_keys_.set_bit(key);
+    refresh_index_flags(*table, key);
+  }
+  return &clustered_keys_;
+}
+
 // A scan is the last resort even for a small table: it asks every fragment, and locks more rows.
 double ha_ndb::scan_cost() {
   constexpr double kSortedRowCost = 1;  // MariaDB charges nothing for a sort, and this much for a row in index order
-  const bool needs_sort = read_ahead() != nullptr && pages_by_primary_key(*binding_);
+  const bool needs_sort = read_ahead() != nullptr && sorts_by_primary_key(*binding_);
   return 4 * kRoundTripCost + static_cast<double>(stats.records) * (needs_sort ? kSortedRowCost : kRowCost);
 }
 

@@ -7,6 +7,8 @@
 #include "plan.h"
 #include <numeric>
 
+#include <sql_parse.h>
+
 namespace ndb::mariadb {
 
 using ndb::handler::TextSearch;
@@ -119,11 +121,20 @@ std::string in_lower_case(Bytes word) {
   return lower;
 }
 
+// Whether the statement may store something else than with InnoDB, whose search has gaps.
+bool may_write_other_rows(const THD& thd, uint flags, const String& query) {
+  if (!is_update_query(thd.lex->sql_command)) return false;
+  const std::string_view signs = (flags & FT_BOOL) != 0 ? "\"<" : "\"";
+  return std::string_view(query.ptr(), query.length()).find_first_of(signs) != std::string_view::npos;
+}
+
 }  // namespace
 
 FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
   constexpr double kCountedRowsMax = 10'000;  // for the ranks; of more rows, an estimate does as well
   if (key == NO_SUCH_KEY) return my_error(ER_TABLE_HAS_NO_FT, MYF(0)), nullptr;
+  if (may_write_other_rows(*ha_thd(), flags, *query))
+    warn(ha_thd(), "a full-text search with a phrase or '<' can find rows that InnoDB overlooks");
   Session& session = Session::of(ha_thd());
   ndb::handler::Transaction& x = session.transaction();
   const bool needs_newest = lock_.mode != client::Lock::none && x.reads_moments();

@@ -25,17 +25,6 @@ int ha_ndb::rnd_init(bool) {
 
 int ha_ndb::rnd_next(uchar* record) { return reader().next_in_scan(record); }
 
-void ha_ndb::position(const uchar*) {
-  store::KeyBuffer buffer;
-  const Bytes key = position_.image.empty() ? Bytes() : cluster_table().shape().key_of(position_.image, buffer);
-  std::memset(ref, 0, ref_length);
-  int2store(ref, static_cast<uint16>(key.size()));
-  key.copy(reinterpret_cast<char*>(ref) + sizeof(std::uint16_t), key.size());
-  reader().note_position(key);
-}
-
-int ha_ndb::rnd_pos(uchar* record, uchar* position) { return reader().read_at(key_at(position), record); }
-
 void ha_ndb::unlock_row() {
   if (reader_) reader_->reject_current();
 }

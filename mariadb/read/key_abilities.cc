@@ -11,7 +11,8 @@ bool has_appended_part(const Binding& binding, uint key, uint part) {
   if (order == nullptr || part >= order->all_columns()) return false;
   const KEY_PART_INFO& info = binding.form().key_info[key].key_part[part];
   const Binding::BoundField& field = *binding.bound(*info.field);
-  if (order->column(part) != field.column || (info.key_part_flag & HA_REVERSE_SORT) != 0) return false;
+  const bool descends = (info.key_part_flag & HA_REVERSE_SORT) != 0;
+  if (order->column(part) != field.column || order->descending(part) != descends) return false;
   const bool is_date = field.codec.form() == Form::date || field.codec.form() == Form::datetime;
   if (is_date && !field.ordered) return false;  // its month or day may be zero
   return !field.codec.has_own_order();

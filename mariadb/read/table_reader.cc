@@ -145,9 +145,15 @@ void TableReader::note_position(Bytes key) {
   if (row_lock() != client::Lock::none) buffer_.transaction().hold(binding_.table(), key, row_lock(), position_.image);
 }
 
+void TableReader::note_move(Bytes from, Bytes to) {
+  if (!moved_) moved_.emplace(binding_.table().shape());
+  moved_->note_move(from, to);
+}
+
 // Another transaction may have deleted a row that was not locked.
 int TableReader::read_at(Bytes key, uchar* record) {
   if (key.empty()) return HA_ERR_KEY_NOT_FOUND;
+  if (moved_) key = moved_->current(key);
   const Cursor::Options options = cursor_options(Extent::whole);
   Result<ReadAhead::Rows> fetched = ReadAhead::Rows();
   if (ahead_) {
@@ -183,7 +189,8 @@ int TableReader::read_range(uchar* record, KeyBound first, KeyBound last, bool b
   Cursor& rows = cursor();
   reads_announced_ = false;
   const bool ends = !(backwards ? first : last).key.empty();
-  const Cursor::Options options = cursor_options(ends ? Extent::whole : Extent::unknown);
+  const bool replaces_scan = !ends && owner_.is_clustering_key(owner_.active_index);
+  const Cursor::Options options = cursor_options(ends || replaces_scan ? Extent::whole : Extent::unknown);
   return deliver(rows.range(owner_.active_index, {std::move(first), std::move(last)}, backwards, options), record);
 }
 

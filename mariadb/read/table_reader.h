@@ -4,6 +4,7 @@
 #include "server.h"
 
 #include "cursor.h"
+#include "handler/moved_keys.h"
 #include "read_ahead.h"
 #include "read_lock_mode.h"
 
@@ -49,7 +50,8 @@ class TableReader {
   // ---- the whole table, and positions in it
   void begin_scan() { scan_begins_ = true; }
   int next_in_scan(uchar* record);
-  void note_position(Bytes key);  // of the current row, which MariaDB may read again
+  void note_position(Bytes key);         // of the current row, which MariaDB may read again
+  void note_move(Bytes from, Bytes to);  // another alias of the table has changed a row's key
   int read_at(Bytes key, uchar* record);
   ha_rows count();  // HA_POS_ERROR: MariaDB has to read the rows
 
@@ -105,6 +107,7 @@ class TableReader {
   ReadPosition& position_;
   std::unique_ptr<ReadAhead> ahead_;
   std::optional<Cursor> cursor_;  // it views the rows of ahead_
+  std::optional<handler::MovedKeys> moved_;
   std::string filter_;
   Caller caller_ = Caller::server;
   bool scan_begins_ = false;
