@@ -12,6 +12,7 @@
 #include "row_conversion.h"
 #include "schema/change.h"
 #include "schema_client.h"
+#include "settings.h"
 #include "statement_change.h"
 #include "statement.h"
 #include "table_copy.h"
@@ -146,6 +147,30 @@ bool OnlineChange::lowers_counter() const {
   return alteration_.next_number() < old_.file->stats.auto_increment_value;
 }
 
+// The cluster can make these changes, but not quite as MariaDB would.
+std::vector<std::string> OnlineChange::differences_from_copy() const {
+  std::vector<std::string> differences;
+  if (old_.s->primary_key != MAX_KEY && altered_.s->primary_key == MAX_KEY)
+    differences.emplace_back("only a copy keeps the rows in the order of their former primary key");
+  Field** next = altered_.field;
+  for (const Create_field& given : items_of(statement_.create_list)) {
+    const Field& field = **next++;
+    if (given.field == nullptr || !is_stored(field) || field.cmp_type() != DECIMAL_RESULT) continue;
+    if (field.decimals() < given.field->decimals())
+      differences.push_back(
+          fmt::format("only a copy reports the values that are rounded in column '{}'", field.field_name.str));
+  }
+  return differences;
+}
+
+bool OnlineChange::can_copy_instead() const {
+  THD* thd = old_.in_use;
+  if (insists_on_online(thd, statement_) || !settings::allows_copying_alter(thd)) return false;
+  // NOCOPY and INSTANT refuse a rebuild anyway, and their error should name the algorithm that is the default.
+  if (alteration_.cost() != schema::Cost::rebuilds && !allows_copy(thd, statement_)) return false;
+  return TableCopy::is_possible() && !changes_key_column(old_, statement_);
+}
+
 std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   THD* thd = old_.in_use;
   if (altered_.s->sequence != nullptr && old_.s->sequence == nullptr)
@@ -167,6 +192,8 @@ std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
   if (info.error_if_not_empty) return "a new column has no value for the old rows";
   if (!alteration_.obstacle().empty()) return alteration_.obstacle();
   if (info.ignore && alteration_.cost() != schema::Cost::instant) return "only a copy can leave rows out";
+  const std::vector<std::string> differences = differences_from_copy();
+  if (!differences.empty() && can_copy_instead()) return differences.front();
   return !insists && lowers_counter() ? "only a copy can lower the AUTO_INCREMENT counter" : "";
 }
 
@@ -247,7 +274,10 @@ Failure OnlineChange::carry_out() {
     report_misfit();
   if (is_duplicate && !old_.in_use->is_error())
     report_duplicate(old_, TableName::of(alteration_.old()), altered_, statement_);
-  return failure ? failure : add_postponed_keys(old_.in_use, alteration_);
+  if (failure) return failure;
+  for (const std::string& difference : differences_from_copy())
+    warn(old_.in_use, "the change is online, and " + difference);
+  return add_postponed_keys(old_.in_use, alteration_);
 }
 
 }  // namespace ndb::mariadb

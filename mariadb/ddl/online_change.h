@@ -26,6 +26,8 @@ class OnlineChange {
   std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
   bool adds_check_that_rows_may_fail() const;
   bool is_used_by_rule(const Field& field) const;
+  std::vector<std::string> differences_from_copy() const;
+  bool can_copy_instead() const;
   bool lowers_counter() const;
   Failure check_indexed_dates() const;
   Failure redefine() const;
