@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/ties.h"
 
 namespace ndb::schema {
 namespace {
@@ -42,6 +43,16 @@ const meta::OrderedIndex* key_order(const meta::Table& t, const meta::UniqueInde
     if (plain == nullptr && has_plain_name(index.name, key.name)) plain = &index;
   }
   return plain;
+}
+
+std::vector<meta::OrderedIndex::Part> descending_suffix(const meta::Table& t, const meta::OrderedIndex& index) {
+  using Part = meta::OrderedIndex::Part;
+  const meta::OrderedIndex* primary = key_order(t, {std::string(kPrimaryKey), t.primary_key});
+  if (primary == nullptr) return {};
+  std::vector<Part> suffix = meta::key_suffix(index, t.primary_key);
+  for (Part& part : suffix) part = *std::ranges::find(primary->parts, part.column, &Part::column);
+  while (!suffix.empty() && !suffix.back().descending) suffix.pop_back();
+  return suffix;
 }
 
 }  // namespace ndb::schema

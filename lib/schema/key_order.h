@@ -27,4 +27,8 @@ std::vector<meta::UniqueIndex> keys_of(const meta::Table& t);
 // replace a key and leave its index behind.
 const meta::OrderedIndex* key_order(const meta::Table& t, const meta::UniqueIndex& key);
 
+// The cluster orders equal values by the ascending primary key. If that key's own index says DESC, these further parts
+// give them its order instead. None: the index needs none.
+std::vector<meta::OrderedIndex::Part> descending_suffix(const meta::Table& t, const meta::OrderedIndex& index);
+
 }  // namespace ndb::schema

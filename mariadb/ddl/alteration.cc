@@ -1,11 +1,14 @@
 #include "alteration.h"
 
 #include "definition.h"
+#include "descending_key.h"
 #include "disk_data.h"
 #include "foreign_keys.h"
+#include "innodb_options.h"
 #include "key_names.h"
 #include "meta/names.h"
 #include "meta/word_table.h"
+#include "schema/key_order.h"
 #include "schema/server_image.h"
 #include "server_image.h"
 #include "store/row.h"
@@ -90,6 +93,24 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
   return add_foreign_keys(thd_, statement, &target_);
 }
 
+bool Alteration::had_ascending_ties(const meta::OrderedIndex& index) const {
+  const auto is_same = [&](const meta::OrderedIndex::Part& was, const meta::OrderedIndex::Part& is) {
+    return renumbered({was.column}) == std::vector{is.column};
+  };
+  return std::ranges::any_of(old_.ordered, [&](const meta::OrderedIndex& old) {
+    if (schema::is_internal(old) != schema::is_internal(index)) return false;
+    return !schema::descending_suffix(old_, old).empty() && std::ranges::equal(old.parts, index.parts, is_same);
+  });
+}
+
+// An index of another program or an older release stays as it is, so that an instant change need not build it again.
+void Alteration::order_ties(const Alter_info& statement) {
+  const bool copies = statement.algorithm(thd_) == Alter_info::ALTER_TABLE_ALGORITHM_COPY;
+  for (meta::OrderedIndex& index : target_.ordered) {
+    if (copies || !had_ascending_ties(index)) follow_descending_key(thd_, target_, &index);
+  }
+}
+
 Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_CREATE_INFO& options) {
   const Original original{old_, statement};
   auto target = definition_of(thd_, altered, TableName::of(old_), altered.part_info, &original);
@@ -112,10 +133,13 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   take_storage_options(thd_, options, &target_);
   target_.first_number = old_.first_number;
   if ((options.used_fields & HA_CREATE_USED_AUTO) != 0) next_number_ = options.auto_increment_value;
+  warn_of_missing_key(thd_, *altered.s);
+  if ((statement.flags & ALTER_OPTIONS) != 0) warn_of_invalid_options(thd_, *altered.s);
   find_origins(statement);
   keep_hidden_key();
   if (Failure f = keep_constraints(statement)) return f;
   if (Failure f = check_keys_on_generated_columns(altered, target_)) return f;
+  order_ties(statement);
   keep_stored_names(old_, &target_);
   add_supporting_indexes(&target_, &old_);
   auto image = stored_image(target_, altered, &old_);

@@ -4,11 +4,14 @@
 #include "ddl_recovery.h"
 #include "definition.h"
 #include "departures.h"
+#include "descending_key.h"
 #include "discovery.h"
 #include "disk_data.h"
 #include "errors.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
+#include "ineffective_settings.h"
+#include "innodb_options.h"
 #include "local_tables.h"
 #include "meta/names.h"
 #include "renames.h"
@@ -34,6 +37,13 @@ int refuse_as_no_sequence(THD* thd, const TableName& name) {
   return kReported;
 }
 
+void warn_of_differences(THD* thd, const TABLE_SHARE& share, const meta::Table& t) {
+  if (asks_for_myisam_or_aria(thd)) return warn_of_changed_meaning(thd, share, t);
+  warn_of_missing_key(thd, share);
+  warn_of_invalid_options(thd, share);
+  warn_of_missing_encryption(thd);
+}
+
 }  // namespace
 
 int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
@@ -57,6 +67,8 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   if (!failure) failure = check_keys_on_generated_columns(*form, *t);
   if (failure) return report(thd, failure);
   warn_of_waiting_children(thd, *t);
+  warn_of_differences(thd, *form->s, *t);
+  for (meta::OrderedIndex& index : t->ordered) follow_descending_key(thd, *t, &index);
   add_supporting_indexes(&*t);
   take_storage_of_model(thd, &*t);
   take_storage_options(thd, *info, &*t);

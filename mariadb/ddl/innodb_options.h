@@ -18,4 +18,8 @@ inline ha_create_table_option innodb_table_options[] = {
     HA_TOPTION_ENUM("ENCRYPTED", encrypted, "DEFAULT,NO", 0),
     HA_TOPTION_NUMBER("ENCRYPTION_KEY_ID", encryption_key_id, 1, 1, UINT32_MAX, 1), HA_TOPTION_END};
 
+// For a definition that InnoDB would refuse, as innodb_strict_mode and innodb_force_primary_key say.
+void warn_of_invalid_options(THD* thd, const TABLE_SHARE& share);
+void warn_of_missing_key(THD* thd, const TABLE_SHARE& share);
+
 }  // namespace ndb::mariadb

@@ -56,3 +56,31 @@ CREATE TABLE t (n INT, body INT, KEY k (n)); INSERT INTO t SELECT seq % 2, seq *
 SELECT * FROM t FORCE INDEX (k) WHERE n = 1;
 CREATE TABLE u (id INT PRIMARY KEY, n INT UNIQUE); INSERT INTO u SELECT body, NULL FROM t;
 SELECT * FROM u FORCE INDEX (n) WHERE n IS NULL;
+
+--for key in a DESC, b | a, b DESC | a DESC, b DESC | s DESC
+--for comment in none | NDB_INDEX=GLOBAL
+--case equal values follow PRIMARY KEY (${key}) (${comment})
+CREATE TABLE t (a BIGINT, b INT, s VARCHAR(9), n INT, body INT, PRIMARY KEY (${key}), KEY k (n) COMMENT '${comment}');
+INSERT INTO t SELECT seq * 7 % 5, seq * 3 % 8, seq, nullif(seq % 3, 0), seq FROM seq_1_to_40;
+SELECT * FROM t FORCE INDEX (k) WHERE n = 1;
+SELECT * FROM t FORCE INDEX (k) WHERE n IS NULL;
+SELECT * FROM t FORCE INDEX (k) WHERE n > 0 ORDER BY n DESC;
+SELECT * FROM t FORCE INDEX (k) WHERE n = 1 AND a > 1 AND s < '35';
+SELECT min(s), max(s) FROM t WHERE n = 2;
+BEGIN; INSERT INTO t VALUES (4, 9, '9x', 1, 0); UPDATE t FORCE INDEX (k) SET body = -1 WHERE n = 1 LIMIT 3; COMMIT;
+--end
+--end
+
+--case equal values follow a descending key through changes of the table
+CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (0), (1);
+CREATE TABLE t (id INT PRIMARY KEY, n INT, body INT, KEY k (n), FOREIGN KEY (n) REFERENCES p (id) ON DELETE CASCADE);
+INSERT INTO t SELECT seq, seq % 2, seq DIV 5 FROM seq_1_to_9;
+ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (id DESC);
+SELECT * FROM t FORCE INDEX (k) WHERE n = 1;
+ALTER TABLE t ADD KEY j (body); ALTER TABLE t ADD more INT, ALGORITHM = INSTANT;
+SELECT * FROM t FORCE INDEX (j) WHERE body = 1;
+SELECT * FROM t FORCE INDEX (k) WHERE n = 1;
+SHOW CREATE TABLE t;
+DELETE FROM p WHERE id = 0;
+ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (id);
+SELECT * FROM t FORCE INDEX (k) WHERE n = 1;
