@@ -1,6 +1,7 @@
 #include "errors.h"
 
 #include "client/remedy.h"
+#include "foreign_key_changes.h"
 #include "membership.h"
 #include "repetition.h"
 #include "statement_timeout.h"
@@ -93,7 +94,7 @@ int report(THD* thd, const Failure& failure) {
   const bool may_be_interrupted = failure.error == Error::cancelled || failure.error == Error::lock_wait_timeout;
   if (may_be_interrupted && thd->killed == NOT_KILLED && membership().ends_waits_of(*thd))
     return report(thd, {Error::unreachable, "this server " + membership().trouble()});
-  const std::string sentence = failure.sentence();
+  const std::string sentence = with_innodb_errno(failure);
   if (const uint code = number_with_own_sentence(failure.error))
     return my_message(code, sentence.c_str(), MYF(0)), kReported;
   const auto say_with_reason = [&](uint code) {

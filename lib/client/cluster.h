@@ -159,8 +159,10 @@ class Transaction {
   Failure encode(const Table& t, Values row, bool is_new, Writer& image);
   // The same for a front end that draws and notes AUTO_INCREMENT numbers itself (numbers.h).
   Failure encode_numbered(const Table& t, Values row, bool is_new, Writer& image);
-  Bytes last_row() const { return payload_.view(); }  // of insert() or write(): it has the AUTO_INCREMENT number
-  std::vector<DerivedRow> take_cascaded();            // rows that foreign keys have changed
+  Bytes last_row() const { return payload_.view(); }         // of insert() or write(): it has the AUTO_INCREMENT number
+  std::vector<DerivedRow> take_cascaded();                   // rows that foreign keys have changed
+  CascadeLimit exceeded_limit() const { return exceeded_; }  // by a request with kRowByRow
+  void forget_exceeded_limit() { exceeded_ = CascadeLimit::none; }
 
   // Reads one row at once: true and its image (t.shape().get(image, column)), or false: no such row.
   Result<bool> read(const Table& t, Values key, std::string* image, Lock lock = Lock::none);
@@ -277,6 +279,7 @@ class Transaction {
   TxnId id_;
   Writer key_, payload_;
   std::vector<DerivedRow> cascaded_;
+  CascadeLimit exceeded_ = CascadeLimit::none;
   std::vector<Position> marks_;
   std::uint64_t last_mark_ = 0, rollbacks_ = 0;
   std::uint32_t requests_ = 0;  // that were sent

@@ -45,6 +45,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   key_ = std::move(o.key_);
   payload_ = std::move(o.payload_);
   cascaded_ = std::move(o.cascaded_);
+  exceeded_ = o.exceeded_;
   marks_ = std::move(o.marks_);
   last_mark_ = o.last_mark_;
   rollbacks_ = o.rollbacks_;
@@ -310,6 +311,7 @@ Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
     Bytes image;
     while (rows.next(&e, &image)) each(e, image);
   }
+  if (a.findings != nullptr) exceeded_ = std::max(exceeded_, a.findings->exceeded);
   if (a.findings != nullptr && !a.undone) {
     for (const DerivedRow& row : a.findings->cascaded) note_written(row.name.table, row.name.key);
     cascaded_.insert(cascaded_.end(), a.findings->cascaded.begin(), a.findings->cascaded.end());

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "client/constraints/unique_key.h"
+#include "meta/joined_columns.h"
 
 namespace ndb::handler {
 namespace {
@@ -42,7 +43,8 @@ Identities parents_of(const client::Table& table, Bytes image) {
 
 bool BatchOrder::can_follow(const meta::Table& table) {
   return std::ranges::all_of(table.foreign, [&](const meta::ForeignKey& key) {
-    return !same_name(key.parent, table.name) || key.parent_columns == table.names(table.primary_key);
+    if (!same_name(key.parent, table.name)) return true;
+    return key.parent_columns == table.names(table.primary_key) && !is_numbered(table, key);
   });
 }
 

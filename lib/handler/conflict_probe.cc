@@ -1,10 +1,24 @@
 #include "handler/conflict_probe.h"
 
+#include "client/constraints/index_order.h"
 #include "handler/row_source.h"
+#include "meta/joined_columns.h"
 
 namespace ndb::handler {
 
 using client::Lock;
+
+namespace {
+
+// The foreign keys that a new row passes before it can be a duplicate in the table `keyed`.
+std::vector<const client::Reference*> references_before(Transaction& x, const client::Table& table, TableId keyed) {
+  if (table.definition().foreign.empty() || !x.checks_foreign_keys()) return {};
+  const client::TableRules* rules = x.rules_of(table);
+  if (rules == nullptr || rules->index_order == nullptr) return {};
+  return rules->index_order->parents_before(keyed);
+}
+
+}  // namespace
 
 ConflictProbe::ConflictProbe(Transaction& x, const client::Table& table)
     : x_(x), table_(table), keys_(all_keys_of(table)) {}
@@ -23,9 +37,16 @@ void ConflictProbe::include_parents() {
   if (std::exchange(includes_parents_, true)) return;
   for (const meta::ForeignKey& key : table_.definition().foreign) {
     Result<client::Table> parent = key.unchecked ? Error::no_such_table : x_.cluster().known_table(key.parent);
-    const bool is_keyed = parent && parent->definition().names(parent->definition().primary_key) == key.parent_columns;
-    if (is_keyed) parents_.push_back({std::move(*parent), key.columns});
-    knows_all_parents_ = knows_all_parents_ && is_keyed;
+    std::optional<TableId> keyed;
+    if (parent && !is_numbered(table_.definition(), key)) keyed = referenced_key(parent->definition(), key);
+    if (keyed && keyed == parent->id()) {
+      parents_.push_back({std::move(*parent), key.columns});
+      continue;
+    }
+    knows_all_parents_ = false;  // the transaction's own writes do not show in the rows of a unique index
+    for (std::size_t i = 0; keyed && i < parent->unique().size(); i++) {
+      if (parent->unique()[i].id() == keyed) parents_.push_back({parent->unique()[i], key.columns});
+    }
   }
 }
 
@@ -202,9 +223,21 @@ Failure ConflictProbe::release_reserved() {
 Failure ConflictProbe::lock_added() {
   std::vector<Transaction::Key> locks;
   if (Failure f = ignores_ ? plan_for_ignore(&locks) : Failure{}) return f;
+  // Adds the parents that the row needs before the first of its keys that satisfies `is_met`.
+  const auto add_parents = [&](const std::vector<std::string>& keys, const auto& is_met) {
+    if (ignores_ || keys.size() == own_keys()) return;
+    const auto met = std::ranges::find_if(keys_, [&](KeyId key) { return !keys[key].empty() && is_met(key); });
+    if (met == keys_.end()) return;
+    for (const client::Reference* ref : references_before(x_, table_, table_of(*met).id())) {
+      for (KeyId key = own_keys(); key < keys.size(); key++) {
+        if (table_of(key).id() == ref->keyed && parents_[key - own_keys()].columns == ref->key->columns)
+          locks.push_back(lock_for_insert(key, keys[key]));
+      }
+    }
+  };
   for (const std::vector<std::string>& keys : rows_) {
-    for (KeyId key = 0; key < keys.size() && !ignores_; key++)
-      locks.push_back({&table_of(key), keys[key], Lock::exclusive});
+    add_parents(keys, [](KeyId) { return true; });
+    for (KeyId key = 0; key < own_keys() && !ignores_; key++) locks.push_back(lock_for_insert(key, keys[key]));
   }
   const auto is_needless = std::bind_front(&ConflictProbe::is_at_hand, this);
   const Locking locking{.recalls = true, .absent_keys = true};
@@ -212,14 +245,18 @@ Failure ConflictProbe::lock_added() {
   std::vector<std::string> in_the_way;
   Failure f = x_.lock(locks, locking, [&](std::size_t i, Bytes image) {
     if (ignores_ || image.empty() || locks[i].table == &table_) return;
+    if (locks[i].lock == Lock::shared) return;  // a parent
     Writer key;
     key_in(table_, static_cast<std::size_t>(locks[i].table - table_.unique().data()), image, &key);
     in_the_way.emplace_back(key.view());
   });
+  if (f) return f;
   locks.clear();
+  for (const std::vector<std::string>& keys : rows_)
+    add_parents(keys, [&](KeyId key) { return !known_holders(key, keys[key]).value_or(Holders()).empty(); });
   for (const std::string& key : in_the_way) locks.push_back({&table_, key, Lock::exclusive});
   std::erase_if(locks, is_needless);
-  return f ? f : x_.lock(locks, locking, [](std::size_t, Bytes) {});
+  return x_.lock(locks, locking, [](std::size_t, Bytes) {});
 }
 
 // Nothing: the transaction has neither written nor locked the key.
@@ -249,6 +286,20 @@ ConflictProbe::Forecast ConflictProbe::forecast(const ValueOf& row) {
     all_are_locked = false;
   }
   return {all_are_locked};
+}
+
+bool ConflictProbe::may_lack_parent_before(KeyId key, Bytes image) const {
+  return std::ranges::any_of(references_before(x_, table_, table_of(key).id()), [&](const client::Reference* ref) {
+    if (ref->pending) return true;
+    const auto name = ref->parent_of(table_.shape(), image);
+    if (!name) return false;
+    const auto parent = std::ranges::find(parents_, ref->keyed, [](const Parent& p) { return p.table.id(); });
+    if (parent == parents_.end() || name->key.empty()) return true;
+    if (ref->keyed != ref->parent && x_.changed(ref->parent) != nullptr) return true;
+    if (const OwnRows::Row* own = x_.own(ref->keyed, name->key)) return !own->has_value();
+    const std::string* held = x_.held(parent->table, name->key, Lock::shared);
+    return held == nullptr || held->empty();
+  });
 }
 
 bool ConflictProbe::has_parents(const ValueOf& row) const {

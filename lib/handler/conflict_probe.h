@@ -54,6 +54,8 @@ class ConflictProbe {
     std::optional<KeyId> duplicate_key{};
   };
   Forecast forecast(const ValueOf& row);
+  // Whether a foreign key may refuse the image before it meets its forecast duplicate in this key.
+  bool may_lack_parent_before(KeyId key, Bytes image) const;
   // REQUIRES for both: include_parents().
   bool knows_all_parents() const { return knows_all_parents_; }
   bool has_parents(const ValueOf& row) const;  // false: one is missing, or not known

@@ -97,7 +97,7 @@ Result<bool> RowWriter::is_sure(const NewRow& row, const NextRows& next) {
   if (definition().alteration.target || !definition().checks.empty()) return false;
   if (!definition().foreign.empty()) {
     if (!x_.checks_foreign_keys()) return false;
-    if (policy_.on_conflict == OnConflict::replace) return false;  // its probe would lock the parents exclusively
+    if (policy_.on_conflict == OnConflict::replace) return false;  // its probe locks only some of the parents
   }
   ConflictProbe& probe = table_.conflicts();
   probe.include_parents();
@@ -129,9 +129,13 @@ Result<ConflictProbe::Forecast> RowWriter::forecast(const NewRow& row, const Nex
   const bool ignores = policy_.on_conflict == OnConflict::ignore;
   ConflictProbe& probe = table_.conflicts();
   if (ignores) probe.expect_ignore();
+  probe.include_parents();
   const ConflictProbe::ValueOf keys = keys_of(row);
   const bool is_first = !std::exchange(has_probed_, true);
-  if (const ConflictProbe::Forecast known = probe.forecast(keys); known.is_known) return known;
+  if (const ConflictProbe::Forecast known = probe.forecast(keys); known.is_known) {
+    if (ignores || !known.duplicate_key) return known;
+    if (!probe.may_lack_parent_before(*known.duplicate_key, row.image)) return known;
+  }
 
   probe.drop_added();
   probe.add(keys);
@@ -172,6 +176,9 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
   if (!fate) return fate.failure();
   if (const std::optional<KeyId> key = fate->duplicate_key) {
     write.image = std::move(row.image);
+    const bool changes_duplicate = policy_.on_conflict == OnConflict::replace;  // IGNORE skips the row in either case
+    if (changes_duplicate && table_.conflicts().may_lack_parent_before(*key, write.image))
+      return submit(std::move(write), {});
     const Error error = *key == kPrimaryKeyId ? Error::row_exists : Error::unique_violation;
     return Verdict(Refusal{std::move(write), {error, {}}, key});
   }
@@ -199,9 +206,21 @@ WriteKind RowWriter::kind_with_cascades(Write::Operation operation, bool is_leaf
   return known->second;
 }
 
+// A cascade from a trigger or a function may have changed the row since the statement has read it.
 Result<Verdict> RowWriter::update(Bytes before, Bytes after, const RowOrigin& origin) {
   NDB_CHECK(!before.empty());
   NDB_CHECK(!after.empty());
+  if (definition().foreign.empty()) return update_current(before, after, origin);
+  const store::RowShape& shape = table_.rows().shape();
+  store::KeyBuffer buffer;
+  const OwnRows::Row* own = x_.own(definition().id, shape.key_of(before, buffer));
+  if (own == nullptr || *own == before) return update_current(before, after, origin);
+  const Result<std::string> merged = rebased(shape, before, after, *own);
+  if (!merged) return merged.failure();
+  return update_current(std::string(**own), *merged, origin);
+}
+
+Result<Verdict> RowWriter::update_current(Bytes before, Bytes after, const RowOrigin& origin) {
   Write write = make(Write::Operation::update, before, origin);
   write.image = after;
   if (!policy_.batches) return submit(std::move(write), before);

@@ -64,6 +64,7 @@ class RowWriter {
   const meta::Table& definition() const { return table_.rows().definition(); }
   Write make(Write::Operation operation, Bytes before, const RowOrigin& origin);
   Result<Verdict> submit(Write write, Bytes before);
+  Result<Verdict> update_current(Bytes before, Bytes after, const RowOrigin& origin);
   bool refills_own_gap(Bytes image) const;
   Result<ConflictProbe::Forecast> forecast(const NewRow& row, const NextRows& next);
   bool may_be_skipped_as_orphan(Bytes image);

@@ -21,6 +21,10 @@ bool has_new_number(const meta::Table& t, const WriteOptions& options) {
   return std::ranges::count(t.primary_key, options.numbered) != 0;
 }
 
+bool goes_row_by_row(const meta::Table& t, const WriteOptions& options) {
+  return options.buffered && !(t.foreign.empty() && t.children.empty());
+}
+
 }  // namespace
 
 const meta::Table& newest(const client::Table& table, const meta::Catalog& catalog) {
@@ -30,6 +34,18 @@ const meta::Table& newest(const client::Table& table, const meta::Catalog& catal
 
 bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t column) {
   return shape.is_null(a, column) == shape.is_null(b, column) && shape.stored(a, column) == shape.stored(b, column);
+}
+
+Result<std::string> rebased(const store::RowShape& shape, Bytes before, Bytes after, const OwnRows::Row& now) {
+  if (!now)
+    return {Error::illegal_change,
+            "the statement has moved or deleted a row that it has yet to update; update one row at a time"};
+  std::vector<store::Value> values;
+  for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++)
+    values.push_back(shape.get(same_value(shape, before, after, c) ? Bytes(*now) : after, c));
+  Writer merged;
+  if (const Error e = shape.encode(values, merged); e != Error::ok) return e;
+  return std::string(merged.view());
 }
 
 void Table::will_change(Bytes image) {
@@ -121,7 +137,9 @@ Result<bool> Table::resolve(std::optional<Bytes> old_key, Bytes image, const Wri
 
 Failure Table::put_at_new_key(std::optional<Bytes> old_key, Bytes key, Bytes image, const WriteOptions& options) {
   const OwnRows::Row* mine = x_.own(table_.id(), key);
-  if (options.conflict != OnConflict::replace && mine != nullptr && mine->has_value())
+  const bool is_taken = options.conflict != OnConflict::replace && mine != nullptr && mine->has_value();
+  const bool may_fail_earlier = !options.collects && goes_row_by_row(table_.definition(), options);  // by a foreign key
+  if (is_taken && !may_fail_earlier)
     return {Error::row_exists, "table '" + table_.name() + "': " + std::string(error_info(Error::row_exists).sentence)};
   const bool replaces =
       options.conflict == OnConflict::replace && (mine != nullptr || !x_.relies_on_absence(table_, key));
@@ -141,7 +159,7 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
   const bool moves = op == wire::Op::remove && !image.empty();
   if (op == wire::Op::remove && removed(key)) return {};  // by a cascade
   if (moves && outgrown_) return {Error::no_such_table, {}};
-  const std::uint8_t flags = op == wire::Op::remove && !moves && options.cascades_later ? client::kFinalRemove : 0;
+  const std::uint8_t flags = goes_row_by_row(table_.definition(), options) ? client::kRowByRow : 0;
   Failure f = !options.patch.empty()                 ? x_.add_patch(table_, key, options.patch, image)
               : op == wire::Op::replace && outgrown_ ? update_known(key, image)
                                                      : x_.add(op, table_, key, image, flags);
@@ -205,15 +223,7 @@ Result<std::string> Table::keep_cascades(Bytes key, Bytes image) {
   if (Failure f = x_.flush()) return conflicts_.name_index(f);
   const OwnRows::Row* now = x_.own(table_.id(), key);
   if (now == nullptr) return std::string();
-  if (!*now)
-    return {Error::illegal_change,
-            "the statement has moved or deleted a row that it has yet to update; update one row at a time"};
-  std::vector<store::Value> values;
-  for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++)
-    values.push_back(shape.get(same_value(shape, image, read.mapped(), c) ? Bytes(**now) : image, c));
-  Writer merged;
-  if (const Error e = shape.encode(values, merged); e != Error::ok) return e;
-  return std::string(merged.view());
+  return rebased(shape, read.mapped(), image, *now);
 }
 
 }  // namespace ndb::handler

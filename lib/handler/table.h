@@ -25,13 +25,15 @@ struct WriteOptions {
   bool overlaps = false;        // the nodes may work on a full batch while the next one is collected
   Bytes patch{};                // of an update that keeps its key: it is sent instead of the image
   bool cascades_later = false;  // with those of its batch, which the engine tests with write_effects.h
-  bool buffered = false;        // a WriteBuffer sends the full batches and explains the failures
+  bool buffered = false;        // a WriteBuffer sends the batches and explains the failures, in InnoDB's order
 };
 
 // Its defaults and its children are those of this definition, even if the engine knows an older one.
 const meta::Table& newest(const client::Table& table, const meta::Catalog& catalog);
 
 bool same_value(const store::RowShape& shape, Bytes a, Bytes b, std::uint16_t column);  // in two images
+// The row as cascades have left it, with the columns that an update from `before` to `after` changes.
+Result<std::string> rebased(const store::RowShape& shape, Bytes before, Bytes after, const OwnRows::Row& now);
 
 class Table {
  public:

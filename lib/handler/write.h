@@ -47,8 +47,8 @@ struct Write {
 struct Refusal {
   Write write;
   Failure failure;
-  // The first of its keys that another row has. It precedes a missing parent. A duplicate without such a key is in a
-  // child table, or in an index that is being built.
+  // The first of its keys that another row has. A duplicate without such a key is in a child table, or in an index
+  // that is being built.
   std::optional<KeyId> duplicate_key{};
 
   bool is_number_taken() const;  // another row has the generated AUTO_INCREMENT value

@@ -27,7 +27,6 @@ bool is_unconditional(const Write& write) { return write.kind == WriteKind::unco
 // False: the error itself says which key is at fault, and nobody needs the conflicting row.
 bool needs_conflict_search(const Write& write, Error error) {
   if (write.operation == Write::Operation::remove) return false;
-  if (error == Error::no_parent_row) return true;
   if (!is_duplicate(error)) return false;
   if (write.conflict_lock == client::Lock::exclusive) return true;
   const meta::Table& table = write.table->rows().definition();

@@ -82,7 +82,7 @@ class TableTest {
   }
 
   std::optional<client::RowName> parent_of(const ParentLookup& lookup, Bytes image) const {
-    return lookup.reference->target(rules_.shape, image, lookup.reference->key->columns);
+    return lookup.reference->parent_of(rules_.shape, image);
   }
 
   void enqueue(ParentLookup& lookup, Bytes image) const {

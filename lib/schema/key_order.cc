@@ -4,11 +4,10 @@
 
 #include "base/text.h"
 #include "meta/ties.h"
+#include "meta/origin.h"
 
 namespace ndb::schema {
 namespace {
-
-constexpr std::string_view kInternalSuffix = "$order";
 
 bool has_columns_of(const meta::OrderedIndex& index, const meta::UniqueIndex& key) {
   using Part = meta::OrderedIndex::Part;
@@ -25,9 +24,9 @@ bool has_plain_name(std::string_view index, std::string_view key) {
 
 }  // namespace
 
-std::string internal_order_name(std::string_view key) { return std::string(key).append(kInternalSuffix); }
+std::string internal_order_name(std::string_view key) { return std::string(key).append(meta::kInternalIndexSuffix); }
 std::string plain_order_name(std::string_view unique_key) { return std::string(unique_key).append("_ordered"); }
-bool is_internal(const meta::OrderedIndex& index) { return index.name.ends_with(kInternalSuffix); }
+bool is_internal(const meta::OrderedIndex& index) { return index.name.ends_with(meta::kInternalIndexSuffix); }
 
 std::vector<meta::UniqueIndex> keys_of(const meta::Table& t) {
   std::vector<meta::UniqueIndex> keys = t.unique;

@@ -3,9 +3,11 @@
 #include "definition.h"
 #include "descending_key.h"
 #include "disk_data.h"
+#include "foreign_key_changes.h"
 #include "foreign_keys.h"
 #include "innodb_options.h"
 #include "key_names.h"
+#include "meta/joined_columns.h"
 #include "meta/names.h"
 #include "meta/word_table.h"
 #include "schema/key_order.h"
@@ -71,10 +73,10 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
     my_error(ER_CANT_DROP_FIELD_OR_KEY, MYF(0), "FOREIGN KEY", text_of(drop.name));
     return {Error::bad_definition, {}};
   }
+  if (Failure f = check_kept_foreign_keys(thd_, old_, target_, origins_)) return f;
   for (meta::ForeignKey& key : target_.foreign) {
     const auto columns = renumbered(key.columns);
-    if (!columns)
-      return {Error::bad_definition, fmt::format("foreign key '{}' needs a column that is dropped", key.name)};
+    NDB_CHECK(columns.has_value());
     key.columns = *columns;
     for (std::string& parent : key.parent_columns) {
       const auto origin = std::ranges::find_if(origins_, [&](const auto& o) { return same_name(o.second, parent); });
@@ -175,6 +177,8 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
 Failure Alteration::check_new_parents_are_unique() const {
   const auto catalog = dictionary().catalog();
   for (const meta::ForeignKey& key : std::span(target_.foreign).subspan(kept_keys_)) {
+    if (!key.unchecked && is_numbered(target_, key))  // a data node of release 1.3 would compare the texts
+      return {Error::not_supported, fmt::format("only a copy can test foreign key '{}'", key.name)};
     const meta::Table* parent = same_name(key.parent, old_.name) ? &target_
                                 : catalog                        ? (*catalog)->table(key.parent)
                                                                  : nullptr;

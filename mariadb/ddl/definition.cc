@@ -4,6 +4,7 @@
 #include "binding.h"
 #include "digest.h"
 #include "disk_data.h"
+#include "foreign_key_changes.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "schema/index_comment.h"
@@ -448,6 +449,7 @@ void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
   const bool is_full = t->ordered.size() == limits::kFewOrderedIndexes;  // one more would need a higher feature level
   if (t->hidden_key() >= 0 && !unordered && !is_full)
     t->ordered.push_back({std::string(schema::kInsertionOrder), {{t->primary_key.front()}}});
+  choose_numbered_keys(t, original);
   for (const meta::ForeignKey& key : t->foreign) {
     if (supporting_index(*t, key) != nullptr) continue;
     meta::OrderedIndex index{schema::internal_order_name(key.name + "$"), {}};

@@ -2,8 +2,6 @@
 #pragma once
 #include "server.h"
 
-#include <set>
-
 #include "meta/catalog.h"
 #include "schema/mariadb_dialect.h"
 
@@ -15,9 +13,6 @@ void warn_of_waiting_children(THD* thd, const meta::Table& parent);  // if their
 std::string constraint_text(const meta::Catalog& catalog, const meta::Table& child, const meta::ForeignKey& key);
 // The constraint that a failure of the cluster names, in the words of SHOW CREATE TABLE.
 std::string violated_constraint(const meta::Table& t, const Failure& failure);
-// The primary keys, or else the unique indexes, in which a cascading update of this table can change values.
-using TablesAndKeys = std::set<std::pair<std::string, std::string>>;
-TablesAndKeys keys_under_cascades(const meta::Table& t, bool primary);
 using schema::quoted_name;
 
 }  // namespace ndb::mariadb

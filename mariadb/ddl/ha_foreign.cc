@@ -1,9 +1,13 @@
+#include "foreign_key_changes.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
 #include "key_columns.h"
 #include "meta/names.h"
+#include "meta/joined_columns.h"
 #include "parent_names.h"
 #include "statement.h"
+
+#include <charconv>
 
 namespace ndb::mariadb {
 namespace {
@@ -27,8 +31,21 @@ std::optional<meta::Action> action_of(enum_fk_option option) {
   return static_cast<meta::Action>(found - kOptions);
 }
 
-std::string unused_constraint_name(const meta::Table& t) {
-  for (unsigned n = 1;; n++) {
+// InnoDB fills no gaps among these numbers, and the names decide the order of the keys' actions.
+std::uint64_t last_generated_number(const meta::Table& t) {
+  const std::string prefix = fmt::format("{}_ibfk_", own_name(t));
+  std::uint32_t last = 0;
+  for (const meta::ForeignKey& key : t.foreign) {
+    if (!key.name.starts_with(prefix)) continue;
+    const char* end = key.name.data() + key.name.size();
+    std::uint32_t number = 0;
+    if (std::from_chars(key.name.data() + prefix.size(), end, number).ptr == end) last = std::max(last, number);
+  }
+  return last;
+}
+
+std::string unused_constraint_name(const meta::Table& t, std::uint64_t last_number) {
+  for (std::uint64_t n = last_number + 1;; n++) {
     std::string name = fmt::format("{}_ibfk_{}", own_name(t), n);
     if (std::ranges::none_of(t.foreign, [&](const meta::ForeignKey& k) { return same_name(k.name, name); }))
       return name;
@@ -47,15 +64,19 @@ void warn_if_name_is_taken(THD* thd, const meta::Table& t, const std::string& na
   }
 }
 
-void warn_if_types_differ(THD* thd, const meta::Table& child, const meta::ForeignKey& key, const meta::Table& parent) {
+void warn_if_types_differ(THD* thd, const meta::Table& child, const meta::ForeignKey& key, const meta::Table& parent,
+                          bool is_new) {
   for (std::size_t i = 0; i < std::min(key.columns.size(), key.parent_columns.size()); i++) {
     const int referenced = parent.column(key.parent_columns[i]);
     if (referenced < 0) continue;
     const meta::Column& own = child.columns[key.columns[i]];
     const meta::Column& other = parent.columns[static_cast<std::size_t>(referenced)];
-    if (own.members != other.members)
-      return warn(thd,
-                  fmt::format("foreign key '{}' joins different members by their texts, not their numbers", key.name));
+    if (own.members.empty() != other.members.empty()) return warn_of_key_by_text(thd, key);
+    if (members_conflict(own, other)) {
+      if (is_new || is_numbered(child, key)) return;  // choose_numbered_keys() warns
+      return warn_of_key_by_text(thd, key);
+    }
+    if (!is_new && (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0) continue;  // InnoDB accepts any
     if (is_integer(own.type) && is_integer(other.type) && own.type != other.type)
       return warn_as_unportable(thd, fmt::format("foreign key '{}' joins integers of different types", key.name));
   }
@@ -124,6 +145,8 @@ std::string constraint_text(const meta::Catalog& catalog, const meta::Table& chi
 }
 
 Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) {
+  const auto old = dictionary().find(TableName::of(*t));  // with the keys that the statement drops
+  const std::uint64_t last_number = old ? last_generated_number((*old)->table.definition()) : 0;
   for (const Key& key : items_of(statement.key_list)) {
     if (key.type != Key::FOREIGN_KEY || key.old) continue;
     const auto& given = static_cast<const Foreign_key&>(key);
@@ -133,8 +156,8 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
         given.ref_db.str != nullptr ? std::string(view_of(given.ref_db)) : TableName::of(*t).database,
         std::string(view_of(given.ref_table))};
     meta::ForeignKey made;
-    made.name =
-        given.constraint_name.length != 0 ? std::string(view_of(given.constraint_name)) : unused_constraint_name(*t);
+    made.name = given.constraint_name.length != 0 ? std::string(view_of(given.constraint_name))
+                                                  : unused_constraint_name(*t, last_number);
     made.on_delete = *on_delete;
     made.on_update = *on_update;
     made.unchecked = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0;
@@ -147,8 +170,12 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
       made.parent_columns.emplace_back(view_of(part.field_name));
     if (Failure f = resolve_parent(thd, *t, parent, &made)) return f;
     if (given.constraint_name.length != 0) warn_if_name_is_taken(thd, *t, made.name);
-    if (const auto known = dictionary().find(parent)) warn_if_types_differ(thd, *t, made, (*known)->table.definition());
+    if (const auto known = dictionary().find(parent))
+      warn_if_types_differ(thd, *t, made, (*known)->table.definition(), true);
     warn_if_it_updates_its_table(thd, *t, made);
+    if (old && made.unchecked) {
+      if (Failure f = check_untested_foreign_key(*t, made)) return f;
+    }
     t->foreign.push_back(std::move(made));
   }
   return {};
@@ -156,11 +183,11 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
 
 void warn_of_waiting_children(THD* thd, const meta::Table& parent) {
   const auto catalog = dictionary().catalog();
-  if (!catalog || (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0) return;
+  if (!catalog) return;
   for (const TableId id : (*catalog)->tables.without_parents()) {
     const meta::Table& child = *(*catalog)->table(id);
     for (const meta::ForeignKey& key : child.foreign) {
-      if (same_name(key.parent, parent.name)) warn_if_types_differ(thd, child, key, parent);
+      if (same_name(key.parent, parent.name)) warn_if_types_differ(thd, child, key, parent, false);
     }
   }
 }
@@ -183,35 +210,11 @@ std::string violated_constraint(const meta::Table& t, const Failure& failure) {
   return named.size() == 1 ? named.front() : all.size() == 1 ? all.front() : failure.sentence();
 }
 
-TablesAndKeys keys_under_cascades(const meta::Table& t, bool primary) {
-  const auto catalog = dictionary().catalog();
-  TablesAndKeys keys;
-  std::set<const meta::ForeignKey*> followed;
-  using Change = std::pair<const meta::Table*, std::vector<std::string>>;  // no columns: any
-  for (std::vector<Change> changes{{&t, {}}}; catalog && !changes.empty();) {
-    const Change change = std::move(changes.back());
-    changes.pop_back();
-    const std::vector<std::string>& changed = change.second;
-    for_references(**catalog, *change.first, [&](const meta::Table& child, const meta::ForeignKey& key) {
-      const bool is_reached =
-          changed.empty() || std::ranges::find_first_of(changed, key.parent_columns, same_name) != changed.end();
-      if (!is_reached || key.on_update != meta::Action::cascade || !followed.insert(&key).second) return;
-      changes.emplace_back(&child, child.names(key.columns));
-      for (const auto& u : primary ? std::vector<meta::UniqueIndex>{{"PRIMARY", child.primary_key}} : child.unique) {
-        if (std::ranges::find_first_of(u.columns, key.columns) != u.columns.end())
-          keys.emplace(TableName::of(child).table, u.name);
-      }
-    });
-  }
-  return keys;
-}
-
-// The data nodes do not say which key has refused a row, so it is known only if no other can have.
 bool ha_ndb::get_foreign_dup_key(char* table_name, uint table_bytes, char* key_name, uint key_bytes) {
-  const TablesAndKeys& keys = writer().last_refusal().child_keys();
-  if (keys.size() != 1) return false;
-  strmake(table_name, keys.begin()->first.c_str(), table_bytes - 1);
-  strmake(key_name, keys.begin()->second.c_str(), key_bytes - 1);
+  const RefusalReport& refusal = writer().last_refusal();
+  if (refusal.child_key().empty()) return false;
+  strmake(table_name, refusal.child_table().c_str(), table_bytes - 1);
+  strmake(key_name, refusal.child_key().c_str(), key_bytes - 1);
   return true;
 }
 

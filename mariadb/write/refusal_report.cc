@@ -2,17 +2,30 @@
 
 #include <numeric>
 
+#include "client/constraints/constraint_walk.h"
 #include "errors.h"
 
 namespace ndb::mariadb {
 
-// MariaDB would test long unique keys before it asks the engine, and REPLACE relies on that order.
+namespace {
+
+// MariaDB would test long unique keys before it asks the engine, and REPLACE relies on that order. For InnoDB, every
+// unique key USING HASH is a long one, and they come last below REPEATABLE READ. That decides an upsert's row.
+bool is_tested_early(const TABLE& form, uint number) {
+  const KEY& key = form.key_info[number];
+  const THD& thd = *form.in_use;
+  if (thd.lex->duplicates != DUP_UPDATE) return is_long_unique(key);
+  const bool is_hashed = is_long_unique(key) || (key.algorithm == HA_KEY_ALG_HASH && number != form.s->primary_key);
+  return is_hashed == (thd.tx_isolation > ISO_READ_COMMITTED);
+}
+
+}  // namespace
+
 std::vector<handler::KeyId> keys_in_blame_order(const Binding& binding) {
   std::vector<handler::KeyId> keys;
   std::vector<uint> numbers(binding.form().s->keys);
   std::iota(numbers.begin(), numbers.end(), 0);
-  std::stable_partition(numbers.begin(), numbers.end(),
-                        [&](uint k) { return is_long_unique(binding.form().key_info[k]); });
+  std::stable_partition(numbers.begin(), numbers.end(), [&](uint k) { return is_tested_early(binding.form(), k); });
   for (const uint k : numbers) {
     const Binding::BoundKey& key = binding.key(k);
     if (key.primary) keys.push_back(handler::kPrimaryKeyId);
@@ -25,14 +38,19 @@ int RefusalReport::describe(const handler::Refusal& refusal, const Binding& bind
   const meta::Table& table = binding.table().definition();
   const Error error = refusal.failure.error;
   duplicate_key_ = MAX_KEY;
-  child_keys_.clear();
+  child_key_.clear();
+  if (const std::optional<client::ChildKey> child = client::duplicate_in_child(refusal.failure)) {
+    child_table_ = child->table;
+    child_key_ = child->key;
+    return HA_ERR_FOREIGN_DUPLICATE_KEY;
+  }
   if (const std::optional<handler::KeyId> key = refusal.duplicate_key) {
     duplicate_key_ = *key == handler::kPrimaryKeyId ? binding.form().s->primary_key : binding.key_of_unique(*key - 1);
     return duplicate_key_ == MAX_KEY ? 0 : HA_ERR_FOUND_DUPP_KEY;
   }
   if (handler::is_duplicate(error)) {
-    if (!refusal.write.is_insert()) child_keys_ = keys_under_cascades(table, error == Error::row_exists);
-    return child_keys_.empty() ? 0 : HA_ERR_FOREIGN_DUPLICATE_KEY;  // or it is in a key that another server is adding
+    const bool may_cascade = !refusal.write.is_insert() && !table.children.empty();
+    return may_cascade ? HA_ERR_FOREIGN_DUPLICATE_KEY : 0;  // or it is in a key that another server is adding
   }
   if (error == Error::check_violation) return 0;
   constraint_ = violated_constraint(table, refusal.failure);

@@ -19,12 +19,14 @@ class RefusalReport {
 
   // Of the last refusal:
   uint duplicate_key() const { return duplicate_key_; }
-  const TablesAndKeys& child_keys() const { return child_keys_; }  // where a cascade may have made the duplicate
+  // Where a cascade has made a duplicate. Empty: that is not known.
+  const std::string& child_table() const { return child_table_; }
+  const std::string& child_key() const { return child_key_; }
   const std::string& constraint() const { return constraint_; }
 
  private:
   uint duplicate_key_ = MAX_KEY;
-  TablesAndKeys child_keys_;
+  std::string child_table_, child_key_;
   std::string constraint_;
 };
 

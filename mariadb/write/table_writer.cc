@@ -90,7 +90,20 @@ void TableWriter::handle_duplicates(bool on) {
 
 // ---- verdicts
 
+// MariaDB discards the warnings of a trigger, so the outer statement repeats this one.
+void TableWriter::warn_of_exceeded_limit() {
+  if (!session_.transaction().active()) return;
+  client::Transaction& x = session_.transaction().client();
+  const client::CascadeLimit limit = x.exceeded_limit();
+  if (limit == client::CascadeLimit::none) return;
+  if (thd_->in_sub_stmt == 0) x.forget_exceeded_limit();
+  if (std::exchange(has_warned_of_limit_, true)) return;
+  warn_as_unportable(thd_, limit == client::CascadeLimit::depth ? "a cascade has more than 15 levels"
+                                                                : "an update cascades to its own table");
+}
+
 int TableWriter::status_of(const Result<handler::Verdict>& verdict) {
+  warn_of_exceeded_limit();
   if (!verdict) return session_.fail(verdict.failure());
   const handler::Verdict& refusal = *verdict;
   if (!refusal) return 0;
@@ -117,6 +130,7 @@ void TableWriter::blame(const handler::Refusal& refusal) {
 }
 
 void TableWriter::report_late(int status) {
+  warn_of_exceeded_limit();
   if (status != 0) session_.keep_late_error();
 }
 
@@ -259,6 +273,7 @@ int TableWriter::end_bulk() {
 }
 
 void TableWriter::end_inserts() {
+  warn_of_exceeded_limit();
   if (bulk_ == Bulk::assumed) {
     report_late(end_bulk());
   } else if (must_send_for_triggers()) {
@@ -295,6 +310,7 @@ Failure TableWriter::advance_load() {
 
 // Warns of the rows that the loader has skipped, and blames the one at which it has stopped.
 Failure TableWriter::settle_load(const Result<handler::Verdict>& verdict) {
+  warn_of_exceeded_limit();
   Diagnostics_area& conditions = *thd_->get_stmt_da();
   for (const handler::Refusal& skipped : loader_.take_skipped()) {
     const long present = conditions.set_current_row_for_warning(static_cast<long>(skipped.write.origin.row));

@@ -50,6 +50,7 @@ class TableWriter {
   bool must_send_for_triggers() const { return thd_->in_sub_stmt == 0 && buffer_.has_outlasting_write(); }
   Failure prepare_row();
   int status_of(const Result<handler::Verdict>& verdict);
+  void warn_of_exceeded_limit();
   void report_late(int status);
   int encode_new_row(const uchar* record);
   int insert_numbered(const uchar* record);
@@ -72,6 +73,7 @@ class TableWriter {
   RowNumbering numbering_;
   RefusalReport report_;
   bool handles_duplicates_ = false;
+  bool has_warned_of_limit_ = false;
   Bulk bulk_ = Bulk::none;
   std::optional<handler::LoadBudget> budget_;
   std::uint64_t skipped_rows_ = 0;  // that MariaDB does not know of

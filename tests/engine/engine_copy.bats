@@ -70,8 +70,7 @@ END
         ALTER TABLE p MODIFY id BIGINT, ADD CHECK (id > 0), ALGORITHM = INPLACE"
   fails 1 "SET sql_mode = ''; ALTER TABLE c MODIFY parent TINYINT, ADD n SERIAL" 1832
   fails 1 "ALTER TABLE c MODIFY parent TINYINT, ADD n SERIAL" 1264
-  run on 1 "ALTER TABLE p MODIFY id DECIMAL(30), ADD n SERIAL"
-  [[ $output == *'different types'* ]]
+  fails 1 "ALTER TABLE p MODIFY id DECIMAL(30), ADD n SERIAL" 1833
   fails 2 "INSERT INTO c VALUES (3, 2, NULL, 0)" 1452
   fails 2 "INSERT INTO c VALUES (3, 1, 9, 0)" 1452
   gives 2 "DELETE FROM p WHERE id = 1; SELECT k, parent, s FROM c" '1 300 7'

@@ -16,17 +16,13 @@ with_binary_log() {
   [[ $NDB_SQL_SOCKETS == *' '* ]] || add_logging_server
 }
 
-# answers SERVER ENGINE [SETTING]: each statement with its rows, or the number of its error. A new primary key can be a
-# duplicate and also leave a child behind or make it a duplicate, and an engine may report either.
+# answers SERVER ENGINE [SETTING]: each statement with its rows, or the number of its error.
 answers() {
   on "$1" "DROP DATABASE IF EXISTS $2; CREATE DATABASE $2"
   mariadb --no-defaults --socket="$(socket_of "$1")" --default-character-set=utf8mb4 --batch --skip-column-names --verbose \
     --force --unbuffered --delimiter=// --init-command="SET default_storage_engine = $2${3:+, $3}" \
     "$2" <"$DIR/script.sql" 2>&1 |
-    awk 'NR == FNR { if (!/^(EXECUTE|INSERT INTO probe|SELECT f\(\))/) key = /UPDATE (t0|item|owner) SET id /
-                     changes_key[FNR ":"] = key; next }
-         /^ERROR / { $0 = changes_key[$6] && $2 ~ /1062|1451|1761/ ? "ERROR 1062, 1451 or 1761" : $1 " " $2 }
-         !/^-*$/' "$DIR/script.sql" -
+    awk '/^ERROR / { $0 = $1 " " $2 } !/^-*$/'
 }
 
 # same_answers FIRST-SEED LAST-SEED STATEMENTS [GENERATOR]
@@ -78,3 +74,44 @@ same_joins() {
 }
 
 @test "equal values of an index come in InnoDB's order" { same_answers 1 4 400 random_ties; }
+
+same_constraints() { python3 -B "$BATS_TEST_DIRNAME/constraint_order.py" "$@"; }
+
+@test "keys that reach one row act in InnoDB's order" { same_constraints 3 800 29; }
+
+# bats test_tags=long
+@test "keys act in InnoDB's order in all listed schemas and in drawn ones" { same_constraints 0 2000; }
+
+@test "a cascade that InnoDB refuses for its own limits draws a warning" {
+  new_database
+  warns() { [[ $(on 1 "BEGIN; $1; ROLLBACK" --show-warnings) == *"$2"* ]]; }
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, up INT REFERENCES t (id) ON DELETE CASCADE ON UPDATE CASCADE);
+        INSERT INTO t SELECT seq, nullif(seq - 1, 0) FROM seq_1_to_16;
+        CREATE TABLE cause (id INT); CREATE TRIGGER effect AFTER INSERT ON cause FOR EACH ROW DELETE FROM t WHERE id = NEW.id'
+  for write in 'DELETE FROM t WHERE id = 1' 'REPLACE INTO t VALUES (1, NULL)' 'INSERT INTO cause VALUES (1)'; do
+    warns "$write" 'more than 15 levels'
+  done
+  warns 'UPDATE t SET id = 0 WHERE id = 1' 'its own table'
+  gives 1 'UPDATE t SET id = 0 WHERE id = 1; DELETE FROM t WHERE id = 0; SELECT count(*) FROM t' 0
+  warns 'ALTER TABLE t DROP INDEX up' 'index of foreign key'
+}
+
+@test "a key that joins different members by text keeps its parents, and warns" {
+  new_database
+  on 1 "CREATE TABLE p (e ENUM('a', 'b') PRIMARY KEY); CREATE TABLE c (e ENUM('a', 'b') REFERENCES p (e) ON DELETE CASCADE);
+        INSERT INTO p VALUES ('a'), ('b'); INSERT INTO c SELECT * FROM p"
+  for change in "MODIFY e ENUM('b', 'a')" 'ADD n INT'; do
+    [[ $(on 1 "ALTER TABLE c $change" --show-warnings) == *'by their texts'* ]]
+  done
+  gives 1 "DELETE FROM p WHERE e = 'a'; SELECT e FROM c" b
+  run on 1 "SET foreign_key_checks = 0; CREATE TABLE early (e ENUM('b', 'a') REFERENCES late (e)); CREATE TABLE late LIKE p" \
+    --show-warnings
+  [[ $output == *'by their texts'* ]]
+}
+
+@test "a new unique key warns if InnoDB would test it after an older key" {
+  new_database
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, a INT UNIQUE, b INT, c INT NOT NULL)'
+  [ -z "$(on 1 'ALTER TABLE t ADD UNIQUE (b)' --show-warnings)" ]
+  [[ $(on 1 'ALTER TABLE t ADD UNIQUE (c)' --show-warnings) == *'may test it last'* ]]
+}

@@ -117,7 +117,7 @@ bool PassBatch::derive(const TableRules& t, Bytes image, LongTexts& texts) {
   std::vector<RowName> parents;
   for (const Reference& ref : t.parents) {
     const bool is_tested = ref.pending && !ref.key->to_index && method_ == Method::compare;
-    auto parent = is_tested ? ref.target(t.shape, image, ref.key->columns) : std::nullopt;
+    auto parent = is_tested ? ref.parent_of(t.shape, image) : std::nullopt;
     if (parent && parent->key.empty()) return false;
     if (parent) parents.push_back(std::move(*parent));
   }

@@ -4,7 +4,8 @@
 
 namespace ndb::client {
 
-// Of a remove: foreign keys act on it even if the same request then inserts a row with its key.
-inline constexpr std::uint8_t kFinalRemove = wire::kAbsent;
+// Of a write: its request is tested and cascades row by row, in InnoDB's order (constraint_walk.h). Foreign keys act on
+// such a remove even if the same request then inserts a row with its key.
+inline constexpr std::uint8_t kRowByRow = wire::kAbsent;
 
 }  // namespace ndb::client

@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include "client/constraints/directory.h"
+#include "client/constraints/index_order.h"
+#include "client/constraints/key_values.h"
 #include "client/constraints/unique_key.h"
 #include "meta/directory_table.h"
+#include "meta/joined_columns.h"
 #include "meta/word_table.h"
 
 namespace ndb::client {
@@ -31,6 +34,12 @@ std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& 
     const TableId keyed = referenced_key(parent, key).value_or(0);
     auto shape = store::RowShape::make(keyed != 0 ? *c.table(keyed) : hidden_table(parent, {"key", columns}));
     all.push_back({&key, child.id, parent.id, columns, keyed, std::move(*shape), pending});
+    const meta::Table& owner = pending ? *child.alteration.target : child;
+    if (!is_numbered(owner, key)) return;
+    for (std::size_t i = 0; i < columns.size(); i++) {
+      const meta::Column &own = owner.columns[key.columns[i]], &other = parent.columns[columns[i]];
+      if (members_conflict(own, other)) all.back().numbered.push_back({i, &own, &other});
+    }
   };
   for (const meta::ForeignKey& key : child.foreign) add(key, false);
   const meta::Definition& next = child.alteration.target;
@@ -79,6 +88,15 @@ std::optional<RowName> Reference::target(const store::RowShape& shape, Bytes ima
   return RowName::of(keyed, keyed_shape, encoded.view());
 }
 
+std::optional<RowName> Reference::parent_of(const store::RowShape& shape, Bytes child_image) const {
+  if (numbered.empty() || child_image.empty()) return target(shape, child_image, key->columns);
+  const KeyValues named(*this, KeyValues::Of::child, shape, child_image);
+  if (std::ranges::any_of(named.values(), &store::Value::is_null)) return {};
+  Writer encoded;
+  if (!named.exist() || keyed_shape.encode_key(named.values(), encoded) != Error::ok) return RowName{};
+  return RowName::of(keyed, keyed_shape, encoded.view());
+}
+
 TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
     : table(t), shape(*store::RowShape::make(t)), parents(references_of(c, t)), checks_(t) {
   for (const std::string& name : t.children) {
@@ -86,6 +104,7 @@ TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
       if (r.parent == t.id) children.push_back(std::move(r));
     }
   }
+  if (!parents.empty() || !children.empty()) index_order = std::make_shared<IndexOrder>(c, *this);
   for (const TableId id : t.hidden()) {
     if (id != t.side && !is_word_table(*c.table(id))) ready_.push_back(derived(t, *c.table(id)));
   }
@@ -126,6 +145,10 @@ Error TableRules::write_prefixes(const Derived& d, Bytes image, Writer& row) {
 }
 
 RowName TableRules::name_of(Bytes image) const { return row_name(table.id, shape, image); }
+
+bool TableRules::differ(Bytes a, Bytes b, std::uint16_t column) const {
+  return shape.is_null(a, column) != shape.is_null(b, column) || shape.stored(a, column) != shape.stored(b, column);
+}
 
 bool TableRules::is_referenced(std::uint16_t column) const {
   return std::ranges::any_of(children,

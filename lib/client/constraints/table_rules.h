@@ -18,6 +18,7 @@
 namespace ndb::client {
 
 class DirectoryRows;
+class IndexOrder;
 
 struct RowName {
   TableId table = 0;
@@ -63,10 +64,16 @@ struct Reference {
   TableId keyed = 0;
   store::RowShape keyed_shape{};
   bool pending = false;  // it is being added: it restricts, whatever its actions are
+  struct NumberedPart {  // ENUM or SET columns whose texts differ (meta/joined_columns.h)
+    std::size_t place;
+    const meta::Column *child, *parent;
+  };
+  std::vector<NumberedPart> numbered{};
 
   // The row of `keyed` that these columns name. Nothing: one is null. An empty key: no row can have these values.
   std::optional<RowName> target(const store::RowShape& shape, Bytes image,
                                 const std::vector<std::uint16_t>& columns) const;
+  std::optional<RowName> parent_of(const store::RowShape& shape, Bytes child_image) const;  // the same
 };
 
 class TableRules {
@@ -76,12 +83,14 @@ class TableRules {
   const meta::Table& table;
   const store::RowShape shape;
   std::vector<Reference> parents, children;
-  std::vector<WordRows> words;  // of its full-text indexes
+  std::vector<WordRows> words;                    // of its full-text indexes
+  std::shared_ptr<const IndexOrder> index_order;  // null: it has neither parents nor children
 
   RowName name_of(Bytes image) const;
-  bool touches(Bytes patch) const;                  // its consequences depend on the old row
-  bool is_referenced(std::uint16_t column) const;   // by a foreign key
-  bool is_constrained(std::uint16_t column) const;  // that, or it is in a primary, unique or foreign key
+  bool differ(Bytes a, Bytes b, std::uint16_t column) const;  // in their bytes
+  bool touches(Bytes patch) const;                            // its consequences depend on the old row
+  bool is_referenced(std::uint16_t column) const;             // by a foreign key
+  bool is_constrained(std::uint16_t column) const;            // that, or a key tests its changes
   Failure check(Bytes image) const { return checks_.test(shape, image); }
   std::vector<DerivedRow> derive(Bytes image) const;  // of unique and global indexes, and of copies
   // Those in the tables that the alteration fills. `checked`: fails unless the row obeys the next definition's checks.

@@ -75,14 +75,15 @@ void WritePlan::recompute() {
   words_.inserts.clear();
   words_.count = 0;
   findings_.refusal = only_inserts() ? plan_inserts() : needs_no_row() ? plan_blind_write() : compute();
-  if (!findings_.refusal && wanted_.empty() && open_searches_.empty()) derive_words();
+  findings_.exceeded = exceeded_;
+  if (!findings_.refusal && !waits()) derive_words();
 }
 
 WritePlan::Need WritePlan::advance() {
   if (wanted_.empty()) {
     // The levels may have come in another order than from the start, so only the whole plan can refuse.
     if (!cascade_.parents.empty()) (void)follow_parents();
-    if (wanted_.empty() && open_searches_.empty()) recompute();
+    if (!waits()) recompute();
     if (findings_.refusal) return Need::nothing;
     if (wanted_.empty()) return open_searches_.empty() ? Need::nothing : Need::search;
     words_ = {};
@@ -130,7 +131,7 @@ void WritePlan::take_rows(Bytes results) {
 }
 
 void WritePlan::add(Op op, const RowName& name, Bytes payload, std::uint8_t flags) {
-  if (op == Op::remove) flags &= static_cast<std::uint8_t>(~kFinalRemove);
+  if (op >= Op::insert) flags &= static_cast<std::uint8_t>(~kRowByRow);
   request_.put(wire::Operation{op, flags, static_cast<std::uint16_t>(name.key.size()),
                                static_cast<std::uint32_t>(payload.size()), name.table, name.hash});
   request_.raw(name.key);
@@ -199,7 +200,7 @@ Failure WritePlan::plan_inserts() {
     if (!t.shape.valid_key(op.key) || !t.shape.valid_image(op.payload) || !t.shape.key_equals(op.payload, op.key))
       return {Error::bad_row_image, {}};
     if (Failure f = tests_checks() ? t.check(op.payload) : Failure{}) return f;
-    op.head.flags |= wire::kPlanned;
+    op.head.flags = static_cast<std::uint8_t>((op.head.flags | wire::kPlanned) & ~kRowByRow);
     request_.patch(at, op.head);
     at += sizeof op.head + op.key.size() + op.payload.size();
     t.derive(op.payload, derived);
@@ -255,10 +256,13 @@ Failure WritePlan::compute() {
   } else {
     if (Failure f = load_requested(); f || !wanted_.empty()) return f;
     for (const Requested& op : requested_) {
-      if (const Error e = follow(op); e != Error::ok) return {e, {}};
+      const Error e = follow(op);
+      if (e == Error::ok) continue;
+      if (e != Error::row_exists || !goes_row_by_row()) return {e, {}};
+      if (Failure earlier = follow_foreign_keys(); earlier || waits()) return earlier;
+      return {e, {}};
     }
-    if (Failure f = intent_ == Intent::write ? cascade() : Failure{}; f || !wanted_.empty() || !open_searches_.empty())
-      return f;
+    if (Failure f = follow_foreign_keys(); f || waits()) return f;
     bool lacks_heads = false;
     ordered_rows = in_request_order(rows_, requested_);
     for (auto* entry : ordered_rows) {
@@ -283,10 +287,11 @@ Failure WritePlan::compute() {
   }
   if (intent_ == Intent::unchecked || intent_ == Intent::restore) return follow_long_values();
   if (!tests_checks()) return {};
+  const bool tests_parents = intent_ == Intent::write && !goes_row_by_row();
   for (const auto* entry : ordered_rows) {
     const Row& r = entry->second;
     if (Failure f = r.now.empty() ? Failure{} : r.rules->check(r.now)) return f;
-    if (intent_ == Intent::without_foreign_keys) continue;
+    if (!tests_parents) continue;
     for (const Reference& ref : r.rules->parents) {
       if (Failure f = check_parent(ref, *r.rules, r.before, r.now)) return f;
     }

@@ -12,6 +12,8 @@
 // Values are compared as they are after the request: two rows may exchange theirs. A missing row cannot be locked:
 // an operation that needs it ends the transaction with no_such_row, and a write becomes an insert. If another client
 // inserts the row meanwhile, that insert fails (`raced`) and the request is repeated.
+//
+// A request with kRowByRow (plan_flags.h) follows InnoDB's order instead, unless it exceeds a CascadeLimit.
 #pragma once
 #include <set>
 
@@ -32,6 +34,13 @@ enum class Intent : std::uint8_t {
   verify,  // each must have them, and obey the new constraints
 };
 
+// Why InnoDB would refuse a cascade. The plan runs it all the same, as it does for the other front ends.
+enum class CascadeLimit : std::uint8_t {
+  none,
+  depth,      // it has more than 15 levels
+  own_table,  // an update leads to another update of its table
+};
+
 // What a plan has found out, besides its operations.
 struct Findings {
   Failure refusal;
@@ -39,6 +48,7 @@ struct Findings {
   std::vector<Failure> misfits;          // fill, verify: one for each row that the next definition does not take
   std::vector<std::string> locked;       // fill, verify: keys that were left out. A single key is waited for
   std::vector<std::uint64_t> adopted{};  // long values that rows have taken
+  CascadeLimit exceeded = CascadeLimit::none;
 };
 
 class WritePlan {
@@ -85,6 +95,7 @@ class WritePlan {
 
  private:
   static constexpr std::size_t kLargeCascadeRows = 256;
+  class ConstraintWalk;
   struct Requested {
     wire::Operation head;
     Bytes key, payload;
@@ -116,6 +127,7 @@ class WritePlan {
   // --- write_plan.cc
   void recompute();
   Failure compute();
+  bool waits() const { return !wanted_.empty() || !open_searches_.empty(); }
   bool only_inserts() const;
   Failure plan_inserts();
   bool needs_no_row() const;
@@ -141,14 +153,22 @@ class WritePlan {
   Result<bool> fit_long_values(Row& r);  // false: it waits for parts
   Failure fill_outgrown(const RowName& name);
   // --- write_plan_foreign.cc
+  static bool minds_spelling(const Reference& ref, const meta::Table& child);
+  static Failure missing_parent(const Reference& ref, const TableRules& child);
+  static Failure still_referenced(const Reference& ref, const TableRules& child, const RowName& name);
+  bool goes_row_by_row() const;
+  Failure follow_foreign_keys();
   Failure cascade();
   Failure follow_parents();
   Result<bool> follow_key(const Reference& ref, const Row& parent, std::vector<RowName>* changed);
   bool refers(const Reference& ref, const Row& child, const RowName& target);
   const Search* search(const TableRules& t, const std::vector<std::uint16_t>& columns, const meta::OrderedIndex* index,
                        std::span<const store::Value> values);
-  const Search* search_children(const Reference& ref, const Row& parent);
-  bool may_have_parent(const Reference& ref, const TableRules& child, Bytes image, const RowName& target);
+  const Search* search_children(const Reference& ref, Bytes parent);
+  const Search* search_parents(const Reference& ref, Bytes child);
+  bool share_parent(const RowName& target);
+  Result<std::string> cascaded_image(const Reference& ref, Bytes child, Bytes parent, Bytes old_parent = {});
+  bool may_have_parent(const Reference& ref, Bytes image, const RowName& target);
   Failure act(const Reference& ref, const Row& parent, const RowName& child, std::vector<RowName>* changed);
   Failure check_parent(const Reference& ref, const TableRules& child, Bytes before, Bytes now);
 
@@ -161,6 +181,7 @@ class WritePlan {
   std::map<std::pair<TableId, std::string>, Search> searches_;  // by table and filter
   std::deque<Search*> open_searches_;
   LongTexts texts_{std::bind_front(&WritePlan::parts, this)};
+  CascadeLimit exceeded_ = CascadeLimit::none;
   // Of the last advance():
   std::deque<RowName> wanted_;
   Cascade cascade_;

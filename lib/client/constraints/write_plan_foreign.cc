@@ -3,6 +3,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "client/reads/index_range.h"
+#include "client/constraints/constraint_walk.h"
 #include "client/constraints/plan_flags.h"
 #include "client/constraints/write_plan.h"
 #include "meta/origin.h"
@@ -12,48 +13,95 @@ namespace ndb::client {
 
 namespace {
 
-std::vector<store::Value> values_in(const store::RowShape& shape, Bytes image,
-                                    const std::vector<std::uint16_t>& columns) {
-  std::vector<store::Value> values;
-  for (const std::uint16_t column : columns) values.push_back(shape.get(image, column));
-  return values;
-}
-
 // Whether two keys are equal, but not in their bytes: 'abc' and 'ABC'.
 bool is_respelled(const std::optional<RowName>& before, const std::optional<RowName>& now) {
   if (!before || !now) return false;
   return *before == *now && before->key != now->key;
 }
 
+}  // namespace
+
 // As in InnoDB, a new spelling of the parent's key is an update. It leaves no orphan, though, and the standard's
 // NO ACTION asks for no more. In MariaDB's tables, NO ACTION means RESTRICT.
-bool minds_spelling(const Reference& ref, const meta::Table& child) {
+bool WritePlan::minds_spelling(const Reference& ref, const meta::Table& child) {
   if (ref.pending) return false;
   return ref.key->on_update != meta::Action::no_action || is_defined_by_mariadb(child);
 }
 
-// The child with its parent's key. Without a parent, it gets NULLs.
-Result<std::string> cascaded_image(const Reference& ref, const store::RowShape& shape, Bytes child,
-                                   const store::RowShape& parent_shape, Bytes parent) {
-  std::vector<store::Value> values;
-  for (std::uint16_t c = 0; c < shape.columns(); c++) values.push_back(shape.get(child, c));
-  for (std::size_t i = 0; i < ref.parent_columns.size(); i++)
-    values[ref.key->columns[i]] = parent.empty() ? store::Value() : parent_shape.get(parent, ref.parent_columns[i]);
-  Writer image;
-  if (const Error e = shape.encode(values, image); e != Error::ok) return shape.explain(values, e);
-  return std::string(image.view());
+Failure WritePlan::missing_parent(const Reference& ref, const TableRules& child) {
+  return {Error::no_parent_row, fmt::format("foreign key '{}' of table '{}': table '{}' has no such row", ref.key->name,
+                                            child.table.name, ref.key->parent)};
 }
 
-}  // namespace
+Failure WritePlan::still_referenced(const Reference& ref, const TableRules& child, const RowName& name) {
+  return {Error::row_referenced, fmt::format("foreign key '{}': row {} of table '{}' refers to the row", ref.key->name,
+                                             child.key_text(name.key), child.table.name)};
+}
+
+bool WritePlan::goes_row_by_row() const {
+  if (exceeded_ != CascadeLimit::none) return false;
+  return std::ranges::any_of(requested_, [](const Requested& op) {
+    return op.head.kind >= wire::Op::insert && (op.head.flags & kRowByRow) != 0;
+  });
+}
+
+Failure WritePlan::follow_foreign_keys() {
+  if (intent_ != Intent::write) return {};
+  if (goes_row_by_row()) {
+    Failure refusal = ConstraintWalk(*this).run();
+    if (exceeded_ == CascadeLimit::none) return refusal;
+    spilled_.clear();
+  }
+  return cascade();
+}
+
+// The child with its parent's key, or with the columns of it that differ from `old_parent`. Without a parent, it gets
+// NULLs. Empty: it waits for a read.
+Result<std::string> WritePlan::cascaded_image(const Reference& ref, Bytes child, Bytes parent, Bytes old_parent) {
+  const TableRules &t = rules_->of(ref.child), &parents = rules_->of(ref.parent);
+  std::optional<KeyValues> key;
+  if (!parent.empty()) key.emplace(ref, KeyValues::Of::parent, parents.shape, parent);
+  if (key && !key->exist()) return Error::value_out_of_range;
+  const auto with_new_key = [&](Bytes from) -> Result<std::string> {
+    std::vector<store::Value> values;
+    for (std::uint16_t c = 0; c < t.shape.columns(); c++) values.push_back(t.shape.get(from, c));
+    for (std::size_t i = 0; i < ref.parent_columns.size(); i++) {
+      if (!key) {
+        values[ref.key->columns[i]] = store::Value();
+      } else if (old_parent.empty() || parents.differ(old_parent, parent, ref.parent_columns[i])) {
+        values[ref.key->columns[i]] = key->values()[i];
+      }
+    }
+    Writer image;
+    if (const Error e = t.shape.encode(values, image); e != Error::ok) return t.shape.explain(values, e);
+    return std::string(image.view());
+  };
+  Result<std::string> image = with_new_key(child);
+  if (image.error() != Error::row_too_large || !t.table.has_long_values()) return image;
+  std::string smaller(child);
+  const Result<bool> is_ready = spill(t, &smaller);
+  if (!is_ready) return is_ready.failure();
+  return *is_ready ? with_new_key(smaller) : std::string();
+}
+
+// False: the row does not exist. True also while it has to be read.
+bool WritePlan::share_parent(const RowName& target) {
+  constexpr std::size_t kRememberedMax = 256;
+  if (locked_parents_ != nullptr && locked_parents_->contains(target)) return true;
+  const Read* parent = read(target, wire::Op::read_shared);
+  if (parent == nullptr) return true;
+  if (parent->image.empty()) return false;
+  if (locked_parents_ != nullptr && locked_parents_->size() < kRememberedMax) locked_parents_->insert(target);
+  return true;
+}
 
 // Where many rows may have the values, the child shares the lock of one. True also while rows have to be read.
-bool WritePlan::may_have_parent(const Reference& ref, const TableRules& child, Bytes image, const RowName& target) {
+bool WritePlan::may_have_parent(const Reference& ref, Bytes image, const RowName& target) {
   const TableRules& parent = rules_->of(ref.parent);
   const auto fits = [&](Bytes other) { return ref.target(parent.shape, other, ref.parent_columns) == target; };
   if (std::ranges::any_of(rows_, [&](const auto& r) { return r.second.rules == &parent && fits(r.second.now); }))
     return true;
-  const Search* candidates = search(parent, ref.parent_columns, referenced_index(parent.table, *ref.key),
-                                    values_in(child.shape, image, ref.key->columns));
+  const Search* candidates = search_parents(ref, image);
   return candidates == nullptr || std::ranges::any_of(candidates->found, [&](const RowName& name) {
            if (rows_.contains(name) && rows_.at(name).known) return false;
            const Read* found = read(name, wire::Op::read_shared);
@@ -62,39 +110,35 @@ bool WritePlan::may_have_parent(const Reference& ref, const TableRules& child, B
 }
 
 Failure WritePlan::check_parent(const Reference& ref, const TableRules& child, Bytes before, Bytes now) {
-  const auto target = ref.target(child.shape, now, ref.key->columns);
-  if (!target || target == ref.target(child.shape, before, ref.key->columns) || inserts_.contains(*target)) return {};
+  const auto target = ref.parent_of(child.shape, now);
+  if (!target || target == ref.parent_of(child.shape, before) || inserts_.contains(*target)) return {};
   if (ref.keyed == 0 && !target->key.empty()) {
-    if (may_have_parent(ref, child, now, *target)) return {};
+    if (may_have_parent(ref, now, *target)) return {};
   } else if (const auto own = rows_.find(*target);
              own != rows_.end() && (own->second.known || intent_ == Intent::write)) {
     if (!own->second.known || !own->second.now.empty()) return {};  // a patch fails without its row
   } else if (!target->key.empty() && !removes_.contains(*target)) {
-    constexpr std::size_t kRememberedMax = 256;
-    if (locked_parents_ != nullptr && locked_parents_->contains(*target)) return {};
-    const Read* parent = read(*target, wire::Op::read_shared);
-    if (parent != nullptr && !parent->image.empty() && locked_parents_ != nullptr &&
-        locked_parents_->size() < kRememberedMax)
-      locked_parents_->insert(*target);
-    if (parent != nullptr && parent->busy) findings_.locked.push_back(child.name_of(now).key);
-    if (parent == nullptr || parent->busy || !parent->image.empty()) return {};
+    if (share_parent(*target)) return {};
+    if (reads_.at(*target).busy) {
+      findings_.locked.push_back(child.name_of(now).key);
+      return {};
+    }
   }
-  return {Error::no_parent_row, fmt::format("foreign key '{}' of table '{}': table '{}' has no such row", ref.key->name,
-                                            child.table.name, ref.key->parent)};
+  return missing_parent(ref, child);
 }
 
 bool WritePlan::refers(const Reference& ref, const Row& child, const RowName& target) {
   // If the request has changed it again at its new place, check_parent() judges it there.
   if (!child.moved.empty() && row(child.rules->name_of(child.moved)).now != child.moved) return false;
-  return ref.target(child.rules->shape, child.before, ref.key->columns) == target &&
-         ref.target(child.rules->shape, child.successor(), ref.key->columns) == target;
+  return ref.parent_of(child.rules->shape, child.before) == target &&
+         ref.parent_of(child.rules->shape, child.successor()) == target;
 }
 
 // False: some children have yet to be found or read.
 Result<bool> WritePlan::follow_key(const Reference& ref, const Row& parent, std::vector<RowName>* changed) {
   const auto is_respelled_by_owner = [&](const Row& child) {
-    return is_respelled(ref.target(child.rules->shape, child.before, ref.key->columns),
-                        ref.target(child.rules->shape, child.requested, ref.key->columns));
+    return is_respelled(ref.parent_of(child.rules->shape, child.before),
+                        ref.parent_of(child.rules->shape, child.requested));
   };
   const auto target = ref.target(parent.rules->shape, parent.before, ref.parent_columns);
   if (!target) return true;
@@ -104,7 +148,7 @@ Result<bool> WritePlan::follow_key(const Reference& ref, const Row& parent, std:
   const std::string spelling = respelled ? next->key : "";
   const bool keeps_children = respelled && ref.key->on_update == meta::Action::cascade;
   if (ref.keyed != 0 && read(*target, wire::Op::read_exclusive) == nullptr) return false;
-  const Search* children = search_children(ref, parent);
+  const Search* children = search_children(ref, parent.before);
   if (children == nullptr) return open_searches_.empty();
   bool has_all = true;
   for (const RowName& child : children->found) {
@@ -143,17 +187,14 @@ Failure WritePlan::cascade() {
     if (!r.rules->children.empty()) cascade_.parents.push_back(name);
   }
   for (const Requested& op : requested_) {
-    if (op.head.kind == wire::Op::remove && (op.head.flags & kFinalRemove) != 0 && rows_.contains(op.name()))
-      cascade_.ended.insert(op.name());
+    if (op.head.kind != wire::Op::remove || !op.payload.empty()) continue;
+    if ((op.head.flags & kRowByRow) != 0 && rows_.contains(op.name())) cascade_.ended.insert(op.name());
   }
   if (Failure f = follow_parents()) return f;
-  if (!wanted_.empty() || !open_searches_.empty()) return {};
+  if (waits()) return {};
   for (const auto& [ref, name, target] : cascade_.referring) {
     const Row& child = rows_.at(name);
-    if (!refers(*ref, child, target)) continue;
-    return {Error::row_referenced,
-            fmt::format("foreign key '{}': row {} of table '{}' refers to the row", ref->key->name,
-                        child.rules->key_text(name.key), child.rules->table.name)};
+    if (refers(*ref, child, target)) return still_referenced(*ref, *child.rules, name);
   }
   for (const RowName& name : cascade_.ended) {  // a row in its place is a new one
     const Row& r = row(name);
@@ -173,19 +214,12 @@ Failure WritePlan::act(const Reference& ref, const Row& parent, const RowName& n
   Row& child = rows_.at(name);
   const bool had_moved = !child.moved.empty();
   std::string& old = (had_moved ? row(child.rules->name_of(child.moved)) : child).now;
-  const auto with_new_key = [&](Bytes from) {
-    return cascaded_image(ref, child.rules->shape, from, parent.rules->shape,
-                          action == meta::Action::cascade ? successor : Bytes());
-  };
   const bool removes = successor.empty() && action == meta::Action::cascade;
-  Result<std::string> image = removes ? std::string() : with_new_key(old);
-  if (image.error() == Error::row_too_large && child.rules->table.has_long_values()) {
-    std::string smaller = old;
-    const Result<bool> is_ready = spill(*child.rules, &smaller);
-    if (!is_ready || !*is_ready) return is_ready.failure();
-    image = with_new_key(smaller);
+  Result<std::string> image = std::string();
+  if (!removes) {
+    image = cascaded_image(ref, old, action == meta::Action::cascade ? successor : Bytes());
+    if (!image || image->empty()) return image.failure();
   }
-  if (!image) return image.failure();
   old.clear();
   changed->push_back(name);
   child.moved.clear();
@@ -199,15 +233,24 @@ Failure WritePlan::act(const Reference& ref, const Row& parent, const RowName& n
 }
 
 // Null: it is not complete yet, or no child can have these values.
-const WritePlan::Search* WritePlan::search_children(const Reference& ref, const Row& parent) {
+const WritePlan::Search* WritePlan::search_children(const Reference& ref, Bytes parent) {
   const TableRules& child = rules_->of(ref.child);
-  const std::vector<store::Value> values = values_in(parent.rules->shape, parent.before, ref.parent_columns);
+  const KeyValues key(ref, KeyValues::Of::parent, rules_->of(ref.parent).shape, parent);
+  if (!key.exist()) return nullptr;
+  const std::span<const store::Value> values = key.values();
   for (std::size_t i = 0; i < values.size(); i++) {
     const bool collated = child.shape.column(ref.key->columns[i]).collator != nullptr;  // a shorter text may be equal
     if (Writer unused; !collated && child.shape.encode_patch(ref.key->columns[i], values[i], unused) != Error::ok)
       return nullptr;
   }
   return search(child, ref.key->columns, supporting_index(child.table, *ref.key), values);
+}
+
+// Null: it is not complete yet.
+const WritePlan::Search* WritePlan::search_parents(const Reference& ref, Bytes child) {
+  const TableRules& parent = rules_->of(ref.parent);
+  const KeyValues key(ref, KeyValues::Of::child, rules_->of(ref.child).shape, child);
+  return search(parent, ref.parent_columns, referenced_index(parent.table, *ref.key), key.values());
 }
 
 // Null: it is not complete yet.

@@ -3,24 +3,13 @@
 #include <set>
 
 #include "meta/apply/apply_rules.h"
+#include "meta/joined_columns.h"
 
 namespace ndb::meta::rules {
 namespace {
 
 Failure bad_key(const Table& t, const ForeignKey& key, const std::string& why) {
   return {Error::bad_definition, fmt::format("foreign key \"{}\" of table \"{}\": {}", key.name, t.name, why)};
-}
-
-// Equal values of the two columns are equal as store::Value.
-bool comparable(const Catalog& c, const Column& a, const Column& b) {
-  if (is_integer(a.type) && is_integer(b.type)) return true;
-  if (a.collation != b.collation) return false;
-  const auto is_text = [](const Column& x) { return x.collation != Collation::none && !is_long(x.type); };
-  const auto is_bytes = [](const Column& x) { return x.type == Type::binary || x.type == Type::varbinary; };
-  const bool are_strings = (is_text(a) && is_text(b)) || (is_bytes(a) && is_bytes(b));
-  if (are_strings && c.feature_level >= kLevelWithLooseKeys) return true;
-  return same_type(a, b) ||
-         (a.type == b.type && (a.type == Type::character || a.type == Type::varchar || a.type == Type::varbinary));
 }
 
 Failure check_key(const Catalog& c, const Table& t, const ForeignKey& key, const Table& parent) {
@@ -34,7 +23,7 @@ Failure check_key(const Catalog& c, const Table& t, const ForeignKey& key, const
   for (std::size_t i = 0; i < key.columns.size(); i++) {
     const Column &own = t.columns[key.columns[i]],
                  &other = parent.columns[static_cast<std::size_t>(parent.column(key.parent_columns[i]))];
-    if (comparable(c, own, other)) continue;
+    if (comparable(own, other, c.feature_level)) continue;
     std::string what = own.type == other.type && own.collation != other.collation ? "collations" : "types";
     if (is_sensitive(own.collation) && other.collation != Collation::none)  // the parent may have a substitute for it
       what = fmt::format("collations; give \"{}\" COLLATE {}", own.name, name_of(other.collation));
