@@ -67,6 +67,16 @@ struct TransactionOptions {
   std::optional<Time> lock_wait{};
 };
 
+// For an owner that knows more about a transaction's waits than the data nodes do.
+struct WaitPolicy {
+  // From the next request on, a deadlock ends another transaction if it can. It needs feature level 11, and does not
+  // cover the first request, which the library resends.
+  bool is_spared = false;
+  // It is called at growing intervals while a request has no answer, and may use the cluster, but not the transaction.
+  // False ends the wait as Cluster::interrupt_when() describes.
+  std::function<bool(Time waited)> keeps_waiting{};
+};
+
 // A position in a transaction, to which it can roll back: a savepoint.
 struct Mark {
   std::uint64_t number = 0;
@@ -191,6 +201,7 @@ class Transaction {
   std::uint8_t flags_of_lock(Wait wait) const;  // for a locking read that add() gets
   Isolation isolation() const { return isolation_; }
   void set_lock_wait(Time most);
+  void set_wait_policy(const WaitPolicy* policy) { wait_policy_ = policy; }  // it must outlive the requests
   // The moment that a read without a lock sees now, under the transaction's own writes; null at read_uncommitted.
   std::shared_ptr<Snapshot> moment();
 
@@ -259,6 +270,8 @@ class Transaction {
   Result<bool> has_written(const Table& t, Bytes key);
   Result<std::vector<std::optional<std::uint64_t>>> try_ranges(const Table& t, std::span<const RangeOptions> ranges,
                                                                Lock lock, std::uint8_t range_flags);
+  bool is_watched() const;
+  void watch_wait(detail::Answer* answer);
   void stop_waiting(bool may_stop, detail::Answer* answer);
   void collect_again(Bytes operations);
   Failure send(std::uint8_t flags, const std::function<void(Error, Bytes)>& each, std::size_t vouched = 0);
@@ -272,6 +285,7 @@ class Transaction {
   Intent intent_ = Intent::write;
   Isolation isolation_ = Isolation::read_uncommitted;
   Time lock_wait_ = kNodesLockWait;
+  const WaitPolicy* wait_policy_ = nullptr;
   bool is_retried_ = false;   // by Cluster::run()
   std::uint32_t ranges_ = 0;  // that it has asked for
   std::unique_ptr<detail::ReadView> view_;
@@ -447,6 +461,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   friend class Batch;
   friend class Counter;
   friend class FilledColumns;
+  friend class LockWaits;
   friend class Lookups;
   friend class Numbers;
   friend class Retry;

@@ -39,6 +39,7 @@ Transaction& Transaction::operator=(Transaction&& o) noexcept {
   intent_ = o.intent_;
   isolation_ = o.isolation_;
   lock_wait_ = o.lock_wait_;
+  wait_policy_ = o.wait_policy_;
   is_retried_ = o.is_retried_;
   ranges_ = o.ranges_;
   view_ = std::move(o.view_);
@@ -251,12 +252,16 @@ Failure Transaction::commit(bool durable, const std::function<void(Error, Bytes)
 template <class Ask>
 detail::Answer Transaction::answer_to(const Ask& ask, bool may_stop) {
   detail::Answer a;
-  core_->exchange(
-      [&](ClientMachine& m) {
-        core_->answer(handle_).ready = false;
-        ask(m);
-      },
-      may_stop || lock_wait_ != kNodesLockWait, [&] { return (a = core_->answer(handle_)).ready; });
+  const auto send = [&](ClientMachine& m) {
+    core_->answer(handle_).ready = false;
+    ask(m);
+  };
+  if (is_watched()) {
+    core_->with(send);
+    watch_wait(&a);
+  } else {
+    core_->exchange(send, may_stop || lock_wait_ != kNodesLockWait, [&] { return (a = core_->answer(handle_)).ready; });
+  }
   if (!a.ready) stop_waiting(may_stop, &a);
   return a;
 }
@@ -286,6 +291,7 @@ void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent
   vouched_ = 0;
   sent->written_before = written_.size();
   m.set_lock_wait(handle_, lock_wait_);
+  if (wait_policy_ != nullptr && wait_policy_->is_spared) m.spare(handle_);
   if (is_retried_) m.set_retried(handle_);
   if (writes_) sent->on_disk = disk_tables_in(m, handle_);
   for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {

@@ -24,7 +24,11 @@ Failure Transaction::await() {
   if (ahead_ == nullptr) return {};
   const auto ahead = std::move(ahead_);
   detail::Answer a;
-  core_->exchange([](ClientMachine&) {}, true, [&] { return (a = core_->answer(handle_)).ready; });
+  if (is_watched()) {
+    watch_wait(&a);
+  } else {
+    core_->exchange([](ClientMachine&) {}, true, [&] { return (a = core_->answer(handle_)).ready; });
+  }
   if (!a.ready) stop_waiting(true, &a);
   if (Failure f = finish(a, ahead->sent, ahead->each)) return refuse(std::move(f));
   collect_again(ahead->next.view());

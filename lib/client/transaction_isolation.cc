@@ -97,6 +97,21 @@ void Transaction::set_lock_wait(Time most) {
   if (lock_wait_ != kNodesLockWait) lock_wait_ = std::max<Time>(most, 0);
 }
 
+bool Transaction::is_watched() const {
+  return wait_policy_ != nullptr && wait_policy_->keeps_waiting && lock_wait_ != kNodesLockWait;
+}
+
+// Waits for the answer, unless it is interrupted.
+void Transaction::watch_wait(detail::Answer* answer) {
+  constexpr Time kFirstPause = kMillisecond, kLongestPause = 64 * kMillisecond;
+  const Time began = core_->now();
+  for (Time pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+    if (core_->wait(core_->now() + pause, [&] { return (*answer = core_->answer(handle_)).ready; })) return;
+    if (pause == kLongestPause && core_->interrupted != nullptr && core_->interrupted()) return;
+    if (!wait_policy_->keeps_waiting(core_->now() - began)) return;
+  }
+}
+
 // The wait has been interrupted. A request that waits for a lock answers at once, and leaves the transaction open.
 void Transaction::stop_waiting(bool may_stop, detail::Answer* answer) {
   if (lock_wait_ == kNodesLockWait) return;

@@ -65,7 +65,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   NDB_CHECK(s.state == SlotState::free);
   s.state = SlotState::building;
   s.begun = s.writes = s.abandoned = s.commit_sent = s.finished = false;
-  s.needs_plan = s.inside = s.only_asks = s.is_retried = false;
+  s.needs_plan = s.inside = s.only_asks = s.is_retried = s.is_spared = false;
   s.stage = Stage::plain;
   s.races = 0;
   s.step = s.undo_from = 0;
@@ -144,6 +144,16 @@ void Transactions::ask_again(Handle h) {
   s.deadline = s.unreached_since = 0;
   s.state = SlotState::ready;
   ready_.push_back(h);
+}
+
+std::vector<std::pair<TxnId, std::uint64_t>> Transactions::users() const {
+  std::vector<std::pair<TxnId, std::uint64_t>> all;
+  for (const auto& s : slots_) {
+    if (s == nullptr || s->number == 0 || s->abandoned) continue;
+    if (const std::uint64_t user = s->label.user.connection)
+      all.push_back({{context_.options.session, s->number}, user});
+  }
+  return all;
 }
 
 std::uint32_t Transactions::request_of(const Slot& s, Handle h) const {
@@ -292,6 +302,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.branches.has_news()) report_direct_work(s, now, out);
     s.locked_rows.clear();
   }
+  if (s.is_spared) report_spared(s, out);
   transmit(s, h, now, out);
   s.state = SlotState::sent;
   s.sent_at = s.executed_at = now;

@@ -22,6 +22,18 @@ void Transactions::report_direct_work(Slot& s, Time now, env::Outbox& out) {
   s.executed_at = now;
 }
 
+// A deadlock's victim is the transaction with the fewest writes, so this one reports more than any other can have.
+[[gnu::noinline]] void Transactions::report_spared(Slot& s, env::Outbox& out) const {
+  if (!s.begun && !s.inside) return;
+  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return;
+  if (std::exchange(s.spared, s.number) == s.number) return;
+  Writer& link = out.link(s.link);
+  const std::size_t at = wire::begin_message(link, wire::Type::execute, s.route.worker, 0);
+  link.put(wire::Execute{0, 0, wire::kReport, 1, s.number});
+  link.put(wire::DirectWork{.writes = std::uint32_t{1} << 31});
+  wire::end_message(link, at);
+}
+
 // False: the request needs its coordinator. REQUIRES: the transaction is open there.
 bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
   constexpr std::size_t kPostponedMax = 32, kPostponedBytesMax = std::size_t{16} << 10;

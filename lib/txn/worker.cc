@@ -38,8 +38,8 @@ Worker::Worker(const WorkerOptions& options)
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
       files_(context_, clients_, persistence_, backup_, dropped_),
-      inspector_(context_, options.process, replicas_, clients_, participant_.locks(), persistence_, compactor_,
-                 numbers_),
+      inspector_(context_, options.process, replicas_, clients_, participant_.locks(), deadlocks_, persistence_,
+                 compactor_, numbers_),
       disk_data_(context_, replicas_, index_builder_, persistence_,
                  [this](const wire::Message& m, env::LinkId link, NodeId from) { on_message(m, link, from); }) {
   replication_.set_listener(&effects_);

@@ -20,6 +20,8 @@ enum class Inspection : std::uint8_t {
   counters,   // as `memory`, with ReplicaCounters
   // From meta::kLevelWithSizes on:
   sizes,  // as `memory`, with a FragmentSize for each primary replica
+  // At any level; nodes of release 1.3 and earlier answer bad_message:
+  waits,  // u8: 1 = some are left out, then ListedWait
 };
 
 inline constexpr std::size_t kLocksListedMax = 4096;    // by one worker
@@ -100,6 +102,12 @@ struct RowLock {
   std::uint64_t transaction = 0;  // a hash of its id, which is a secret of its client; 0 = a reorganisation
   std::uint64_t duration_ms = 0;
   std::uint64_t number = 0, waits_for = 0;  // unique at this worker; 0 = none
+};
+
+// A wait for a row, an absent key or a range. The transactions have their public ids (activity.h).
+struct ListedWait {
+  std::uint64_t waiter = 0, blocker = 0;
+  std::uint32_t waited_us = 0;
 };
 #pragma pack(pop)
 

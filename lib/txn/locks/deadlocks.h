@@ -40,6 +40,7 @@ class Deadlocks {
   Time wake() const { return std::min(context_.report_waits_at, search_at_); }
 
   // ---- for operators
+  std::vector<WaitEdge> waits() const;                              // at this worker
   const std::deque<wire::Deadlock>& last() const { return last_; }  // that this worker has detected
   // One for each blocker, also if it has just ended: a writer that times out pauses before it waits again.
   std::vector<WaitEdge> recent_long_waits() const;
@@ -51,7 +52,6 @@ class Deadlocks {
   };
 
   // ---- at every worker
-  std::vector<WaitEdge> waits() const;
   WaitEdge edge(std::uint32_t waiter, std::uint32_t blocker, std::uint32_t blocking_range) const;
   void report(bool is_asked);
   void remember_long(const std::vector<WaitEdge>& waits);

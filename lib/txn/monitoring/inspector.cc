@@ -42,6 +42,9 @@ Error Inspector::answer(const Clients::Client& client, const wire::InspectionCal
     case wire::Inspection::all_locks:
       list_locks(client, call, w);
       return Error::ok;
+    case wire::Inspection::waits:
+      list_waits(client, w);
+      return Error::ok;
     case wire::Inspection::compact:
       if (context_.catalog->table(call.table) == nullptr) return Error::no_such_table;
       if (!clients_.allows(client, env::Right::write, call.table)) return Error::no_write_right;
@@ -146,6 +149,16 @@ void Inspector::list_locks(const Clients::Client& client, const wire::Inspection
     w.u8(locks_.list(visible, &locks) ? 0 : 1);
   }
   for (const wire::RowLock& lock : locks) w.put(lock);
+}
+
+void Inspector::list_waits(const Clients::Client& client, Writer& w) const {
+  std::vector<WaitEdge> waits = deadlocks_.waits();
+  std::erase_if(waits, [&](const WaitEdge& wait) { return !clients_.allows(client, env::Right::read, wait.table); });
+  w.u8(waits.size() > wire::kLocksListedMax ? 1 : 0);
+  waits.resize(std::min(waits.size(), wire::kLocksListedMax));
+  for (const WaitEdge& wait : waits)
+    w.put(
+        wire::ListedWait{wire::id_of_transaction(wait.waiter), wire::id_of_transaction(wait.blocker), wait.waited_us});
 }
 
 }  // namespace ndb::txn

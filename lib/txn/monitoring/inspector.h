@@ -4,6 +4,7 @@
 #include "txn/commit/counters.h"
 #include "txn/maintenance/compactor.h"
 #include "txn/context.h"
+#include "txn/locks/deadlocks.h"
 #include "txn/locks/lock_table.h"
 #include "txn/redo/persistence.h"
 #include "txn/replicas.h"
@@ -14,12 +15,14 @@ namespace ndb::txn {
 class Inspector {
  public:
   Inspector(Context& context, const wire::Process& process, const Replicas& replicas, const Clients& clients,
-            const LockTable& locks, const Persistence& persistence, Compactor& compactor, const Counters& numbers)
+            const LockTable& locks, const Deadlocks& deadlocks, const Persistence& persistence, Compactor& compactor,
+            const Counters& numbers)
       : context_(context),
         process_(process),
         replicas_(replicas),
         clients_(clients),
         locks_(locks),
+        deadlocks_(deadlocks),
         persistence_(persistence),
         compactor_(compactor),
         numbers_(numbers) {}
@@ -35,12 +38,14 @@ class Inspector {
   void list_sizes(const Clients::Client& client, FragmentRef from, Writer& w) const;
   wire::FragmentSize size_of(const Clients::Client& client, const Replica& r) const;
   void list_locks(const Clients::Client& client, const wire::InspectionCall& call, Writer& w) const;
+  void list_waits(const Clients::Client& client, Writer& w) const;
 
   Context& context_;
   const wire::Process process_;
   const Replicas& replicas_;
   const Clients& clients_;
   const LockTable& locks_;
+  const Deadlocks& deadlocks_;
   const Persistence& persistence_;
   Compactor& compactor_;
   const Counters& numbers_;
