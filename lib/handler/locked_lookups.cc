@@ -99,10 +99,8 @@ Result<FoundRows> read_then_lock_rows(Transaction& x, const client::Table& table
   return found;
 }
 
-}  // namespace
-
-Result<FoundRows> lock_and_look_up(Transaction& x, const client::Table& table, const client::Lookups& lookups,
-                                   std::span<const std::string> keys, Locking locking) {
+Result<FoundRows> lock_by_access(Transaction& x, const client::Table& table, const client::Lookups& lookups,
+                                 std::span<const std::string> keys, Locking locking) {
   const client::Access& access = lookups.access();
   NDB_CHECK(access.columns.empty());
   NDB_CHECK(!access.uses_directory);
@@ -111,6 +109,46 @@ Result<FoundRows> lock_and_look_up(Transaction& x, const client::Table& table, c
   locking.wait = client::Wait::refuse;
   if (access.way == client::Access::unique) return lock_unique_keys(x, table, access.index, keys, locking);
   return (x.locks_ranges() ? lock_ranges_then_read : read_then_lock_rows)(x, table, lookups, keys, locking);
+}
+
+std::uint64_t sum_of_images(Bytes rows) {
+  std::uint64_t sum = 0;
+  for (Reader r(rows); r.left() > 0;) sum += block_hash(r.bytes32());
+  return sum;
+}
+
+// Keys whose rows have changed since the snapshot stay unanswered. The owner meets the conflict if it reads one.
+Failure withhold_changed(Transaction& x, const client::Table& table, client::Access access,
+                         std::span<const std::string> keys, FoundRows& found) {
+  const bool is_filtered = !std::exchange(access.filter, {}).empty();
+  const client::Lookups lookups(x.cluster(), table, access);
+  const Result<FoundRows> then = x.committed().look_up(lookups, keys);
+  if (!then) return then.failure();
+  const Result<FoundRows> now = is_filtered ? x.newest().look_up(lookups, keys) : found;
+  if (!now) return now.failure();
+  store::KeyBuffer buffer;
+  for (std::size_t i = 0; i < keys.size(); i++) {
+    const client::Lookups::Rows &old_rows = (*then)[i], &new_rows = (*now)[i];
+    if (!old_rows || !new_rows || sum_of_images(*old_rows) != sum_of_images(*new_rows)) {
+      found[i].reset();
+      continue;
+    }
+    for (Reader r(*old_rows); r.left() > 0;) {
+      const Bytes image = r.bytes32();
+      x.conflicts()->note_read(table, table.shape().key_of(image, buffer), image);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<FoundRows> lock_and_look_up(Transaction& x, const client::Table& table, const client::Lookups& lookups,
+                                   std::span<const std::string> keys, Locking locking) {
+  Result<FoundRows> found = lock_by_access(x, table, lookups, keys, locking);
+  if (!found || x.conflicts() == nullptr) return found;
+  if (Failure failure = withhold_changed(x, table, lookups.access(), keys, *found)) return failure;
+  return found;
 }
 
 }  // namespace ndb::handler

@@ -39,6 +39,7 @@ void RowSource::Queue::clear() {
 void RowSource::nothing() {
   committed_ = reads_newest() ? x_.newest() : x_.committed();
   pieces_.reset();
+  conflicts_.reset();
   own_ = {};
   merge_.reset();
   shadowed_.reset();
@@ -57,6 +58,7 @@ void RowSource::nothing() {
 Failure RowSource::found(const Result<bool>& found) {
   image_ = one_;
   at_end_ = !found || !*found;
+  if (x_.conflicts() != nullptr && !at_end_ && !reads_newest()) note_row_of_snapshot();
   return found.failure();
 }
 
@@ -84,6 +86,8 @@ Result<bool> RowSource::lock_one(Bytes key) {
   if (Failure f = held != nullptr ? Failure{}
                                   : x_.lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) { one_ = image; }))
     return f;
+  if (one_.empty() && locking_.wait == client::Wait::skip) return false;  // it may only be locked
+  if (Failure f = x_.check_locked(table_, key, one_)) return f;
   return !one_.empty();
 }
 
@@ -141,6 +145,7 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
   x_.note_lock(table_, row_key, one_, locking_);
   ProvisionalLocks* provisional = locking_.provisional ? x_.provisional_locks() : nullptr;
   if (provisional != nullptr && locks_index) provisional->add(table_, row_key, hidden, index_key.view(), locking_.lock);
+  if (Failure f = x_.check_locked(table_, row_key, one_)) return f;
   return true;
 }
 
@@ -356,13 +361,14 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
 }
 
 Failure RowSource::scan_next_piece() {
+  if (Failure f = check_end_of_range()) return f;
   const Result<client::ScanOptions> piece = pieces_ ? pieces_->lock_next(locking_) : Error::internal;
   if (!piece) return piece.failure();
   auto s = committed_.scan(table_, *piece);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
   scan_over_ = false;
-  return {};
+  return compare_with_snapshot(piece->range);
 }
 
 // A transaction that this scan waits for may add rows to it. So it waits for all first, and then reads again.
@@ -396,7 +402,7 @@ Failure RowSource::start_scan() {
   scan_.emplace(std::move(*s));
   scan_over_ = false;
   open_own_rows();
-  return {};
+  return compare_with_snapshot(rest->range);
 }
 
 Failure RowSource::next() {
@@ -414,6 +420,9 @@ Failure RowSource::next() {
       if (ahead_ != nullptr && ready_.empty()) ahead_.reset();
       if (ahead_ != nullptr && scan_ && ++returned_ % kLockedTogether == 0) scan_->keep_going();
       image_ = (ready_.empty() ? scanned_ : ready_).pop();
+      if (locks() && x_.conflicts() != nullptr) {
+        if (Failure f = check_scanned_row()) return f;
+      }
       if (own_keys_.empty() && !x_.has_changes()) {
         at_end_ = false;
         return {};
@@ -428,7 +437,7 @@ Failure RowSource::next() {
       take_backwards();
       continue;
     }
-    if (scanned_.empty() && scan_over_ && !merge_) return {};
+    if (scanned_.empty() && scan_over_ && !merge_) return check_end_of_range();
     if (Failure f = scanned_.empty() ? more() : lock_some()) return f;
   }
 }
@@ -551,6 +560,39 @@ Failure RowSource::lock_ahead() {
   auto rows = x_.lock_ahead(table_, keys_of_next(lock_batch(), room), locking_);
   if (rows) ahead_ = std::move(*rows);
   return rows.failure();
+}
+
+// ---- snapshot isolation
+
+void RowSource::note_row_of_snapshot() {
+  store::KeyBuffer buffer;
+  const Bytes key = table_.shape().key_of(image_, buffer);
+  if (x_.own(table_.id(), key) == nullptr) x_.conflicts()->note_read(table_, key, image_);
+}
+
+Failure RowSource::compare_with_snapshot(const std::optional<client::RangeOptions>& range) {
+  if (!locks() || !x_.locks_ranges() || x_.conflicts() == nullptr) return {};
+  auto conflicts = std::make_unique<RangeConflicts>(x_, table_, order_);
+  if (Failure f = conflicts->open(range)) return f;
+  conflicts_ = std::move(conflicts);
+  return {};
+}
+
+Failure RowSource::check_scanned_row() {
+  if (conflicts_ != nullptr) {
+    if (Failure f = conflicts_->check_through(image_)) return f;
+    if (!locks_rows()) {  // the range was locked before the comparison began
+      note_row_of_snapshot();
+      return {};
+    }
+  }
+  store::KeyBuffer buffer;
+  return x_.check_locked(table_, table_.shape().key_of(image_, buffer), image_);
+}
+
+Failure RowSource::check_end_of_range() {
+  const std::unique_ptr<RangeConflicts> conflicts = std::move(conflicts_);
+  return conflicts != nullptr ? conflicts->check_rest() : Failure{};
 }
 
 // ---- SKIP LOCKED

@@ -9,6 +9,7 @@
 #include <unordered_set>
 
 #include "handler/locking.h"
+#include "handler/range_conflicts.h"
 #include "handler/range_pieces.h"
 #include "handler/row_claims.h"
 #include "handler/shadowed_prefix.h"
@@ -93,6 +94,10 @@ class RowSource {
   Failure start_scan();
   Failure scan_next_piece();
   Failure lock_all_first();
+  Failure compare_with_snapshot(const std::optional<client::RangeOptions>& range);
+  Failure check_scanned_row();
+  Failure check_end_of_range();
+  void note_row_of_snapshot();  // the present one
   bool has_locked(std::span<const Bytes> keys) const;
   bool reads_newest() const { return locks() || locking_.newest || locking_.alone; }
   bool locks_rows() const { return locks() && !pieces_; }
@@ -136,6 +141,7 @@ class RowSource {
   std::size_t own_batch_ = 0;  // so many own rows are merged at once
   std::optional<ShadowedPrefix> shadowed_;
   std::optional<RangePieces> pieces_;
+  std::unique_ptr<RangeConflicts> conflicts_;
   std::unordered_set<std::string> locked_first_;  // identities; lock_all_first()
   std::optional<client::Scan> scan_;
   Queue scanned_;

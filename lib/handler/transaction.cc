@@ -26,6 +26,7 @@ void Transaction::begin() {
   has_marks_.reset();
   owned_ = std::make_unique<client::Transaction>(cluster_->begin(options_));
   client_ = owned_.get();
+  client_->set_wait_policy(wait_policy_);
   client_->check_foreign_keys(checks_foreign_keys_);
 }
 
@@ -69,6 +70,7 @@ void Transaction::end() {
   numbered_.clear();
   keys_given_ = has_deferred_ = with_rules_ = false;
   absent_.clear();
+  if (conflicts_ != nullptr) conflicts_->forget_locks();
 }
 
 // ---- marks
@@ -178,6 +180,7 @@ Failure Transaction::flush() {
       if (!found || found->id() != row.name.table) continue;  // it is gone, so the transaction cannot commit
       table = *found;
     }
+    if (conflicts() != nullptr) conflicts()->note_cascade(table, row.name.key);
     remember(table, row.name.key, row.image.empty() ? OwnRows::Row() : std::move(row.image));
   }
   return f;
@@ -250,8 +253,15 @@ Result<Epoch> Transaction::fix_moment() {
   return moment_->epoch();
 }
 
+SnapshotConflicts& Transaction::conflicts_of_moment() {
+  if (conflicts_ == nullptr) conflicts_ = std::make_unique<SnapshotConflicts>(*this);
+  return *conflicts_;
+}
+
 void Transaction::end_statement() {
+  if (conflicts_ != nullptr) conflicts_->end_statement();
   if (locks_ranges()) return;
+  conflicts_.reset();
   moment_.reset();
   has_written_ = has_collected();
 }
@@ -263,6 +273,12 @@ CommittedRows Transaction::values_of(const client::Table& table, Bytes image, bo
 }
 
 // ---- own writes
+
+std::size_t Transaction::changed_rows() const {
+  std::size_t rows = 0;
+  for (const auto& [table, own] : changed_) rows += own.all().size();
+  return rows;
+}
 
 OwnRows* Transaction::changed(TableId table) {
   const auto i = changed_.find(table);

@@ -24,6 +24,7 @@
 #include "handler/locking.h"
 #include "handler/own_rows.h"
 #include "handler/provisional_locks.h"
+#include "handler/snapshot_conflicts.h"
 
 namespace ndb::handler {
 
@@ -52,6 +53,15 @@ class Transaction {
   bool has_moment() const { return moment_ != nullptr && moment_->epoch() != 0; }
   bool has_written_since_moment() const { return has_moment() && has_written_; }  // it may say yes in vain
   void end_statement();  // below repeatable_read, the next one gets a new moment
+  void set_wait_policy(const client::WaitPolicy* policy) { wait_policy_ = policy; }  // as set_options()
+
+  // ---- snapshot isolation (snapshot_conflicts.h)
+  void detect_conflicts(bool on) { detects_conflicts_ = on; }
+  // Null: it detects none, or has no moment yet.
+  SnapshotConflicts* conflicts() { return detects_conflicts_ && has_moment() ? &conflicts_of_moment() : nullptr; }
+  Failure check_locked(const client::Table& table, Bytes key, Bytes image) {
+    return conflicts() != nullptr ? conflicts()->check_locked(table, key, image) : Failure{};
+  }
 
   // ---- begin and end
   void begin();  // unless it is active
@@ -106,7 +116,7 @@ class Transaction {
   // Until end_snapshot(), reads see one moment of the cluster, and writes and locks fail with read_only_snapshot. It is
   // independent of begin() and end(). Returns its epoch. REQUIRES: no own writes.
   Result<Epoch> begin_snapshot();
-  void end_snapshot() { snapshot_.reset(), moment_.reset(); }  // also the moment of its level
+  void end_snapshot() { snapshot_.reset(), moment_.reset(), conflicts_.reset(); }  // also the moment of its level
   bool has_snapshot() const { return snapshot_ != nullptr; }
   CommittedRows committed();  // as the snapshot or the level has them
   CommittedRows newest() const { return {*cluster_, snapshot_}; }
@@ -115,6 +125,7 @@ class Transaction {
 
   // ---- own writes
   bool has_changes() const { return !changed_.empty(); }
+  std::size_t changed_rows() const;
   OwnRows* changed(TableId table);                          // null: none
   const OwnRows::Row* own(TableId table, Bytes key) const;  // null: the row is not changed
   void remember(const client::Table& table, Bytes key, OwnRows::Row row);
@@ -184,6 +195,7 @@ class Transaction {
     std::size_t collected = 0;
     client::Mark in_cluster;  // unless it has no marks
   };
+  SnapshotConflicts& conflicts_of_moment();
   Failure judge_numbers(Failure f);
   Failure collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking);
   Failure lock_together(std::span<const Key> keys, Locking locking,
@@ -226,6 +238,9 @@ class Transaction {
   std::map<TableId, bool> lockable_;
   client::TransactionOptions options_;
   std::shared_ptr<client::Snapshot> snapshot_, moment_;
+  const client::WaitPolicy* wait_policy_ = nullptr;
+  bool detects_conflicts_ = false;
+  std::unique_ptr<SnapshotConflicts> conflicts_;
 };
 
 }  // namespace ndb::handler

@@ -140,6 +140,9 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
       static_cast<std::uint8_t>(client_->flags_of_lock(locking.wait) | (locking.absent_keys ? wire::kAbsent : 0));
   bool refused = false;
   std::vector<Key> behind_refusal;  // the owner may go on to wait for the refused key, and must not hold these then
+  // INSERT IGNORE relies on the duplicates and parents that its probe shares, and no cursor reads them.
+  const bool checks_shared = locking.absent_keys && locking.wait == client::Wait::wait && conflicts() != nullptr;
+  std::vector<std::pair<Key, std::string>> shared;
   const bool keeps_order = locking.wait == client::Wait::refuse && can_unlock();
   const auto take = [&](std::size_t i, Error e, Bytes image) {
     if (e == Error::lock_timeout && locking.wait == client::Wait::refuse) refused = true;
@@ -150,10 +153,16 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
     }
     locking.lock = keys[i].lock;
     note_lock(*keys[i].table, keys[i].bytes, image, locking);
+    if (checks_shared && keys[i].lock == client::Lock::shared) shared.emplace_back(keys[i], image);
     each(i, image);
   };
   Failure failure = expects_short_rows(keys, locking) ? request_short_rows_first(keys, flags, std::ref(take))
                                                       : request_locks(keys, flags, std::ref(take));
+  for (const auto& [key, image] : shared) {
+    if (!failure) failure = check_locked(*key.table, key.bytes, image);
+  }
+  const client::Table& probed = *keys.front().table;  // its own keys precede those of its parents
+  if (failure.error == kSnapshotConflict && probed.definition().owner == 0) return snapshot_conflict(probed);
   if (failure || !refused) return failure;
   if (Failure f = unlock(behind_refusal)) return f;
   return {Error::row_locked, {}};
@@ -210,6 +219,7 @@ void Transaction::hold(const client::Table& table, Bytes key, client::Lock lock,
 
 void Transaction::note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking) {
   if (image.empty() && !locking.absent_keys && (!locks_ranges() || locking.wait == client::Wait::skip)) return;
+  if (conflicts() != nullptr) conflicts()->note_lock(table, key);
   if (locking.recalls) hold(table, key, locking.lock, image);
   if (locking.provisional && provisional_ != nullptr) provisional_->add(table, key, table, key, locking.lock);
   if (has_buffer() && own(table.id(), key) == nullptr)
@@ -256,6 +266,7 @@ Failure Transaction::unlock(std::span<const Key> keys) {
   constexpr std::size_t kUnlockedTogether = 4096;
   if (keys.empty() || !can_unlock()) return {};
   NDB_CHECK(active());
+  if (conflicts_ != nullptr) conflicts_->forget_locks();
   std::size_t added = 0;
   for (const Key& key : keys) {
     held_.forget(*key.table, key.bytes);

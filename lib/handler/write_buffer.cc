@@ -144,7 +144,7 @@ Failure WriteBuffer::commit(bool durable) {
   const bool travels_along = is_one_insert
                                  ? batch_.front().kind != WriteKind::skippable && is_all_of(footprint_, batch_.front())
                                  : std::ranges::none_of(batch_, may_be_refused);
-  if (state_ != State::filling || !travels_along) {
+  if (state_ != State::filling || !travels_along || x_.conflicts() != nullptr) {
     if (Failure failure = flush()) return failure;
   }
   const bool is_certain = state_ == State::filling && std::ranges::all_of(batch_, is_unconditional);
@@ -167,6 +167,7 @@ Failure WriteBuffer::commit_part(bool durable) {
   if (Failure failure = flush()) return failure;
   if (Failure failure = commit(durable)) return failure;
   x_.end();
+  x_.detect_conflicts(false);  // its own rows are newer than the snapshot now
   statement_savepoint_ = 0;
   footprint_ = {};
   retry_.reset();
@@ -222,6 +223,8 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   if (is_immediate || state_ != State::filling || !order_.admits(write, before)) {
     if (Failure failure = flush()) return failure;
   }
+  if (write.operation == Write::Operation::update && x_.conflicts() != nullptr)
+    x_.conflicts()->note_update(write, before);
   if (is_immediate) return send_alone(std::move(write));
 
   order_.add(write, before);
@@ -247,8 +250,16 @@ Result<Verdict> WriteBuffer::send_alone(Write write) {
     const bool conflict_is_gone = is_duplicate(failure.error) && !refusal->duplicate_key;
     if (!conflict_is_gone || tries == client::kConflictRetriesMax) return verdict;
   }
+  if (Failure failure = check_applied({&write, 1})) return failure;
   log_.add(std::move(write));
   return Verdict();
+}
+
+Failure WriteBuffer::check_applied(std::span<const Write> writes) {
+  if (x_.conflicts() == nullptr) return {};
+  Failure failure = x_.conflicts()->check_applied(writes);
+  if (failure) log_.abandon();  // a replay would not test all of these rows again
+  return failure;
 }
 
 // The data nodes name neither the row nor the key.
@@ -256,6 +267,9 @@ Result<Verdict> WriteBuffer::diagnose(const Write& write, const Failure& failure
   NDB_CHECK(is_violation(failure.error));
   Refusal refusal{write, failure};
   if (Failure unknown = attempt([&] { return find_duplicate_key(refusal); })) return unknown;
+  if (x_.conflicts() != nullptr) {
+    if (Failure conflict = x_.conflicts()->check_refused(refusal)) return conflict;
+  }
   return Verdict(std::move(refusal));
 }
 
@@ -288,6 +302,7 @@ Failure WriteBuffer::finish_batch(const Failure& answer) {
   NDB_CHECK(!batch_.empty());
   NDB_CHECK(batch_savepoint_ != 0);
   if (!answer) {
+    if (Failure failure = check_applied(batch_)) return fail(failure);
     x_.release(batch_savepoint_);
     for (Write& write : batch_) log_.add(std::move(write));
     drop_batch();

@@ -93,6 +93,7 @@ class WriteBuffer {
   Failure apply(const Write& write, bool in_batch);
   Result<Verdict> send_alone(Write write);
   Result<Verdict> diagnose(const Write& write, const Failure& failure);
+  Failure check_applied(std::span<const Write> writes);
   Failure finish_batch(const Failure& answer);
   Failure resend_singly();
   void drop_batch();
