@@ -20,6 +20,8 @@ constexpr std::array<std::string_view, 5> kLockFunctions{"get_lock", "release_lo
                                                          "is_free_lock", "is_used_lock"};
 
 constexpr std::size_t kNamedLocksOfSessionMax = 16384;
+constexpr double kLocalTurnSeconds = 0.1;
+constexpr Time kRegistrarTurn = 3 * kSecond;  // enough for the search for deadlocks in ClusterLock::await()
 
 // One call, with its arguments evaluated. Nothing: NULL.
 class LockCall {
@@ -33,19 +35,14 @@ class LockCall {
 
   Value get(std::optional<double> timeout) {
     const Time began = os::monotonic_now();
-    Item_null null(thd_);
-    Item_float seconds(thd_, timeout.value_or(0), 0);
-    const Value here = local<Item_func_get_lock>(timeout ? static_cast<Item*>(&seconds) : &null);
-    if (here != 1 || !is_shared() || (held_.contains(name_) && !has_lost_it())) return here;
-    const Failure failure = take_in_cluster(began, timeout.value_or(0));
-    if (!failure) return 1;
-    if (failure.error == Error::no_write_right)
-      return warn(thd_, "the lock holds only on this server: " + failure.sentence()), 1;
-    local<Item_func_release_lock>();
-    if (failure.error == Error::row_locked) return 0;
-    if (failure.error == Error::deadlock) return my_error(ER_LOCK_DEADLOCK, MYF(0)), std::nullopt;
-    if (failure.error != Error::cancelled) warn(thd_, "the lock cannot be taken: " + failure.sentence());
-    return std::nullopt;
+    if (timeout > 0 && can_queue_at_registrar()) {
+      const Time deadline = deadline_of(began, *timeout);
+      const Result<bool> is_taken = queue_at_registrar(deadline);
+      if (!is_taken) return refuse(is_taken.failure());
+      if (*is_taken) return 1;
+      timeout = seconds_until(deadline);
+    }
+    return get_here_first(timeout);
   }
 
   Value release() {
@@ -78,6 +75,75 @@ class LockCall {
     return function.null_value ? std::nullopt : Value(value);
   }
 
+  static Time deadline_of(Time began, double timeout) {
+    return began + static_cast<Time>(std::min<double>(timeout, LONG_TIMEOUT) * kSecond);
+  }
+  static double seconds_until(Time deadline) {
+    return static_cast<double>(std::max<Time>(deadline - os::monotonic_now(), 0)) / kSecond;
+  }
+
+  Value get_here(std::optional<double> timeout) {
+    Item_null null(thd_);
+    Item_float seconds(thd_, timeout.value_or(0), 0);
+    return local<Item_func_get_lock>(timeout ? static_cast<Item*>(&seconds) : &null);
+  }
+
+  Value get_here_first(std::optional<double> timeout) {
+    const Time began = os::monotonic_now();
+    const Value here = get_here(timeout);
+    if (here != 1 || !is_shared() || (held_.contains(name_) && !has_lost_it())) return here;
+    const Failure failure = take_in_cluster(began, timeout.value_or(0));
+    if (!failure) return 1;
+    if (failure.error == Error::no_write_right)
+      return warn(thd_, "the lock holds only on this server: " + failure.sentence()), 1;
+    local<Item_func_release_lock>();
+    return refuse(failure);
+  }
+
+  Value refuse(const Failure& failure) {
+    if (failure.error == Error::row_locked) return 0;
+    if (failure.error == Error::deadlock) return my_error(ER_LOCK_DEADLOCK, MYF(0)), std::nullopt;
+    if (failure.error != Error::cancelled) warn(thd_, "the lock cannot be taken: " + failure.sentence());
+    return std::nullopt;
+  }
+
+  bool can_queue_at_registrar() {
+    if (name_.empty() || name_.size() > NAME_LEN || held_.size() >= kNamedLocksOfSessionMax) return false;
+    if (!is_shared() || !membership().is_active()) return false;
+    return local<Item_func_is_used_lock>() != static_cast<longlong>(thd_->thread_id);
+  }
+
+  // The registrar finds the cycles through other servers only if it knows of every waiter. So a session claims the name
+  // there before it takes it here. False: it must wait here first, for a holder that the registrar does not know.
+  Result<bool> queue_at_registrar(Time deadline) {
+    if (Failure f = membership().await_current(thd_)) return f;
+    auto lock = std::make_unique<ClusterLock>(thd_, servers::Claim{.resources = {{servers::Space::name, {}, name_}}});
+    const Failure failure = await_in_both_places(*lock, deadline);
+    if (failure.error == Error::no_write_right) return false;
+    if (failure) return failure;
+    const Value here = get_here(kLocalTurnSeconds);
+    if (!here) return Error::cancelled;
+    if (here == 1) held_[name_] = {std::move(lock), copy_for_old_plugins()};
+    return here == 1;
+  }
+
+  // While a session of this server has the name, MariaDB sees the wait, too, and finds cycles through its own locks.
+  Failure await_in_both_places(ClusterLock& lock, Time deadline) {
+    const char* stage = thd_proc_info(thd_, "User lock");
+    SCOPE_EXIT([&] { thd_proc_info(thd_, stage); });
+    for (;;) {
+      Time turn = std::min(kRegistrarTurn, deadline - os::monotonic_now());
+      if (local<Item_func_is_used_lock>()) {
+        const Value here = get_here(std::min(kLocalTurnSeconds, seconds_until(deadline)));
+        if (!here) return {Error::cancelled, {}};  // by KILL, or MariaDB has reported a deadlock
+        if (here == 1) local<Item_func_release_lock>();
+        turn = 0;
+      }
+      Failure failure = lock.await(turn, "User lock");
+      if (failure.error != Error::row_locked || os::monotonic_now() >= deadline) return failure;
+    }
+  }
+
   bool is_shared() const {
     const auto catalog = dictionary().catalog();
     return settings::shares_locks(thd_) && !thd_->slave_thread &&
@@ -105,8 +171,7 @@ class LockCall {
     if (const auto lost = held_.find(name_); lost != held_.end() && lost->second.at_registrar != nullptr)
       lost->second.in_catalog.reset();
     auto lock = std::make_unique<ClusterLock>(thd_, servers::Claim{.resources = {{servers::Space::name, {}, name_}}});
-    const auto allowed = static_cast<Time>(std::min<double>(timeout, LONG_TIMEOUT) * kSecond);
-    if (Failure f = lock->await(began + allowed - os::monotonic_now(), "User lock")) return f;
+    if (Failure f = lock->await(deadline_of(began, timeout) - os::monotonic_now(), "User lock")) return f;
     held_[name_] = {std::move(lock), copy_for_old_plugins()};
     return {};
   }
