@@ -2,6 +2,7 @@
 
 #include "admin/connect.h"
 #include "client/own_node_id.h"
+#include "client/lock_waits.h"
 #include "dictionary.h"
 #include "guard.h"
 #include "identity.h"
@@ -199,6 +200,12 @@ Result<std::shared_ptr<client::Cluster>> Connections::get(const THD* session) co
 Connections::Pool Connections::all() const {
   const std::lock_guard lock(mutex_);
   return pool_;
+}
+
+std::map<std::uint64_t, std::uint64_t> Connections::transaction_users() const {
+  std::map<std::uint64_t, std::uint64_t> users;
+  for (const auto& cluster : all()) users.merge(client::LockWaits::users_of(*cluster));
+  return users;
 }
 
 std::string Connections::trouble() const {

@@ -33,7 +33,8 @@ class Connections {
   // AUTO_INCREMENT blocks. unreachable says why there is none.
   Result<std::shared_ptr<client::Cluster>> get(const THD* session = nullptr) const;
   Pool all() const;
-  std::uint64_t generation() const { return generation_; }  // changes when a connection is replaced
+  std::map<std::uint64_t, std::uint64_t> transaction_users() const;  // of all, as client::LockWaits::users_of()
+  std::uint64_t generation() const { return generation_; }           // changes when a connection is replaced
   // False while the cluster is not connected, or does not answer. trouble() then says why.
   bool in_contact() const { return in_contact_; }
   std::string trouble() const;

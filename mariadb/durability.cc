@@ -1,5 +1,6 @@
 #include "durability.h"
 
+#include "connections.h"
 #include "innodb_settings.h"
 
 namespace ndb::mariadb::durability {
@@ -78,6 +79,15 @@ void follow(THD* thd) {
 bool is_wanted(THD* thd) {
   update(thd);
   return THDVAR(thd, durable) != 0;
+}
+
+// It does not fail, because the rotation of the server's other logs must not depend on the cluster.
+void flush() {
+  const auto cluster = connections().get();
+  Failure failure{Error::unreachable, connections().trouble()};
+  if (cluster && connections().in_contact()) failure = (*cluster)->wait_for_disks();
+  if (failure && current_thd != nullptr)
+    warn(current_thd, "the last commits may not be durable: " + failure.sentence());
 }
 
 }  // namespace ndb::mariadb::durability

@@ -9,5 +9,6 @@ std::vector<st_mysql_sys_var*> variables();
 void start();           // once all plugins have their variables
 void follow(THD* thd);  // before a statement, which may read ndb_durable
 bool is_wanted(THD* thd);
+void flush();  // FLUSH ENGINE LOGS: all earlier commits become durable, or it warns
 
 }  // namespace ndb::mariadb::durability

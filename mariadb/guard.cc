@@ -83,6 +83,7 @@ void guard_engine(handlerton* engine) {
   guard_call<Engine::tables, &handlerton::savepoint_rollback_can_release_mdl, false>(engine);
   guard_call<Engine::tables, &handlerton::close_connection, 0>(engine);
   guard_call<Engine::tables, &handlerton::kill_query>(engine);
+  guard_call<Engine::tables, &handlerton::flush_logs, true>(engine);
   guard_end_of_transaction<&handlerton::commit>(engine);
   guard_end_of_transaction<&handlerton::rollback>(engine);
 }

@@ -3,6 +3,8 @@
 #include <set_var.h>
 #include <sys_vars_shared.h>
 
+#include <algorithm>
+
 namespace ndb::mariadb {
 namespace {
 
@@ -52,17 +54,17 @@ sys_var* InnodbSetting::variable() const {
 std::optional<ulonglong> InnodbSetting::number(THD* scope) const {
   const sys_var* found = variable();
   if (found == nullptr) return {};
-  switch (found->show_type()) {
-    case SHOW_MY_BOOL:
+  switch (found->option.var_type & GET_TYPE_MASK) {
+    case GET_BOOL:
       return number_at<uchar>(address_of(*found, scope));
-    case SHOW_SINT:
-    case SHOW_UINT:
+    case GET_INT:
+    case GET_UINT:
       return number_at<uint>(address_of(*found, scope));
-    case SHOW_SLONG:
-    case SHOW_ULONG:
+    case GET_LONG:
+    case GET_ULONG:
       return number_at<ulong>(address_of(*found, scope));
-    case SHOW_SLONGLONG:
-    case SHOW_ULONGLONG:
+    case GET_LL:
+    case GET_ULL:
       return number_at<ulonglong>(address_of(*found, scope));
     default:
       return {};
@@ -79,6 +81,20 @@ std::optional<std::string> InnodbSetting::text(THD* scope) const {
 }
 
 bool InnodbSetting::is_configured() const { return has_chosen_value(variable()); }
+
+bool InnodbSetting::is_set_for_statement(const THD& thd) const {
+  return std::ranges::any_of(items_of(thd.lex->stmt_var_list), [&](set_var_base& assignment) {
+    return assignment.is_system() && static_cast<set_var&>(assignment).var == variable();
+  });
+}
+
+// The variables of plugins leave this protected member unused.
+void InnodbSetting::observe(bool (*observer)(sys_var*, THD*, enum_var_type)) const {
+  struct Access : sys_var {
+    using sys_var::on_update;
+  };
+  if (sys_var* found = variable_named(name_)) found->*(&Access::on_update) = observer;  // InnoDB may have shut down
+}
 
 bool is_configured(std::string_view variable) { return has_chosen_value(variable_named(variable)); }
 

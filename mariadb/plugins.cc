@@ -12,6 +12,7 @@
 #include "group_handler.h"
 #include "guarded_handler.h"
 #include "ha_ndb.h"
+#include "ineffective_settings.h"
 #include "info_engine.h"
 #include "innodb_options.h"
 #include "log_settings.h"
@@ -25,10 +26,12 @@
 #include "rewriter.h"
 #include "sequence.h"
 #include "settings.h"
+#include "snapshot_isolation.h"
 #include "statement_hooks.h"
 #include "status.h"
 #include "table_status.h"
 #include "temporary_table.h"
+#include "transaction_list.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -101,10 +104,14 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
     hear_of_logins();
     contain(durability::start);
+    contain(snapshot_isolation::start);
+    list_transactions(true);
+    contain(log_ineffective_settings);
     contain(end_recovery);
     contain(join_cluster);
     return 0;
   };
+  ndbcluster_hton->flush_logs = [](handlerton*) { return durability::flush(), false; };
   ndbcluster_hton->pre_shutdown = [] { contain(leave_cluster); };
   ndbcluster_hton->start_consistent_snapshot =
       transaction_call([](THD* thd) { return Session::of(thd).begin_snapshot(ndbcluster_hton), 0; });
@@ -137,6 +144,8 @@ int stop_ndb(void*) {
     connections().stop();
     catch_up_before_logins(false);
     restore_lock_functions();
+    snapshot_isolation::stop();
+    list_transactions(false);
     list_disk_files(false);
     report_partitioned_tables(false);
     remove_mysql_collations();

@@ -9,6 +9,7 @@
 #include "repetition.h"
 #include "replica_position.h"
 #include "settings.h"
+#include "snapshot_isolation.h"
 #include "table_copy.h"
 #include "table_writer.h"
 
@@ -57,21 +58,24 @@ Failure Session::connect() {
   return {};
 }
 
-// A replica's workers commit in a given order, which no graph of waits shows. So they keep the short timeout.
+// The workers of a parallel replica run ahead of each other, which is only correct with range locks.
 void Session::choose_isolation() {
   if (std::exchange(has_level_, true)) return;
+  listed_.begin();
   static_assert(ISO_READ_UNCOMMITTED == 0 && ISO_SERIALIZABLE == static_cast<int>(client::Isolation::serializable));
-  if (!settings::has_isolation_levels(thd_) || thd_->slave_thread) return x_.set_options({});
+  if (!settings::has_isolation_levels(thd_) && !is_parallel_worker(*thd_)) return x_.set_options({});
   x_.set_options({static_cast<client::Isolation>(thd_->tx_isolation), kSecond});
 }
 
 void Session::will_lock() {
-  if (x_.options().lock_wait) x_.set_lock_wait(settings::lock_wait_timeout(thd_));
+  row_waits_.will_lock();
+  listed_.will_lock();
 }
 
 Failure Session::join(handlerton* engine) {
   statement_.open();
-  if (!in_statement_) {
+  const bool begins = !in_statement_;
+  if (begins) {
     statement_.repetition().save_state(*thd_);
     if (thd_->slave_thread) keep_position_in_cluster(thd_);
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
@@ -90,7 +94,7 @@ Failure Session::join(handlerton* engine) {
   if (thd_->transaction->xid_state.is_explicit_XA()) let_log_prepare_last(thd_);
   trans_register_ha(thd_, false, engine, 0);
   if (in_transaction()) trans_register_ha(thd_, true, engine, 0);
-  return {};
+  return begins ? snapshot_isolation::begin_statement(thd_, x_) : Failure{};
 }
 
 handler::WriteBuffer& Session::source_buffer() {
@@ -215,11 +219,16 @@ void Session::blame_culprit() {
 
 int Session::fail(const Failure& cause) {
   has_failed_statement_ = true;
+  if (cause.error == handler::kSnapshotConflict && x_.conflicts() != nullptr)
+    return snapshot_isolation::report_conflict(thd_, cause);
   blame_culprit();
   const Failure failure = explain_fence(buffer_.explain(cause));
   const bool lost = x_.failed();
   if (lost) thd_->mark_transaction_to_rollback(true);
   const bool timed_out = failure.error == Error::lock_wait_timeout;
+  if ((timed_out || failure.error == Error::row_locked) && settings::rolls_back_on_timeout()) {
+    if (!x_.interrupted()) thd_->mark_transaction_to_rollback(true);
+  }
   const bool waited = buffer_.is_out_of_patience() && failure.error == Error::lock_timeout;
   const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index ||
                          (failure.error == Error::snapshot_table_changed && !had_moment_ && !x_.has_snapshot());
@@ -239,11 +248,14 @@ int Session::fail(const Failure& cause) {
 
 void Session::end_statement() {
   if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
+  if (x_.active()) listed_.set_changed_rows(x_.changed_rows());
   bounds_ = {};
   in_statement_ = false;
 }
 
 void Session::end_transaction() {
+  row_waits_.end_transaction();
+  listed_.end();
   buffer_.end_transaction();
   x_.end_snapshot();
   if (sources_ != nullptr && std::exchange(sources_->is_in_use, false)) {

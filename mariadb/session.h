@@ -8,9 +8,11 @@
 #include "handler/write_buffer.h"
 #include "held_answer.h"
 #include "log_position.h"
+#include "row_waits.h"
 #include "session_locks.h"
 #include "statement.h"
 #include "tested_bounds.h"
+#include "transaction_list.h"
 #include "write_gate.h"
 
 namespace ndb::mariadb {
@@ -101,6 +103,8 @@ class Session {
   handler::WriteBuffer buffer_;
   struct Sources;
   std::unique_ptr<Sources> sources_;
+  RowWaits row_waits_{thd_, x_};
+  ListedTransaction listed_{thd_};
   std::vector<TableWriter*> writers_;
   std::vector<TableId> used_;
   std::unique_ptr<HeldLock> locked_tables_;

@@ -5,6 +5,7 @@
 #include "innodb_settings.h"
 #include "log_settings.h"
 #include "object_statements.h"
+#include "snapshot_isolation.h"
 #include "table_copy.h"
 #include <thread>
 
@@ -94,6 +95,7 @@ MYSQL_SYSVAR_STR(
     share_existing_objects, nullptr, nullptr);
 // NOLINTEND
 
+const InnodbSetting innodb_rollback_on_timeout("innodb_rollback_on_timeout");
 const InnodbSetting innodb_lock_wait("innodb_lock_wait_timeout");
 
 }  // namespace
@@ -102,6 +104,7 @@ st_mysql_sys_var** variables() {
   static std::vector<st_mysql_sys_var*> all = ignored_variables();
   if (all.back() != nullptr) all.push_back(log_bin_variable());
   if (all.back() != nullptr) std::ranges::copy(durability::variables(), std::back_inserter(all));
+  if (all.back() != nullptr) std::ranges::copy(snapshot_isolation::variables(), std::back_inserter(all));
   if (all.back() != nullptr)
     all.insert(all.end(), {MYSQL_SYSVAR(connectstring),      MYSQL_SYSVAR(tls_search_path),
                            MYSQL_SYSVAR(connections),        MYSQL_SYSVAR(wait_connected),
@@ -136,13 +139,16 @@ bool durable(THD* thd) {
   return durability::is_wanted(thd) || has_trait(*thd->lex, kMayCopyTable);
 }
 unsigned prefetched_numbers(THD* thd) { return THDVAR(thd, autoincrement_prefetch_sz); }
-// FOR UPDATE WAIT n sets InnoDB's variable and the server's own for the statement.
+// NOWAIT and WAIT n set InnoDB's variable and the server's own for the statement. The latter is about metadata locks,
+// so it counts only where the former does not, and in the engine's background sessions.
 Time lock_wait_timeout(THD* thd) {
-  ulonglong seconds = THDVAR(thd, lock_wait_timeout);
-  if (seconds == kLockWaitDefault && has_isolation_levels(thd))
-    seconds = innodb_lock_wait.number(thd).value_or(seconds);
-  return static_cast<Time>(std::min<ulonglong>(seconds, thd->variables.lock_wait_timeout)) * kSecond;
+  const ulonglong own = THDVAR(thd, lock_wait_timeout);
+  if (own == kLockWaitDefault && has_isolation_levels(thd) && thd->system_thread != SYSTEM_THREAD_GENERIC) {
+    if (const auto seconds = innodb_lock_wait.number(thd)) return static_cast<Time>(*seconds) * kSecond;
+  }
+  return static_cast<Time>(std::min<ulonglong>(own, thd->variables.lock_wait_timeout)) * kSecond;
 }
+bool rolls_back_on_timeout() { return innodb_rollback_on_timeout.is_on(nullptr); }
 
 LocalTables local_tables(THD* thd) { return static_cast<LocalTables>(THDVAR(thd, local_tables)); }
 bool reports_innodb(THD* thd) { return THDVAR(thd, reported_engine) != 0; }

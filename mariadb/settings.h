@@ -18,6 +18,7 @@ Time definition_lease();
 bool durable(THD* thd);
 unsigned prefetched_numbers(THD* thd);
 Time lock_wait_timeout(THD* thd);
+bool rolls_back_on_timeout();
 bool has_isolation_levels(THD* thd);
 enum class LocalTables : std::uint8_t { warn, allow, ndb };
 LocalTables local_tables(THD* thd);

@@ -1,6 +1,7 @@
 #include "statement.h"
 
 #include "database_statements.h"
+#include "ineffective_settings.h"
 #include "local_tables.h"
 #include "mysql_collations.h"
 #include "named_locks.h"
@@ -164,6 +165,7 @@ void Statement::end(Frame& ending) {
       admit_end(thd_);
       release_ended_names(thd_);
       follow_read_lock(thd_);
+      if (has_statement(*thd_)) warn_of_ineffective_settings(thd_);
       share_definitions();
     });
   }

@@ -1,8 +1,6 @@
 #include "file_list.h"
 
-#include <sql_i_s.h>
 #include <sql_parse.h>
-#include <sql_show.h>
 
 #include "admin/info_source.h"
 #include "connections.h"
@@ -11,11 +9,12 @@
 #include "info/tables.h"
 #include "os/files.h"
 #include "schema_client.h"
+#include "schema_table_hook.h"
 
 namespace ndb::mariadb {
 namespace {
 
-decltype(ST_SCHEMA_TABLE::fill_table) list_files_in_server = nullptr;
+SchemaTableHook<&ST_SCHEMA_TABLE::fill_table> files_hook("FILES");
 
 // It would write statements that create the files, and such a dump would not load where they exist.
 bool is_query_of_dump_tool(const THD* thd) {
@@ -26,13 +25,11 @@ bool is_query_of_dump_tool(const THD* thd) {
 
 void set_file_column(TABLE& result, const char* name, const info::Value& value) {
   if (std::holds_alternative<std::monostate>(value)) return;
-  for (Field* field : std::span(result.field, result.s->fields)) {
-    if (!same_identifier(field->field_name.str, name)) continue;
-    field->set_notnull();
-    if (const auto* number = std::get_if<std::int64_t>(&value)) field->store(*number, false);
-    if (const auto* text = std::get_if<std::string>(&value))
-      field->store(text->data(), text->size(), &my_charset_utf8mb4_general_ci);
-  }
+  Field& field = result_field(result, name);
+  field.set_notnull();
+  if (const auto* number = std::get_if<std::int64_t>(&value)) field.store(*number, false);
+  if (const auto* text = std::get_if<std::string>(&value))
+    field.store(text->data(), text->size(), &my_charset_utf8mb4_general_ci);
 }
 
 void describe_file(const info::Table& files, const info::Row& row, const meta::DiskObjects& objects, TABLE& result) {
@@ -81,16 +78,12 @@ int add_disk_files(THD* thd, TABLE& result) {
 }
 
 int list_files(THD* thd, TABLE_LIST* list, COND* condition) {
-  if (const int status = list_files_in_server(thd, list, condition)) return status;
+  if (const int status = files_hook.call_original(thd, list, condition)) return status;
   return guarded([&] { return add_disk_files(thd, *list->table); }, 1);
 }
 
 }  // namespace
 
-void list_disk_files(bool lists) {
-  auto& fill = get_schema_table(SCH_FILES)->fill_table;
-  if (fill != list_files) list_files_in_server = fill;
-  fill = lists ? list_files : list_files_in_server;
-}
+void list_disk_files(bool lists) { files_hook.set(list_files, lists); }
 
 }  // namespace ndb::mariadb

@@ -2,15 +2,14 @@
 
 #include "server.h"
 
-#include <sql_i_s.h>
-
+#include "schema_table_hook.h"
 #include "settings.h"
 #include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
 
-decltype(ST_SCHEMA_TABLE::process_table) describe_in_server = nullptr;
+SchemaTableHook<&ST_SCHEMA_TABLE::process_table> tables_hook("TABLES");
 
 plugin_ref plugin_of(const handlerton* engine) { return plugin_int_to_ref(hton2plugin[engine->slot]); }
 
@@ -19,7 +18,7 @@ int describe_table(THD* thd, TABLE_LIST* listed, TABLE* result, bool has_failed,
                    const LEX_CSTRING* name) {
   const bool is_table = !has_failed && listed->view == nullptr && listed->table != nullptr;
   if (!is_table || !is_ours(listed->table->s->db_type()))
-    return describe_in_server(thd, listed, result, has_failed, database, name);
+    return tables_hook.call_original(thd, listed, result, has_failed, database, name);
   SCOPE_VALUE(notes_of(thd).is_listing_tables, true);
   TABLE_SHARE* const share = listed->table->s;
   alignas(TABLE_SHARE) std::array<char, sizeof(TABLE_SHARE)> room{};
@@ -31,15 +30,11 @@ int describe_table(THD* thd, TABLE_LIST* listed, TABLE* result, bool has_failed,
     copy->default_part_plugin = std::exchange(copy->db_plugin, plugin_of(partition_hton));
   listed->table->s = copy;
   SCOPE_EXIT([&] { listed->table->s = share; });
-  return describe_in_server(thd, listed, result, has_failed, database, name);
+  return tables_hook.call_original(thd, listed, result, has_failed, database, name);
 }
 
 }  // namespace
 
-void report_partitioned_tables(bool reports) {
-  auto& describe = get_schema_table(SCH_TABLES)->process_table;
-  if (describe != describe_table) describe_in_server = describe;
-  describe = reports ? describe_table : describe_in_server;
-}
+void report_partitioned_tables(bool reports) { tables_hook.set(describe_table, reports); }
 
 }  // namespace ndb::mariadb

@@ -2,6 +2,7 @@
 
 #include "errors.h"
 #include "ha_ndb.h"
+#include "settings.h"
 #include "os/files.h"
 #include "plan.h"
 #include "table_copy.h"
@@ -42,8 +43,7 @@ client::Lock TableReader::row_lock() const {
 
 client::Wait TableReader::lock_wait() const {
   if (lock_.type == TL_READ_SKIP_LOCKED || lock_.type == TL_WRITE_SKIP_LOCKED) return client::Wait::skip;
-  // MariaDB says NOWAIT by setting this variable for the statement.
-  return form_.in_use->variables.lock_wait_timeout == 0 ? client::Wait::refuse : client::Wait::wait;
+  return settings::lock_wait_timeout(form_.in_use) == 0 ? client::Wait::refuse : client::Wait::wait;
 }
 
 // No other read has to agree with this one, so it needs no snapshot.

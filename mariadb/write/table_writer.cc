@@ -1,5 +1,6 @@
 #include "table_writer.h"
 
+#include "backup_lock.h"
 #include "errors.h"
 #include "ha_ndb.h"
 #include "load_statement.h"
@@ -298,6 +299,9 @@ Failure TableWriter::advance_load() {
   if (budget_) {
     const bool was_in_parts = budget_->is_in_parts();
     if (budget_->must_commit(buffer_.footprint(), ends_batch)) {
+      if (!was_in_parts && thd_->lex->sql_command == SQLCOM_LOAD) {
+        if (Failure failure = exclude_backups(thd_)) return failure;
+      }
       if (!was_in_parts) warn_of_parts(thd_);
       if (Failure failure = buffer_.flush()) return failure;
       if (Failure failure = numbering_.raise_counter()) return failure;

@@ -40,7 +40,8 @@ restart_with() {
   echo 4 >"$DIR/rows"
   sum=0
   for statements in 'INSERT INTO t VALUES (1, 1)' 'BEGIN; INSERT INTO t VALUES (2, 0), (3, 1); COMMIT' \
-    'UPDATE t SET n = n + 1 WHERE id = 1' "LOAD DATA LOCAL INFILE '$DIR/rows' INTO TABLE t (id)"; do
+    'UPDATE t SET n = n + 1 WHERE id = 1' "LOAD DATA LOCAL INFILE '$DIR/rows' INTO TABLE t (id)" \
+    'SET ndb_durable = OFF; INSERT INTO t VALUES (5, 1); FLUSH ENGINE LOGS'; do
     on 1 "$statements" --local-infile
     crash
     gives 1 'SELECT sum(n) FROM t' $((++sum))
@@ -70,9 +71,41 @@ restart_with() {
   [ "$(warnings)" -eq 0 ]
   restart_with 'ndb_durable = OFF'
   gives 1 'SELECT @@ndb_durable' 0
-  grep -v ndb_durable "$BIN/mariadb/ndb.cnf" >"$DIR/old.cnf"
+  grep -v _like_innodb "$BIN/mariadb/ndb.cnf" >"$DIR/old.cnf"
   sed -i -e '/ndb_durable/d' -e "s|^!include .*|!include $DIR/old.cnf|" "$DIR/box/sql/servers.cnf"
-  restart_with
+  restart_with 'innodb_rollback_on_timeout = ON' # for the last test
   gives 1 'SELECT @@ndb_durable, @@innodb_flush_log_at_trx_commit' '0 1'
   [ "$(warnings)" -eq 1 ]
+}
+
+@test "that option file follows innodb_snapshot_isolation only where it is set" {
+  overwrites() {
+    say "BEGIN; SELECT n FROM t" >/dev/null
+    on 1 'UPDATE t SET n = n + 1'
+    say "$1 UPDATE t SET n = n + 1; ROLLBACK" | cut -c 1-10
+  }
+  gives 1 'SELECT @@ndb_snapshot_isolation_like_innodb, @@innodb_snapshot_isolation' \
+    "0 $(grep -c 'changed since its snapshot' "$DIR/box/sql/1.log")"
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1)'
+  open_session 1
+  [ "$(overwrites 'SET STATEMENT innodb_snapshot_isolation = ON FOR')" = 'ERROR 1020' ]
+  [ "$(overwrites '')" = '' ]
+  [ "$(overwrites 'SET innodb_snapshot_isolation = ON;')" = 'ERROR 1020' ]
+  close_session
+}
+
+@test "with innodb_rollback_on_timeout, a timeout for a row ends the transaction" {
+  open_session 1
+  for engine in InnoDB NDB; do
+    on 1 "CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, n INT) ENGINE=$engine; INSERT INTO t VALUES (1, 1), (5, 5)"
+    say 'BEGIN; SELECT * FROM t WHERE id >= 5 FOR UPDATE'
+    for blocked in 'UPDATE t SET n = 0 WHERE id = 5' 'INSERT INTO t VALUES (7, 7)' 'SELECT sum(n) FROM t FOR UPDATE NOWAIT'; do
+      run mariadb --no-defaults --socket="$(socket_of 1)" --skip-column-names --skip-print-query-on-error --force "$DB" \
+        <<<"SET innodb_lock_wait_timeout = 0; BEGIN; UPDATE t SET n = 2 WHERE id = 1; $blocked;
+            SELECT @@in_transaction, n FROM t WHERE id = 1"
+      [[ $output == 'ERROR 1205 '*$'\n0\t1' ]]
+    done
+    say ROLLBACK
+  done
+  close_session
 }

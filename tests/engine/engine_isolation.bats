@@ -12,6 +12,8 @@ setup() {
   new_database
   on 1 "CREATE TABLE t (k INT PRIMARY KEY, v INT, u INT, body LONGTEXT, KEY (v), UNIQUE (u));
         INSERT INTO t SELECT 10 * seq, 10 * seq, 10 * seq, 'old' FROM seq_1_to_100; ANALYZE TABLE t" >/dev/null
+  on 1 "SET GLOBAL innodb_snapshot_isolation = OFF"
+  on 2 "SET GLOBAL innodb_snapshot_isolation = OFF"
   open_session 1
 }
 teardown() { close_session; }
@@ -103,6 +105,82 @@ begin_waiting() {
   outcome
   [[ $OUTCOME == "ERROR 1213 "*" 20" ]]
   says "COMMIT; SELECT v FROM t WHERE k <= 30" "0;2;0"
+}
+
+@test "a deadlock spares the transaction that has written MyISAM rows" {
+  on 1 "CREATE TABLE journal (n INT) ENGINE=MyISAM"
+  says "BEGIN; SELECT v FROM t WHERE k = 10 FOR UPDATE; INSERT INTO journal VALUES (1)" 10
+  begin_waiting 2 "BEGIN; UPDATE t SET v = 0 WHERE k > 10; UPDATE t SET v = 0 WHERE k = 10;"
+  says "SELECT v FROM t WHERE k = 20 FOR UPDATE; COMMIT" 20
+  outcome
+  [[ $OUTCOME == 'ERROR 1213 '* ]]
+}
+
+@test "a deadlock of named locks is found behind another waiter, on either server" {
+  has_waiters() { gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" "$2"; }
+  for server in 1 2; do
+    says "SELECT get_lock('x', 60)" 1
+    on "$server" "DO get_lock('x', 60)" 3>&- &
+    first=$!
+    until_true has_waiters "$server" 1
+    begin_all "$server" "DO get_lock('y', 60); SELECT get_lock('x', 60);"
+    until_true has_waiters "$server" 2
+    answer=$(say "SELECT get_lock('y', 60); DO release_all_locks()")
+    outcome
+    wait "$first"
+    [[ "$answer;$OUTCOME" == @('ERROR 1213 '*';1'|'1;ERROR 1213 '*) ]]
+  done
+}
+
+@test "lock_wait_timeout does not limit a wait for a row, but NOWAIT and WAIT do" {
+  says "BEGIN; SELECT v FROM t WHERE k = 10 FOR UPDATE" 10
+  for setting in innodb_lock_wait_timeout ndb_lock_wait_timeout; do
+    fails 2 "SET $setting = 80000, max_statement_time = 60; SELECT v FROM t WHERE k = 10 FOR UPDATE NOWAIT" 1205
+  done
+  begin_waiting 2 "SET lock_wait_timeout = 0, innodb_lock_wait_timeout = 600; SELECT v FROM t WHERE k = 10 FOR UPDATE;"
+  fails 2 "SET innodb_lock_wait_timeout = 600, max_statement_time = 60; SELECT v FROM t WHERE k = 10 FOR UPDATE WAIT 1" 1205
+  says COMMIT ''
+  outcome
+  [ "$OUTCOME" = 10 ]
+}
+
+@test "innodb_trx has one row for each open transaction, and shows who waits" {
+  listed() {
+    sleep 0.2 # InnoDB renews its own rows only after a pause
+    gives 1 "SELECT trx_state, trx_rows_modified, trx_isolation_level, trx_query FROM information_schema.innodb_trx
+             WHERE trx_mysql_thread_id != 0 AND trx_started > now() - INTERVAL 1 HOUR ORDER BY 1" "$1"
+  }
+  on 1 "CREATE TABLE here (n INT) ENGINE=InnoDB"
+  says "BEGIN; SELECT v FROM t WHERE k = 10" 10
+  until_true listed 'RUNNING 0 REPEATABLE READ NULL'
+  says "UPDATE t SET v = 0 WHERE k <= 20; INSERT INTO here VALUES (1)" ''
+  begin_waiting 1 "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; $(row 15);"
+  until_true listed "LOCK WAIT 0 READ COMMITTED $(row 15);RUNNING 3 REPEATABLE READ NULL"
+  says COMMIT ''
+  outcome
+  until_true listed ''
+}
+
+@test "innodb_snapshot_isolation gives error 1020 where InnoDB does" {
+  "$BATS_TEST_DIRNAME/snapshot_conflicts.py" "$(socket_of 1)" "$(socket_of 2)" "$DB"
+}
+
+# bats test_tags=long
+@test "innodb_snapshot_isolation does so at each level, and without shortcuts" {
+  "$BATS_TEST_DIRNAME/snapshot_conflicts.py" "$(socket_of 1)" "$(socket_of 2)" "$DB" --all
+}
+
+@test "innodb_snapshot_isolation judges a row after the wait, and takes no trip for a row that was read" {
+  for end in 'ROLLBACK:10' 'COMMIT:10;ERROR 1020 *'; do
+    says "BEGIN; UPDATE t SET v = 11 WHERE k = 10" ''
+    begin_waiting 2 "SET innodb_snapshot_isolation = ON; BEGIN; SELECT v FROM t WHERE k = 10; UPDATE t SET v = 9 WHERE k = 10;"
+    says "${end%:*}" ''
+    outcome
+    # shellcheck disable=SC2053 # a pattern
+    [[ $OUTCOME == ${end#*:} ]]
+  done
+  work="BEGIN; SELECT v FROM t WHERE k = 20; UPDATE t SET body = uuid() WHERE k = 20; COMMIT; UPDATE t SET v = v + 1 WHERE k < 90"
+  [ "$(trips "SET innodb_snapshot_isolation = ON; $work")" -le "$(trips "SET innodb_snapshot_isolation = OFF; $work")" ]
 }
 
 @test "a statement that runs again after a deadlock inherits what its first run did" {

@@ -66,6 +66,42 @@ is_like_primary() {
   until_true gives 2 "SELECT count(*) < 100 FROM mysql.$(cat "$DIR/box/sql/1/ndb_replica")" 1
 }
 
+# applies_in_parallel MODE FORMAT ROUNDS: short transactions run ahead of a long one whose rows, keys and ranges they need.
+# A worker that did not give way would wait for a day.
+applies_in_parallel() {
+  # shellcheck disable=SC2034 # for `on`
+  local DB=shop k query='SELECT * FROM accounts ORDER BY id; SELECT count(*), sum(id) FROM history'
+  on 3 'CREATE OR REPLACE TABLE accounts (id INT PRIMARY KEY, n INT, u INT, KEY (n), UNIQUE (u));
+        CREATE OR REPLACE TABLE history (id INT PRIMARY KEY); INSERT INTO accounts VALUES (0, 0, 0)'
+  catches_up 1
+  on 1 "STOP SLAVE; SET GLOBAL slave_parallel_threads = 6, GLOBAL slave_parallel_mode = $1, GLOBAL innodb_lock_wait_timeout = 86400"
+  on 3 "SET binlog_format = $2; $(for k in $(seq "$3"); do
+    echo "BEGIN; INSERT INTO history SELECT $k * 10000 + seq FROM seq_1_to_1500; INSERT INTO accounts VALUES ($k, -1, $k);
+          UPDATE accounts SET n = n + 1 WHERE id = 0; COMMIT;
+          UPDATE accounts SET n = n - 1 WHERE id = $k; UPDATE accounts SET n = n * 3 % 1009 WHERE id = 0;
+          UPDATE accounts SET n = 100 - n WHERE n < 0; UPDATE accounts SET n = 2 * n WHERE u = $k;
+          DELETE FROM history WHERE id > $k * 10000 + 1480; INSERT INTO accounts SELECT -$k, count(*), NULL FROM history;
+          BEGIN; UPDATE accounts SET n = n + 1 WHERE id = 1; UPDATE accounts SET n = n + 5 WHERE id = 0; COMMIT;
+          BEGIN; UPDATE accounts SET n = n * 2 WHERE id = 0; UPDATE accounts SET n = n * 7 % 1009 WHERE id = 1; COMMIT;"
+  done)"
+  on 1 'START SLAVE'
+  catches_up 1
+  diff <(on 3 "$query") <(on 2 "$query")
+  on 1 'STOP SLAVE; SET GLOBAL slave_parallel_threads = 0, GLOBAL slave_parallel_mode = optimistic; START SLAVE'
+}
+
+@test "the workers of a parallel replica lock ranges, and give way to earlier ones" {
+  applies_in_parallel optimistic STATEMENT 4
+  applies_in_parallel optimistic ROW 4
+}
+
+# bats test_tags=long
+@test "a parallel replica has the primary's rows in each mode and format" {
+  for mode in none minimal conservative optimistic aggressive; do
+    for format in STATEMENT MIXED ROW; do applies_in_parallel "$mode" "$format" 10; done
+  done
+}
+
 # bats test_tags=long
 @test "a replica that is killed at work applies nothing twice, with one thread or several" {
   has_moved() { [ "$(on 1 'SELECT @@gtid_slave_pos')" != "$1" ]; }

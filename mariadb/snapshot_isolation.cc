@@ -1,0 +1,66 @@
+#include "snapshot_isolation.h"
+
+#include "commands.h"
+#include "errors.h"
+#include "innodb_settings.h"
+
+namespace ndb::mariadb::snapshot_isolation {
+namespace {
+
+const InnodbSetting setting("innodb_snapshot_isolation");
+char follows_default = 0;
+
+// NOLINTBEGIN: MariaDB's macros
+MYSQL_SYSVAR_BOOL(snapshot_isolation_like_innodb, follows_default, PLUGIN_VAR_READONLY | PLUGIN_VAR_OPCMDARG,
+                  "innodb_snapshot_isolation applies even if it is ON only by default", nullptr, nullptr, FALSE);
+MYSQL_THDVAR_BOOL(has_own_snapshot_isolation, PLUGIN_VAR_NOSYSVAR | PLUGIN_VAR_NOCMDOPT, "", nullptr, nullptr, FALSE);
+// NOLINTEND
+
+bool ignores_default() { return follows_default == 0 && !setting.is_configured() && setting.is_on(nullptr); }
+
+bool note_assignment(sys_var*, THD* thd, enum_var_type scope) {
+  if (scope != OPT_GLOBAL && !setting.is_set_for_statement(*thd)) THDVAR(thd, has_own_snapshot_isolation) = 1;
+  return false;
+}
+
+bool applies(THD* thd) {
+  if (!setting.is_on(thd)) return false;
+  // A change of definitions may commit its own rows in parts, which would look like the changes of others.
+  if (commits_implicitly(*thd->lex)) return false;
+  if (!ignores_default()) return true;
+  return THDVAR(thd, has_own_snapshot_isolation) != 0 || setting.is_set_for_statement(*thd);
+}
+
+}  // namespace
+
+std::vector<st_mysql_sys_var*> variables() {
+  return {MYSQL_SYSVAR(snapshot_isolation_like_innodb), MYSQL_SYSVAR(has_own_snapshot_isolation)};
+}
+
+void start() {
+  if (!ignores_default()) return;
+  setting.observe(note_assignment);
+  if (is_configured("ndb_snapshot_isolation_like_innodb")) return;
+  sql_print_warning(
+      "NDB: unlike in InnoDB, a transaction may overwrite rows that have changed since its snapshot; add "
+      "'ndb_snapshot_isolation_like_innodb = ON' to the option file for error 1020 instead, or '= OFF' to accept it");
+}
+
+void stop() { setting.observe(nullptr); }
+
+// At SERIALIZABLE every read locks, so InnoDB takes a snapshot for this purpose alone.
+Failure begin_statement(THD* thd, handler::Transaction& x) {
+  const bool is_on = applies(thd);
+  x.detect_conflicts(is_on);
+  if (!is_on || x.active() || x.has_moment()) return {};
+  if (x.options().isolation != client::Isolation::serializable) return {};
+  return x.fix_moment().failure();
+}
+
+int report_conflict(THD* thd, const Failure& conflict) {
+  thd->mark_transaction_to_rollback(true);
+  if (!thd->is_error()) my_error(ER_CHECKREAD, MYF(0), conflict.text.c_str());
+  return kReported;
+}
+
+}  // namespace ndb::mariadb::snapshot_isolation

@@ -1,0 +1,16 @@
+// Whether innodb_snapshot_isolation applies to a statement. A value that somebody has chosen always does. MariaDB
+// 11.8's default, ON, applies only with ndb_snapshot_isolation_like_innodb, because it gives applications a new error.
+#pragma once
+#include "server.h"
+
+#include "handler/transaction.h"
+
+namespace ndb::mariadb::snapshot_isolation {
+
+std::vector<st_mysql_sys_var*> variables();
+void start();  // once all plugins have their variables
+void stop();
+Failure begin_statement(THD* thd, handler::Transaction& x);
+int report_conflict(THD* thd, const Failure& conflict);
+
+}  // namespace ndb::mariadb::snapshot_isolation
