@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
 # examples/add-node.sh, the whole job on 20,000 rows, and the other examples.
+load demo
 
 EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node.sh
 
 @test "the cluster grows while it serves, and the last line says so in numbers" {
-  json=$("$EXAMPLE" --rows 20000 --json | tail -n 1)
+  json=$(demo --rows 20000 --json | tail -n 1)
   echo "$json"
   [ "$(jq -r '[.lost, .duplicated, .dml_errors] | add' <<<"$json")" = 0 ]
   [ "$(jq -r .replicas_equal <<<"$json")" = true ]
