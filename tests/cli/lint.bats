@@ -3,6 +3,7 @@
 
 setup() {
   command -v clang-tidy-14 || skip 'this system has no clang-tidy 14'
+  export NDB_CACHE=$BATS_TEST_TMPDIR/cache
   local root=$BATS_TEST_DIRNAME/../..
   git clone --quiet --shared --no-checkout "$root" "$BATS_TEST_TMPDIR/tree"
   cd "$BATS_TEST_TMPDIR/tree" || return 1
@@ -50,4 +51,27 @@ CPP
   run scripts/lint lib/base/fresh.cc
   [ "$status" -eq 1 ]
   [ "$(cut -d : -f 2 <<<"$output" | xargs)" = '2 3 5' ]
+}
+
+@test "a verdict holds in another folder, until a header, a comment or the rules change" {
+  mkdir ../bin
+  printf '#!/bin/sh\necho >>"%s"\nexec %s "$@"\n' "$BATS_TEST_TMPDIR/runs" "$(command -v clang-tidy-14)" >../bin/clang-tidy-14
+  chmod +x ../bin/clang-tidy-14
+  lints() { # STATUS RUNS
+    PATH=$BATS_TEST_TMPDIR/bin:$PATH run scripts/lint lib/base/fresh.cc
+    [ "$status $(wc -l <../runs)" = "$*" ]
+  }
+  echo 'using Number = double;' >lib/base/number.h
+  printf '#include "base/number.h"\ndouble half(Number n) { return 1.0 * (n / 2); }\n' >lib/base/fresh.cc
+  lints 0 1
+  mv ../tree ../moved && cd ../moved
+  lints 0 1
+  echo '# another rule' >>.clang-tidy
+  lints 0 2
+  echo 'using Number = int;' >lib/base/number.h
+  lints 1 3
+  sed -i '2s|$|  // NOLINT|' lib/base/fresh.cc
+  lints 0 4
+  sed -i 's/NOLINT/halves/' lib/base/fresh.cc
+  lints 1 5
 }
