@@ -2,30 +2,27 @@
 """Runs files of SQL on InnoDB and on NDB, and compares the answers and the stored rows. See tests/sql/README.md.
 
 NDB runs with and without shortcuts. If $NDB_SQL_SOCKETS names servers with and without a binary log, it runs on one of each.
+A case with several sessions runs in each of its orders, on one server and across two.
 Exit status: 0 all agree, 1 a difference, 2 a malformed file or wrong usage, 3 a server crashed or hung.
 """
 import argparse
 import difflib
 import os
-import re
 import signal
 import sys
 import tempfile
 import time
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 import pymysql
 
+import sql_orders
 from sql_file import Malformed, read_cases
+from sql_outcome import DATABASE, Stopped, execute, shown, stored_rows
 from sql_session import Session
 
-DATABASE = f"compared{os.getpid()}"
 DIFFERENCES_SHOWN, LINES_SHOWN, COLUMNS_SHOWN = 5, 14, 200
-
-
-class Stopped(Exception):
-    """A server has crashed or hangs, so no further case can run."""
 
 
 @dataclass
@@ -34,24 +31,6 @@ class Way:
     socket: str
     settings: str
     shortcuts: bool = True
-
-
-@dataclass
-class Outcome:
-    results: list = field(default_factory=list)  # (heading, rows); a stored program can give several
-    error: int = 0
-    notes: list = field(default_factory=list)  # compared texts of errors and warnings
-    message: str = field(default="", compare=False)
-
-    def lines(self):
-        lines = [line for heading, rows in self.results for line in [f"[{heading}]", *map(shown, rows)]]
-        if self.error:
-            lines.append(f"error {self.error}: {self.message}")
-        return lines + self.notes
-
-
-def shown(row):
-    return " ".join("NULL" if value is None else value.decode(errors="backslashreplace") for value in row)
 
 
 def ways_on(sockets):
@@ -66,45 +45,6 @@ def ways_on(sockets):
         ways.append(Way(f"NDB (shortcuts ON{log})", socket, "default_storage_engine = NDB"))
         ways.append(Way(f"NDB (shortcuts OFF{log})", socket, "default_storage_engine = NDB", shortcuts=False))
     return ways
-
-
-def result_of(cursor, statement):
-    if not cursor.description:
-        return f"{cursor.rowcount} affected", []
-    names, rows = [column[0] for column in cursor.description], list(cursor.fetchall())
-    if names == ["Table", "Create Table"]:
-        rows = [(name, re.sub(rb" ENGINE=\w+", b"", definition)) for name, definition in rows]
-    if statement.unordered:
-        rows.sort(key=repr)
-    return ", ".join(names), rows
-
-
-def execute(session, statement, folder):
-    outcome, cursor = Outcome(), session.link.cursor()
-    try:
-        cursor.execute(statement.text.replace("${dir}", folder))
-        outcome.results.append(result_of(cursor, statement))
-        while cursor.nextset():
-            outcome.results.append(result_of(cursor, statement))
-    except pymysql.MySQLError as error:
-        if not session.link.open:
-            raise ConnectionError("the server was lost") from error
-        outcome.error, outcome.message = error.args[0], str(error.args[-1])
-    # SHOW WARNINGS resets ROW_COUNT(), so it runs only if there are any. PyMySQL 1.0 has no public name for their count.
-    if statement.messages and (outcome.error or cursor._result.warning_count):
-        notes = [outcome.message, *map(shown, session.run("SHOW WARNINGS"))]
-        outcome.notes = [re.sub(r" fails \(.*", "", note) for note in notes]  # engines describe a foreign key differently
-    return outcome
-
-
-def stored_rows(session):
-    outcome = Outcome()
-    for name, kind in sorted(session.run(f"SHOW FULL TABLES FROM {DATABASE}")):
-        rows = []
-        if kind not in (b"VIEW", b"SEQUENCE"):
-            rows = session.run(f"SELECT * FROM {DATABASE}.`{name.decode().replace('`', '``')}`")
-        outcome.results.append((name.decode(), sorted(rows, key=repr)))
-    return outcome
 
 
 def steps_of(case):
@@ -159,16 +99,27 @@ def differences(case, reference, others):
             yield "\n  ".join([step, *(line[:COLUMNS_SHOWN] for line in lines[:LINES_SHOWN])])
 
 
-def passes(case, ways, options):
-    begin = time.monotonic()
+def compare_statements(case, ways, options):
+    """Returns the problems, and a summary of what has run."""
     if case.large and options.quick:
         ways = [way for way in ways if way.shortcuts]
     reference = run(case, ways[0], options.timeout)
     others = {way.name: run(case, way, options.timeout) for way in ways[1:]}
     problems = [*unmet_expectations(case, reference, options.allow_error), *differences(case, reference, others)]
+    return problems, f"{len(case.statements)} statements, {len(ways)} ways"
+
+
+def compare_orders(case, sockets, options):
+    report = sql_orders.compare(case, sockets, options)
+    return report.problems, f"{report.orders} orders, {report.waits} with a wait"
+
+
+def passes(case, sockets, ways, options):
+    begin = time.monotonic()
+    problems, summary = compare_orders(case, sockets, options) if case.races else compare_statements(case, ways, options)
     verdict = f"FAILED ({len(problems)})" if problems else "passed"
-    print(f"{verdict} {case.place} {case.title} [{len(case.statements)} statements, {len(ways)} ways, "
-          f"{time.monotonic() - begin:.1f} s]", *problems[:DIFFERENCES_SHOWN], sep="\n", flush=True)
+    print(f"{verdict} {case.place} {case.title} [{summary}, {time.monotonic() - begin:.1f} s]",
+          *problems[:DIFFERENCES_SHOWN], sep="\n", flush=True)
     return not problems
 
 
@@ -182,7 +133,7 @@ def main():
     parser.add_argument("--case", default="", metavar="TEXT", help="only the cases with this text in their titles")
     parser.add_argument("--quick", action="store_true", help="run the cases that are marked as large only with shortcuts")
     parser.add_argument("--only", choices=("large", "small"), help="only the cases with that mark, or only those without")
-    parser.add_argument("--timeout", type=int, default=280, metavar="SECONDS", help="for one statement")
+    sql_orders.add_options(parser)
     parser.add_argument("--allow-error", type=int, action="append", default=[], metavar="NUMBER",
                         help="any statement may give this error, if it does so in all ways; for generated files")
     parser.add_argument("--print", action="store_true", help="print the statements, one a line, and run none")
@@ -204,7 +155,7 @@ def main():
     ways = ways_on(sockets)
     signal.signal(signal.SIGALRM, on_alarm)
     try:
-        verdicts = [passes(case, ways, options) for case in cases]
+        verdicts = [passes(case, sockets, ways, options) for case in cases]
     except Stopped as error:
         print("FAILED", error)
         return 3

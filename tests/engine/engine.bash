@@ -5,8 +5,16 @@
 start_sql() {
   DIR=$(mktemp -d)
   export DIR
+  if [ -n "${NDB_THREAD_POOL:-}" ]; then use_thread_pool; fi
   ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M "${@:---sql-servers=2}" >&2
   eval "$(ndb-sandbox env --dir="$DIR/box")"
+}
+use_thread_pool() {
+  local engine=${NDB_SANDBOX_MARIADB:-$BIN/mariadb}
+  export NDB_SANDBOX_MARIADB=$DIR/pooled
+  mkdir "$DIR/pooled"
+  ln -s "$engine"/{ha_ndb.so,server} "$DIR/pooled"
+  cat "$engine/ndb.cnf" - <<<thread_handling=pool-of-threads >"$DIR/pooled/ndb.cnf"
 }
 stop_sql() {
   ndb-sandbox destroy --dir="$DIR/box"

@@ -4,6 +4,7 @@
 SQL_FILES=$BATS_TEST_DIRNAME/../sql
 
 compare_sql() { python3 -B "$BATS_TEST_DIRNAME/compare_sql.py" "$@"; }
+read_matrix() { python3 -B "$BATS_TEST_DIRNAME/read_matrix.py" "$@"; }
 
 # statements_of NAME [OPTION..]: those of tests/sql/NAME.sql, one a line.
 statements_of() { compare_sql --print "$SQL_FILES/$1.sql" "${@:2}" | sed "s|\${dir}|$BATS_TEST_TMPDIR|g"; }
@@ -15,9 +16,11 @@ add_logging_server() {
   eval "$(ndb-sandbox env)"
 }
 
-# start_comparison: for setup_file. A sandbox with one SQL server of each kind.
+# start_comparison: for setup_file. A sandbox with one SQL server of each kind. The second also has the thread pool.
 start_comparison() {
   start_sql --sql-servers=1
+  echo thread_handling=pool-of-threads >>"$DIR/box/sql/servers.cnf"
   add_logging_server
+  gives 2 'SELECT @@thread_handling' pool-of-threads
   for server in 1 2; do on $server 'SET GLOBAL innodb_flush_log_at_trx_commit = 0'; done
 }

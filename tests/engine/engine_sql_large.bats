@@ -9,5 +9,38 @@ teardown_file() { stop_sql; }
 
 @test "the large cases of tests/sql give InnoDB's answers" { compare_sql --only=large --quick "$SQL_FILES"/*.sql; }
 
+@test "several sessions get InnoDB's answers and waits in every order" { compare_sql "$SQL_FILES"/sessions/*.sql; }
+
+@test "the runner reports a further wait, a missing one, other rows, and a difference that is none" {
+  run compare_sql --patience=0 /dev/stdin <<'SQL'
+--for engine in InnoDB | NDB
+--case only ${engine} waits
+CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (0), (1);
+--session a on 1: SET @id = @@default_storage_engine = '${engine}'; BEGIN; SELECT 1 FROM t WHERE id = @id FOR UPDATE | COMMIT
+--session b on 2: SELECT id FROM t WHERE id = 1 FOR UPDATE
+--permute
+--end
+--case rows
+CREATE TABLE t (engine TEXT);
+--session a on 1: INSERT INTO t VALUES (@@default_storage_engine)
+--differs waits: READ UNCOMMITTED
+--permute
+--case nothing
+--session a on 1: SELEKT 1
+--differs answers: READ UNCOMMITTED
+--permute
+SQL
+  [[ $status == 1 && $output == *'3 orders, 1 with'*'-b waits'*'two servers'*'3 orders, 0 with'*'+b waits'* ]]
+  [[ $output == *'-stored: [t]; InnoDB'*'error 1064'*'does not have the difference'* ]]
+  for end in '' '--order a a' $'--differs waits: no such entry\n--permute' $'--permute\nDO 1;'; do
+    run compare_sql /dev/stdin <<<$'--session a on 1: DO 1\n'"$end"
+    [ "$status" = 2 ]
+  done
+}
+
+@test "the fixed part of the matrix of reads sees and locks what InnoDB does" { read_matrix; }
+
 # bats test_tags=long
-@test "so do the long files, and the large cases without shortcuts" { compare_sql "$SQL_FILES"/{,long/}*.sql; }
+@test "the long files give InnoDB's answers, and so do the large cases without shortcuts" {
+  compare_sql "$SQL_FILES"/{,long/}*.sql
+}

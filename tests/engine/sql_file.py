@@ -5,6 +5,7 @@ from pathlib import Path
 
 STATEMENT = re.compile(r"""(?:'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|`[^`]*`|[^;])+""")
 COMPOUND = re.compile(r";\s*(END|UNTIL)\b", re.I)
+DIFFERENCES = Path(__file__).resolve().parents[2] / "docs/COMPATIBILITY.md"
 
 
 class Malformed(Exception):
@@ -19,6 +20,28 @@ class Statement:
     rows: str | None = None
     unordered: bool = False
     messages: bool = False
+    is_open: bool = False  # SQL leaves its result open, so only its error counts
+
+
+@dataclass
+class Script:
+    """What one session does in a race."""
+    server: int
+    steps: list  # each is a list of statements
+    delegates: bool = False  # another thread of its server works for it, and the waits of that thread count as its own
+    database: str | None = None  # with one of its own, it stays on its server in all runs
+
+
+@dataclass
+class Race:
+    place: str
+    scripts: dict  # by the name of the session
+    order: list | None  # a session's name for each step; None stands for all orders
+    setup: list = field(default_factory=list)  # runs once
+    before: list = field(default_factory=list)  # runs before each order
+    errors: tuple = ()  # that a step may give
+    differs: str = ""  # "waits" or "answers", if the manual lists that difference
+    compares_tables: bool = True
 
 
 @dataclass
@@ -27,6 +50,7 @@ class Case:
     title: str = ""
     large: bool = False
     statements: list = field(default_factory=list)
+    races: list = field(default_factory=list)
 
 
 def logical_lines(path):
@@ -84,11 +108,59 @@ def expectation(place, text):
     raise Malformed(f"{place}: '{text}' is no valid directive")
 
 
+def statements_of(place, text):
+    return [Statement(place, part) for part in split(text)]
+
+
+class RaceReader:
+    """Reads the directives of one case that concern several sessions."""
+    DECLARATIONS, RUNS = ("--session", "--before", "--differs"), ("--order", "--permute")
+
+    def __init__(self):
+        self.scripts, self.before, self.differs = {}, [], ""
+        self.unused = None  # the place of a declaration that no race has followed yet
+
+    def declare(self, place, text):
+        self.unused = place
+        if session := re.fullmatch(r"--session (\w+) on ([12]): (.+)", text):
+            self.scripts[session[1]] = Script(int(session[2]), [statements_of(place, step) for step in session[3].split(" | ")])
+        elif difference := re.fullmatch(r"--differs (waits|answers): (.+)", text):
+            if difference[2] not in " ".join(DIFFERENCES.read_text(encoding="utf-8").split()):
+                raise Malformed(f"{place}: {DIFFERENCES.name} does not say '{difference[2]}'")
+            self.differs = difference[1]
+        elif text.startswith("--before "):
+            self.before = statements_of(place, text.removeprefix("--before "))
+        else:
+            raise Malformed(f"{place}: '{text}' is no valid directive")
+
+    def race(self, place, text, setup, expected):
+        order = None if text == "--permute" else text.split()[1:]
+        steps = [name for name, script in self.scripts.items() for _ in script.steps]
+        if not steps or (order is not None and sorted(order) != sorted(steps)):
+            raise Malformed(f"{place}: an order needs sessions, and names each of them once for each of its steps")
+        if set(expected) - {"errors"} or any(statement.errors or statement.rows is not None for statement in setup):
+            raise Malformed(f"{place}: the only expectation of a case with sessions is --error, before an order")
+        race = Race(place, dict(self.scripts), order, setup, self.before, expected.get("errors", ()), self.differs)
+        self.differs, self.unused = "", None
+        return race
+
+    def finish(self, case):
+        if self.unused or (case.races and case.statements):
+            raise Malformed(f"{self.unused or case.statements[0].place}: --order or --permute must follow")
+
+
 def read_cases(name):
-    cases, expected, messages = [Case(name)], {}, False
+    cases, expected, messages, races = [Case(name)], {}, False, RaceReader()
     for place, text in unrolled(logical_lines(Path(name))):
         if text.startswith("--case "):
+            races.finish(cases[-1])
+            races = RaceReader()
             cases.append(Case(place, text.removeprefix("--case ")))
+        elif text.split()[0] in races.DECLARATIONS:
+            races.declare(place, text)
+        elif text.split()[0] in races.RUNS:
+            cases[-1].races.append(races.race(place, text, cases[-1].statements, expected))
+            cases[-1].statements, expected = [], {}
         elif text == "--large":
             cases[-1].large = True
         elif text == "--messages":
@@ -100,7 +172,8 @@ def read_cases(name):
         else:
             cases[-1].statements += [Statement(place, part, messages=messages, **expected) for part in split(text)]
             expected = {}
-    cases = [case for case in cases if case.statements]
+    races.finish(cases[-1])
+    cases = [case for case in cases if case.statements or case.races]
     if expected or not cases:
         raise Malformed(f"{name}: a statement is missing at the end")
     return cases

@@ -1,0 +1,38 @@
+-- The classic anomalies, in all orders: each level allows and prevents the same ones as in InnoDB.
+-- Error 1020 comes with innodb_snapshot_isolation.
+--case lost updates, read skew, phantoms and write skew
+CREATE TABLE t (id INT PRIMARY KEY, n INT, KEY (n));
+--before DELETE FROM t; INSERT INTO t VALUES (1, 10), (2, 20)
+--for level in READ COMMITTED | REPEATABLE READ | SERIALIZABLE
+--for begin in SET TRANSACTION ISOLATION LEVEL ${level}; BEGIN
+--session a on 1: ${begin}; SELECT n INTO @n FROM t WHERE id = 1 | UPDATE t SET n = @n + 1 WHERE id = 1 | COMMIT
+--session b on 2: ${begin}; SELECT n INTO @n FROM t WHERE id = 1 | UPDATE t SET n = @n + 2 WHERE id = 1 | COMMIT
+--error 1020 1213
+--permute
+
+--session a on 1: ${begin}; SELECT n FROM t WHERE id = 1 | SELECT n FROM t WHERE id = 2 | COMMIT
+--session b on 2: BEGIN; UPDATE t SET n = 5 WHERE id = 1; UPDATE t SET n = 25 WHERE id = 2 | COMMIT
+--error 1020
+--permute
+
+--session a on 1: ${begin}; SELECT count(*) FROM t WHERE n > 15 | SELECT count(*) FROM t WHERE n > 15 | COMMIT
+--session b on 2: BEGIN; INSERT INTO t VALUES (3, 30) | COMMIT
+--error 1020
+--permute
+
+--session a on 1: ${begin}; SELECT n INTO @n FROM t WHERE id = 2 | UPDATE t SET n = @n WHERE id = 1; COMMIT
+--session b on 2: ${begin}; SELECT n INTO @n FROM t WHERE id = 1 | UPDATE t SET n = @n WHERE id = 2; COMMIT
+--error 1020 1213
+--permute
+--end
+--end
+
+--case a snapshot begins with the first read, or when it is asked for
+CREATE TABLE t (id INT PRIMARY KEY, n INT);
+--before REPLACE INTO t VALUES (1, 10), (2, 20)
+--for begin in BEGIN | START TRANSACTION WITH CONSISTENT SNAPSHOT
+--session a on 1: ${begin} | SELECT sum(n) FROM t | UPDATE t SET n = n + 100 WHERE id = 1; SELECT * FROM t ORDER BY id | COMMIT
+--session b on 2: UPDATE t SET n = n + 1
+--error 1020
+--permute
+--end

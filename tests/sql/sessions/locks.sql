@@ -1,0 +1,41 @@
+--case workers of a queue skip each other's rows, or refuse to wait
+CREATE TABLE queue (id INT PRIMARY KEY);
+--before REPLACE INTO queue VALUES (1), (2), (3)
+--session a on 1: BEGIN; SELECT id INTO @id FROM queue ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED
+  | DELETE FROM queue WHERE id = @id; COMMIT
+--for lock in FOR UPDATE SKIP LOCKED | FOR UPDATE NOWAIT | LOCK IN SHARE MODE
+--session b on 2: BEGIN; SELECT id FROM queue ORDER BY id LIMIT 1 ${lock}
+--error 1205
+--order a b a
+--order b a a
+--end
+
+--case a reader queues behind a waiting writer
+CREATE TABLE t (id INT PRIMARY KEY, n INT);
+--before REPLACE INTO t VALUES (1, 0)
+--session a on 1: BEGIN; SELECT n FROM t WHERE id = 1 LOCK IN SHARE MODE | COMMIT
+--session b on 2: BEGIN; UPDATE t SET n = n + 1 WHERE id = 1 | COMMIT
+--session c on 1: SELECT n FROM t WHERE id = 1 LOCK IN SHARE MODE
+--permute
+
+--case the victim of a deadlock has the fewest changes
+CREATE TABLE t (id INT PRIMARY KEY, n INT);
+--before REPLACE INTO t SELECT seq, 0 FROM seq_1_to_9
+--session a on 1: BEGIN; UPDATE t SET n = 1 WHERE id IN (1, 3, 5) | UPDATE t SET n = 1 WHERE id = 2; COMMIT
+--session b on 2: BEGIN; UPDATE t SET n = 2 WHERE id = 2 | UPDATE t SET n = 2 WHERE id = 1; SELECT @@in_transaction; COMMIT
+--error 1213
+--permute
+
+--case table locks, metadata locks and named locks
+CREATE TABLE t (id INT PRIMARY KEY, n INT);
+--before REPLACE INTO t VALUES (1, 0)
+--session a on 1: BEGIN; UPDATE t SET n = 1 | COMMIT
+--for mode in READ | WRITE
+--session b on 2: LOCK TABLES t ${mode}; SELECT n FROM t | UNLOCK TABLES
+--permute
+--end
+--session b on 2: TRUNCATE t
+--permute
+--session a on 1: SELECT get_lock('name', 3600) | SELECT release_lock('name')
+--session b on 2: SELECT get_lock('name', 3600) | SELECT release_lock('name')
+--permute
