@@ -6,12 +6,16 @@ load ../cli/sql_server
 setup_file() { install_system_tables "$BATS_FILE_TMPDIR/sql"; }
 teardown() { stop_cluster; }
 has() { ndb-sql --format=csv -e 'SELECT * FROM parent p JOIN child c ON c.parent = p.id ORDER BY p.id' | cmp - "$DIR/$1.csv"; }
+has_level_11() { grep -qs 'USE library' "$DIR/mariadb.sql"; }
 # Every row is there, in both replicas, and still after the upgrade is completed and all rows have moved.
 has_its_history() {
   ndb-sql --format=csv history.sql | cmp - history.csv
-  [[ $(ndb-mgm upgrade) == *"'ndb-mgm convert-indexes'"* ]]
-  [[ $(ndb-mgm convert-indexes --dry-run) == 'would convert'* ]]
-  [[ $(ndb-mgm convert-indexes) == converted* ]]
+  advice=$(ndb-mgm upgrade)
+  if ! has_level_11; then
+    [[ $advice == *"'ndb-mgm convert-indexes'"* ]]
+    [[ $(ndb-mgm convert-indexes --dry-run) == 'would convert'* ]]
+    [[ $(ndb-mgm convert-indexes) == converted* ]]
+  fi
   [[ $(ndb-mgm convert-indexes) == 'nothing to do'* ]]
   ndb-reorg start --all --wait
   ndb-reorg verify --all
@@ -42,6 +46,20 @@ serves_mariadb() {
 5 新\ 新\ 新\ 新\ 裏 印
 ROWS
   if grep -q 'USE press' "$DIR/mariadb.sql"; then uses_shared_objects; fi
+  if has_level_11; then uses_level_11; fi
+}
+# New rows meet the release's keys, digests and stop words, and take their places among its ties.
+uses_level_11() {
+  for duplicate in "accents = 'ZOË'" "cases = 'Zoë'" "exact = 'a '" "rare = 'CHATA'" "address = REPEAT('x', 9000)"; do
+    refused_with 1062 "INSERT INTO library.names SET id = 9, $duplicate"
+  done
+  refused_with 1062 'INSERT INTO library.indexed (id, c40) VALUES (9, 2)'
+  refused_with 1452 'INSERT INTO library.loans VALUES (9, 999)'
+  [ "$(through_mariadb library -e "INSERT INTO books VALUES (0, 1, 'the tea'); DELETE FROM books WHERE id > 4;
+    SELECT id FROM books FORCE INDEX (shelf) WHERE shelf = 1; SELECT count(*) FROM loans;
+    SELECT count(*) FROM books WHERE MATCH (title) AGAINST ('tea'); SELECT count(*) FROM books WHERE MATCH (title) AGAINST ('the');
+    UPDATE newest SET shelf = 5 WHERE id = 3; DELETE FROM newest WHERE id > 6; INSERT INTO newest VALUES (0, 1);
+    SELECT id FROM newest FORCE INDEX (shelf) WHERE shelf >= 1 ORDER BY shelf, id DESC" | xargs)" = '0 1 4 1 0 3 5 1 0 3' ]
 }
 as_editor() { through_mariadb --user=editor --password=kept press "$@" 2>&1; }
 # The account has its rights and no others, the sequences go on, and writes find the entries that the release has indexed.

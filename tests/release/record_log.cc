@@ -37,6 +37,10 @@ void add_indexes([[maybe_unused]] Prng& prng, [[maybe_unused]] meta::Table* t) {
   t->columns.push_back({.name = "title", .type = meta::Type::varchar});
   set_collation(&t->columns.back(), meta::Collation::utf8mb4_bin, 20);
   if (prng.chance(0.7)) t->fulltext.push_back({"words", {column}});
+#if __has_include("meta/ties.h")
+  if (prng.chance(0.3)) set_collation(&t->columns.back(), meta::Collation::utf8mb4_uca1400_as_cs, 20);
+  if (!t->fulltext.empty() && prng.chance(0.5)) t->fulltext.back().stop_words = {"tea"};
+#endif
   if (prng.chance(0.3)) return;
   t->ordered.push_back({"by_title", {{column}}});
   t->ordered.back().global = true;

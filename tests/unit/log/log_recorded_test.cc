@@ -123,6 +123,19 @@ TEST_CASE("the logs of release 1.2.0 have full-text and global indexes") {
   CHECK(global > 0);
 }
 
+TEST_CASE("the logs of release 1.3.0 have stop words and the collations of feature level 11") {
+  std::size_t stop_words = 0, sensitive = 0;
+  for (const RecordedLog& recorded : recorded_logs(kReleases / "1.3.0.logs.xz")) {
+    const meta::Catalog& last = recorded.catalogs.rbegin()->second;
+    for (const auto& [id, outline] : last.tables.outlines()) {
+      for (const meta::FullTextIndex& index : last.table(id)->fulltext) stop_words += index.stop_words.size();
+      for (const meta::Column& column : last.table(id)->columns) sensitive += is_sensitive(column.collation) ? 1U : 0U;
+    }
+  }
+  CHECK(stop_words > 0);
+  CHECK(sensitive > 0);
+}
+
 TEST_CASE("the logs of version 0.1 need their marks, and are refused when they pass for those of a later release") {
   int misread = 0;
   for (RecordedLog& recorded : recorded_logs(kReleases / "0.1.0.logs.xz")) {
