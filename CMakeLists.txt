@@ -50,7 +50,7 @@ endfunction()
 # not fully optimised are therefore private to it.
 function(ndb_keep_copies_private)
   if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    set_target_properties(${ARGN} PROPERTIES CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/private-copies)
+    set_property(TARGET ${ARGN} PROPERTY CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/private-copies ${CMAKE_CXX_COMPILER_LAUNCHER})
     set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
   endif()
 endfunction()

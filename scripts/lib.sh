@@ -9,6 +9,7 @@ say() { printf '== %s\n' "$*" >&2; }
 # configure PRESET: prints nothing unless it fails.
 configure() {
   local output
+  if [[ $1 == release && -x cmake/cached ]]; then local -x CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER-$PWD/cmake/cached}; fi
   output=$(cmake --preset "$1" 2>&1) || { echo "$output" >&2 && return 1; }
 }
 
