@@ -34,6 +34,7 @@ struct ObjectReport;
 struct StatementNotes {
   std::optional<StatementTraits> traits;
   std::optional<TableSizes> sizes;
+  std::optional<std::string> table_to_fill;  // the path of the new table of CREATE .. SELECT
   std::shared_ptr<Renames> renames;
   std::shared_ptr<ObjectReport> object_report;  // made before MariaDB has changed the objects
   std::shared_ptr<void> event_pause;

@@ -10,8 +10,7 @@ namespace {
 bool is_filled_by_statement(const TABLE& table) {
   THD* thd = table.in_use;
   if (thd == nullptr || thd->lex->sql_command != SQLCOM_CREATE_TABLE) return false;
-  if (thd->lex->first_select_lex()->item_list.is_empty()) return false;
-  return thd->mdl_context.is_lock_owner(MDL_key::TABLE, table.s->db.str, table.s->table_name.str, MDL_EXCLUSIVE);
+  return notes_of(thd).table_to_fill == view_of(table.s->normalized_path);
 }
 
 }  // namespace
@@ -32,6 +31,9 @@ Failure begin_rewrite(THD* thd, const meta::Table& t) {
 
 // With the lock taken first, nobody finds the table empty.
 Failure prepare_to_fill(const TABLE& table, const meta::Table& t) {
+  LEX& lex = *table.in_use->lex;
+  if (lex.sql_command != SQLCOM_CREATE_TABLE || lex.first_select_lex()->item_list.is_empty()) return {};
+  notes_of(table.in_use).table_to_fill = view_of(table.s->normalized_path);
   const auto catalog = dictionary().catalog();
   if (!catalog || (*catalog)->feature_level < meta::kLevelWithEarlyLocks) return {};
   if ((*catalog)->table(t.name) != nullptr) return {};  // the cluster will refuse the name
