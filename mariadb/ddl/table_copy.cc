@@ -1,5 +1,6 @@
 #include "table_copy.h"
 
+#include "errors.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "row_conversion.h"
