@@ -122,6 +122,8 @@ class Statements:
             yield f"INSERT IGNORE INTO t{n} VALUES {self.rows(table, 9, VALUES, nulls)}"
         for (n, table), c in itertools.product(enumerate(self.tables), "ab"):  # closes cycles
             yield f"UPDATE IGNORE t{n} SET {c} = {self.value()} WHERE {c} IS NULL ORDER BY {listed(table.primary)} LIMIT 2"
+        if self.draw.random() < 0.25:  # leaves orphans
+            yield f"SET STATEMENT foreign_key_checks = 0 FOR DELETE FROM t0 WHERE i = {self.value()}"
 
     def assignments(self, table, is_upsert):
         def source(c):

@@ -73,3 +73,11 @@ BEGIN; ${write}; SELECT id, p, n, u, length(t) FROM c ORDER BY id; ROLLBACK;
 --end
 --end
 UPDATE c SET t = 'z' WHERE id = 1;
+
+--case an orphan is refused whenever a write passes the index of its key
+CREATE TABLE p (id INT PRIMARY KEY, u INT UNIQUE); INSERT INTO p VALUES (1, 1);
+CREATE TABLE c (id INT PRIMARY KEY REFERENCES p (u), p INT REFERENCES p (id), k INT, n INT, KEY (p, k));
+SET STATEMENT foreign_key_checks = 0 FOR INSERT INTO c VALUES (1, 1, 0, 0), (2, 2, 0, 0);
+UPDATE c SET n = 1; INSERT IGNORE INTO c (id) VALUES (1), (2), (1) ON DUPLICATE KEY UPDATE n = n + 1;
+--error 1452
+UPDATE c SET k = 1 WHERE id = 2; UPDATE c SET k = 1; INSERT INTO c (id) VALUES (2) ON DUPLICATE KEY UPDATE n = 9;

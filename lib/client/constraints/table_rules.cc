@@ -8,6 +8,7 @@
 #include "client/constraints/unique_key.h"
 #include "meta/directory_table.h"
 #include "meta/joined_columns.h"
+#include "meta/origin.h"
 #include "meta/word_table.h"
 
 namespace ndb::client {
@@ -156,6 +157,12 @@ bool TableRules::is_referenced(std::uint16_t column) const {
 }
 
 bool TableRules::is_constrained(std::uint16_t column) const {
+  // InnoDB looks for the parent whenever the entry in the key's index changes, and so refuses to update an orphan.
+  const auto shares_index = [&](const Reference& r) {
+    const IndexOrder::Index& index = index_order->indexes()[index_order->as_child(r)];
+    return std::ranges::count(index.parts, column, &meta::OrderedIndex::Part::column) > 0;
+  };
+  if (is_defined_by_mariadb(table) && std::ranges::any_of(parents, shares_index)) return true;
   const auto has_it = [&](const auto& key) { return std::ranges::count(key.columns, column) > 0; };
   return shape.column(column).in_key || is_referenced(column) || std::ranges::any_of(table.unique, has_it) ||
          std::ranges::any_of(parents, [&](const Reference& r) { return has_it(*r.key); });
