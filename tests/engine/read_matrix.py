@@ -223,9 +223,11 @@ def thread_scripts(cell):
         reset = f"SET binlog_format = STATEMENT, sql_log_bin = 0; {RESET}; {RESET_FIRED}; SET sql_log_bin = 1"
         logged = f"BEGIN; INSERT INTO sink VALUES (99, snapshot()); {gate}; {read.text}; {done}; COMMIT"
         start = Script(2, [step(reset, logged, is_open=True)], database=PRIMARY)
+    change, commit = writer(cell)
+    unlogged = step("SET sql_log_bin = 0") + change  # or the replica would repeat it
     results = step("SELECT * FROM sink ORDER BY id; SELECT * FROM fired ORDER BY id; SELECT * FROM src")
     return {"r": Script(1, [step("CALL await()", is_open=True), results], delegates=True),
-            "s": start, "w": Script(2, writer(cell)),
+            "s": start, "w": Script(2, [unlogged, commit]),
             "g": Script(1, [step("UPDATE other SET v = 0; BEGIN", gate), step("COMMIT")])}, "g s r w g w r"
 
 
