@@ -7,10 +7,10 @@ source "$BATS_TEST_DIRNAME/replace.bash"
 teardown() { finish; }
 
 @test "two releases work together until the feature level is raised" {
-  [ "$(old ndb-node --version)" != "$(ndb-node --version)" ]
-  raises=true # a release that differs only in its third number adds no feature level
-  [ "$(old ndb-node --version | cut -d. -f1,2)" != "$(ndb-node --version | cut -d. -f1,2)" ] || raises=false
+  if cmp -s "$NDB_OLD_BIN/ndb-node" "$BIN/ndb-node"; then echo 'both releases are the same' && return 1; fi
   old start_cluster 1 2 3 4
+  newest=$(grep -oP 'kNewestLevel = \K\d+' "$BATS_TEST_DIRNAME/../../lib/meta/features.h")
+  raises=$(ndb-mgm show --format=json | jq ".feature_level < $newest") # not every release adds a level
   old load_rows 50000
   old start_traffic
 
