@@ -82,18 +82,12 @@ std::optional<std::string> InnodbSetting::text(THD* scope) const {
 
 bool InnodbSetting::is_configured() const { return has_chosen_value(variable()); }
 
-bool InnodbSetting::is_set_for_statement(const THD& thd) const {
-  return std::ranges::any_of(items_of(thd.lex->stmt_var_list), [&](set_var_base& assignment) {
-    return assignment.is_system() && static_cast<set_var&>(assignment).var == variable();
+bool InnodbSetting::is_set_for_session(const List<set_var_base>& assignments) const {
+  return std::ranges::any_of(items_of(assignments), [&](set_var_base& item) {
+    if (!item.is_system()) return false;
+    const auto& assignment = static_cast<set_var&>(item);
+    return assignment.var == variable() && assignment.type != OPT_GLOBAL;
   });
-}
-
-// The variables of plugins leave this protected member unused.
-void InnodbSetting::observe(bool (*observer)(sys_var*, THD*, enum_var_type)) const {
-  struct Access : sys_var {
-    using sys_var::on_update;
-  };
-  if (sys_var* found = variable_named(name_)) found->*(&Access::on_update) = observer;  // InnoDB may have shut down
 }
 
 bool is_configured(std::string_view variable) { return has_chosen_value(variable_named(variable)); }

@@ -23,10 +23,8 @@ class InnodbSetting {
   bool is_on(THD* scope) const { return number(scope).value_or(0) != 0; }
   // As SHOW VARIABLES prints it; none for NULL, too. A variable of type SET needs a session.
   std::optional<std::string> text(THD* scope) const;
-  bool is_configured() const;                       // an option or SET GLOBAL has chosen the global value
-  bool is_set_for_statement(const THD& thd) const;  // by SET STATEMENT
-  // MariaDB calls it after each assignment. Set it to null before the plugin is unloaded.
-  void observe(bool (*observer)(sys_var*, THD*, enum_var_type)) const;
+  bool is_configured() const;  // an option or SET GLOBAL has chosen the global value
+  bool is_set_for_session(const List<set_var_base>& assignments) const;
 
  private:
   sys_var* variable() const;

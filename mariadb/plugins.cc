@@ -144,7 +144,6 @@ int stop_ndb(void*) {
     connections().stop();
     catch_up_before_logins(false);
     restore_lock_functions();
-    snapshot_isolation::stop();
     list_transactions(false);
     list_disk_files(false);
     report_partitioned_tables(false);

@@ -18,17 +18,12 @@ MYSQL_THDVAR_BOOL(has_own_snapshot_isolation, PLUGIN_VAR_NOSYSVAR | PLUGIN_VAR_N
 
 bool ignores_default() { return follows_default == 0 && !setting.is_configured() && setting.is_on(nullptr); }
 
-bool note_assignment(sys_var*, THD* thd, enum_var_type scope) {
-  if (scope != OPT_GLOBAL && !setting.is_set_for_statement(*thd)) THDVAR(thd, has_own_snapshot_isolation) = 1;
-  return false;
-}
-
 bool applies(THD* thd) {
   if (!setting.is_on(thd)) return false;
   // A change of definitions may commit its own rows in parts, which would look like the changes of others.
-  if (commits_implicitly(*thd->lex)) return false;
+  if (stmt_causes_implicit_commit(thd, CF_AUTO_COMMIT_TRANS)) return false;
   if (!ignores_default()) return true;
-  return THDVAR(thd, has_own_snapshot_isolation) != 0 || setting.is_set_for_statement(*thd);
+  return THDVAR(thd, has_own_snapshot_isolation) != 0 || setting.is_set_for_session(thd->lex->stmt_var_list);
 }
 
 }  // namespace
@@ -39,14 +34,16 @@ std::vector<st_mysql_sys_var*> variables() {
 
 void start() {
   if (!ignores_default()) return;
-  setting.observe(note_assignment);
   if (is_configured("ndb_snapshot_isolation_like_innodb")) return;
   sql_print_warning(
       "NDB: unlike in InnoDB, a transaction may overwrite rows that have changed since its snapshot; add "
       "'ndb_snapshot_isolation_like_innodb = ON' to the option file for error 1020 instead, or '= OFF' to accept it");
 }
 
-void stop() { setting.observe(nullptr); }
+void note_assignment(THD* thd) {
+  if (thd->lex->sql_command != SQLCOM_SET_OPTION || thd->is_error()) return;
+  if (setting.is_set_for_session(thd->lex->var_list)) THDVAR(thd, has_own_snapshot_isolation) = 1;
+}
 
 // At SERIALIZABLE every read locks, so InnoDB takes a snapshot for this purpose alone.
 Failure begin_statement(THD* thd, handler::Transaction& x) {

@@ -8,8 +8,8 @@
 namespace ndb::mariadb::snapshot_isolation {
 
 std::vector<st_mysql_sys_var*> variables();
-void start();  // once all plugins have their variables
-void stop();
+void start();                    // once all plugins have their variables
+void note_assignment(THD* thd);  // after a statement
 Failure begin_statement(THD* thd, handler::Transaction& x);
 int report_conflict(THD* thd, const Failure& conflict);
 

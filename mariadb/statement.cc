@@ -8,6 +8,7 @@
 #include "object_statements.h"
 #include "read_lock.h"
 #include "session.h"
+#include "snapshot_isolation.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
@@ -147,7 +148,7 @@ void Statement::after_publication(Action action) {
 }
 
 void Statement::share_definitions() {
-  if (!has_statement(*thd_) || !may_define(*thd_->lex)) return;
+  if (!may_define(*thd_->lex)) return;
   if (!thd_->bootstrap) publish_defined_database(thd_);
   warn_of_new_local_table(thd_);
   note_replaced_collation(thd_);
@@ -165,7 +166,9 @@ void Statement::end(Frame& ending) {
       admit_end(thd_);
       release_ended_names(thd_);
       follow_read_lock(thd_);
-      if (has_statement(*thd_)) warn_of_ineffective_settings(thd_);
+      if (!has_statement(*thd_)) return;
+      snapshot_isolation::note_assignment(thd_);
+      warn_of_ineffective_settings(thd_);
       share_definitions();
     });
   }

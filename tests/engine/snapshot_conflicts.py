@@ -57,6 +57,7 @@ STATEMENTS += [
     "UPDATE other STRAIGHT_JOIN t FORCE INDEX (v) ON t.v = other.k SET n = 50",
     "DELETE FROM t WHERE k = 20; INSERT INTO t (k) VALUES (20); UPDATE t SET n = 1 WHERE k BETWEEN 15 AND 40",
     "SELECT n FROM t WHERE k = 30; UPDATE t SET n = 50 WHERE k = 30",
+    "SET @n = (SELECT n FROM t WHERE k = 30)", "CREATE OR REPLACE TEMPORARY TABLE work ENGINE=MEMORY SELECT n FROM t",
 ]
 # The isolation level, further settings, and the transaction's first statement.
 MODES = [

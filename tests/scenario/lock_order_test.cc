@@ -1,5 +1,6 @@
 // The order in which one request takes its locks, unlocking, and reads among many own writes.
 #include "blocking_client.h"
+#include "client/lock_waits.h"
 #include "client/reads/index_range.h"
 
 using namespace ndb;
@@ -76,6 +77,38 @@ TEST_CASE("lock order: a request holds nothing new behind the lock that it waits
   CHECK(w.locks() == "WWWWWWWWWWWW");
   REQUIRE_FALSE(x.commit());
   CHECK(w.b("SELECT count(*), sum(n) FROM t") == (writes ? "100 100 " : "21 420 "));
+}
+
+TEST_CASE("lock order: a waiter's owner can ask the data nodes about the waits, and end its own") {
+  Stock w;
+  client::Transaction holder = w.holder_of(2), x = w.holder_of(4);
+  int answers = 0;
+  const client::WaitPolicy policy{.keeps_waiting = [&](Time) {
+    CHECK(client::LockWaits(*w.a.cluster).is_complete());
+    return ++answers < 8;
+  }};
+  x.set_wait_policy(&policy);
+  w.add(x, 2, Lock::exclusive);
+  CHECK(x.execute().error == Error::lock_wait_timeout);
+  CHECK(answers == 8);
+  holder.abort();
+  CHECK(w.locks() == "....W.......");
+}
+
+TEST_CASE("lock order: a deadlock ends the smaller transaction, unless that is spared") {
+  Stock w;
+  const client::WaitPolicy policy{.is_spared = GENERATE(false, true)};
+  for (std::uint64_t k = 4; k < 20; k += 2) {  // in one fragment, and in two
+    client::Transaction small = w.holder_of(2), large = w.holder_of(k);
+    small.set_wait_policy(&policy);
+    REQUIRE_FALSE(large.write(w.table, {{Value::of_uint(k), Value::of_int(1)}}));
+    REQUIRE_FALSE(large.execute());
+    w.add(large, 2, Lock::exclusive);
+    REQUIRE_FALSE(large.send_ahead());
+    w.add(small, k, Lock::exclusive);
+    CHECK(small.execute().error == (policy.is_spared ? Error::ok : Error::deadlock));
+    CHECK(large.await().error == (policy.is_spared ? Error::deadlock : Error::ok));
+  }
 }
 
 TEST_CASE("lock order: a request that times out or fails leaves no lock behind that operation") {
