@@ -66,6 +66,10 @@ Failure RowSource::by_key(Bytes key, Fetched fetched) {
   nothing();
   if (const auto* mine = x_.own(table_.id(), key)) {
     one_ = mine->value_or("");
+    const bool opens_snapshot = !reads_newest() && x_.locks_ranges() && !x_.has_moment() && !x_.has_snapshot();
+    if (opens_snapshot) {
+      if (const Result<Epoch> moment = x_.fix_moment(); !moment) return moment.failure();
+    }
     return found(mine->has_value());
   }
   if (fetched || locks()) return found(fetched ? take_one(*fetched) : lock_one(key));

@@ -27,20 +27,6 @@ Bytes reusable_new_key(const Write& write, store::KeyBuffer& buffer) {
   return key;
 }
 
-// Empty: the child does not refer to a primary key.
-std::string referenced_primary_key(const client::Table& parent, const meta::ForeignKey& key,
-                                   const store::RowShape& shape, Bytes child) {
-  if (parent.definition().names(parent.definition().primary_key) != key.parent_columns) return {};
-  std::vector<store::Value> values;
-  for (const std::uint16_t column : key.columns) {
-    if (values.emplace_back(shape.get(child, column)).is_null()) return {};
-  }
-  Writer encoded;
-  if (parent.shape().encode_key(values, encoded) != Error::ok) return {};
-  if (!parent.shape().valid_key(encoded.view())) return {};
-  return std::string(encoded.view());
-}
-
 // InnoDB names the table of the write, even if a parent or a child has changed.
 Failure blamed_on(const Write& write, const Failure& failure) {
   return failure.error == kSnapshotConflict ? snapshot_conflict(write.table->rows()) : failure;
@@ -99,13 +85,16 @@ void SnapshotConflicts::suspect_parents(const Write& write, Bytes before) {
   if (!x_.checks_foreign_keys()) return;
   const client::Table& child = write.table->rows();
   const auto stays = [&](std::uint16_t column) { return same_value(child.shape(), before, write.image, column); };
-  for (const meta::ForeignKey& reference : child.definition().foreign) {
-    if (!before.empty() && std::ranges::all_of(reference.columns, stays)) continue;
-    client::Table& parent = parents_[reference.parent];
-    if (!parent) parent = *x_.cluster().known_table(reference.parent);
-    if (!parent) continue;
-    const std::string key = referenced_primary_key(parent, reference, child.shape(), write.image);
-    if (!key.empty() && x_.own(parent.id(), key) == nullptr) add(suspects_, parent, key);
+  const client::TableRules* rules = child.definition().foreign.empty() ? nullptr : x_.rules_of(child);
+  if (rules == nullptr) return;
+  for (const client::Reference& reference : rules->parents) {
+    if (reference.pending || reference.keyed != reference.parent) continue;
+    if (!before.empty() && std::ranges::all_of(reference.key->columns, stays)) continue;
+    client::Table& parent = parents_[reference.key->parent];
+    if (!parent) parent = *x_.cluster().known_table(reference.key->parent);
+    const std::optional<client::RowName> name = reference.parent_of(rules->shape, write.image);
+    if (!parent || !name || name->key.empty()) continue;
+    if (x_.own(parent.id(), name->key) == nullptr) add(suspects_, parent, name->key);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "handler/write_buffer.h"
 
 #include "base/probe.h"
+#include "handler/parent_locks.h"
 
 namespace ndb::handler {
 namespace {
@@ -238,17 +239,27 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   return Verdict();
 }
 
+// A transaction outlasts a refusal, and may act on it. So it locks the duplicate or the absent parent, as in InnoDB.
 Result<Verdict> WriteBuffer::send_alone(Write write) {
   NDB_CHECK(state_ == State::empty);
+  const bool locks_cause = !is_autocommit() && x_.options().lock_wait && !write.image.empty();
+  if (locks_cause && write.conflict_lock == client::Lock::none) write.conflict_lock = client::Lock::shared;
+  bool must_lock_parents = locks_cause && x_.locks_ranges();
   for (int tries = 1;; tries++) {
     const Failure failure = attempt([&] { return apply(write, false); });
     if (!failure) break;
     if (!is_violation(failure.error) || !x_.open()) return failure;
+    if (failure.error == Error::no_parent_row && std::exchange(must_lock_parents, false)) {
+      if (Failure unlocked = attempt([&] { return lock_parents(x_, write.table->rows(), write.image); }))
+        return unlocked;
+      continue;  // the parent may have come meanwhile
+    }
     Result<Verdict> verdict = diagnose(write, failure);
+    if (!verdict) return verdict;
     const Verdict& refusal = *verdict;
     if (!refusal) return verdict;
     const bool conflict_is_gone = is_duplicate(failure.error) && !refusal->duplicate_key;
-    if (!conflict_is_gone || tries == client::kConflictRetriesMax) return verdict;
+    if (!conflict_is_gone || tries >= client::kConflictRetriesMax) return verdict;
   }
   if (Failure failure = check_applied({&write, 1})) return failure;
   log_.add(std::move(write));

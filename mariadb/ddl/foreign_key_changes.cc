@@ -227,6 +227,29 @@ void choose_numbered_keys(meta::Table* t, const meta::Table* original) {
   }
 }
 
+// InnoDB passes the secondary indexes in the order in which it has built them, which no definition shows.
+void warn_of_rival_keys(THD* thd, const meta::Table& t, const meta::ForeignKey& key) {
+  const auto catalog = dictionary().catalog();
+  const meta::Table* parent = catalog ? parent_table(**catalog, t, key) : nullptr;
+  if (parent == nullptr) return;
+  const std::string index = index_on(*parent, key.parent_columns);
+  if (index == schema::kPrimaryKey) return;
+  std::vector<meta::ForeignKey> others = t.foreign;
+  for (const std::string& name : parent->children) {
+    if (const meta::Table* child = (*catalog)->table(name))
+      others.insert(others.end(), child->foreign.begin(), child->foreign.end());
+  }
+  for (const meta::ForeignKey& other : others) {
+    if (!same_name(other.parent, key.parent)) continue;
+    if (std::max({key.on_delete, key.on_update, other.on_delete, other.on_update}) <= meta::Action::restrict) continue;
+    const std::string other_index = index_on(*parent, other.parent_columns);
+    if (other_index == index || other_index == schema::kPrimaryKey) continue;
+    return warn(thd, fmt::format("foreign keys '{}' and '{}' act in the order of their parent's indexes; InnoDB's "
+                                 "order may differ after ALTER TABLE has added one of those",
+                                 other.name, key.name));
+  }
+}
+
 void warn_of_key_by_text(THD* thd, const meta::ForeignKey& key) {
   warn(thd, fmt::format("foreign key '{}' joins different members by their texts, not their numbers", key.name));
 }

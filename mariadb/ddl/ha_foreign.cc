@@ -173,6 +173,7 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
     if (const auto known = dictionary().find(parent))
       warn_if_types_differ(thd, *t, made, (*known)->table.definition(), true);
     warn_if_it_updates_its_table(thd, *t, made);
+    warn_of_rival_keys(thd, *t, made);
     if (old && made.unchecked) {
       if (Failure f = check_untested_foreign_key(*t, made)) return f;
     }

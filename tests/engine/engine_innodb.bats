@@ -105,6 +105,12 @@ is_silent() {
   gives 1 'SELECT * FROM t' '1 1.3'
 }
 
+@test "foreign keys whose order depends on their parent's history draw a warning" {
+  on 1 "CREATE TABLE p (id INT PRIMARY KEY, a INT, b INT, KEY (a)); ALTER TABLE p ADD UNIQUE (b)"
+  gives 1 "CREATE TABLE c (id INT REFERENCES p (id) ON DELETE CASCADE, a INT REFERENCES p (a)); SHOW WARNINGS" ''
+  [[ $(on 1 "CREATE TABLE d (b INT REFERENCES p (b) ON DELETE CASCADE); SHOW WARNINGS") == *"InnoDB's order may differ"* ]]
+}
+
 @test "an index that cannot follow a descending key says so" {
   warns 'CREATE TABLE u (id INT, n INT UNIQUE, m INT NOT NULL UNIQUE, PRIMARY KEY (id DESC))' 'in spite of DESC'
   warns 'CREATE TABLE t (id INT, s VARBINARY(3072), PRIMARY KEY (id DESC), KEY (s))' "index 's'"

@@ -36,3 +36,12 @@ CREATE TABLE t (id INT PRIMARY KEY, n INT);
 --error 1020
 --permute
 --end
+
+--case a read of the transaction's own row opens its snapshot
+CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE);
+--before DELETE FROM t
+--session b on 2: INSERT INTO t VALUES (5, 5)
+--for rows in id = 1 | u = 1 | id IN (1, 2) | u IN (1, 2)
+--session a on 1: BEGIN; INSERT INTO t VALUES (1, 1), (2, 2); SELECT * FROM t WHERE ${rows} | SELECT * FROM t WHERE id = 5
+--order a b a
+--end

@@ -43,3 +43,31 @@ CREATE TRIGGER vacant BEFORE INSERT ON booking FOR EACH ROW
 --session b on 2: BEGIN; INSERT INTO booking VALUES (2, 7) | COMMIT
 --error 1020 1644
 --permute
+
+--case a refused write locks its duplicate or its absent parent
+CREATE TABLE p (id INT PRIMARY KEY, u INT UNIQUE, k INT, KEY (k));
+CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id), u INT REFERENCES p (u), k INT REFERENCES p (k));
+--before DELETE FROM c; DELETE FROM p; INSERT INTO p VALUES (1, 1, 1); INSERT INTO c (id) VALUES (1)
+--session b on 2: INSERT INTO p VALUES (5, 5, 5)
+--for column in p | u | k
+--for write in INSERT IGNORE INTO c SET id = 2, | UPDATE c SET
+--session a on 1: BEGIN; ${write} ${column} = 5 | COMMIT
+--error 1452
+--order a b a
+--end
+--end
+--session b on 2: DELETE FROM p WHERE id = 1
+--for rows in (1, 2, 2) | (2, 1, 2) | (3, 3, 3), (1, 2, 2)
+--session a on 1: BEGIN; INSERT INTO p VALUES ${rows} | COMMIT
+--error 1062
+--order a b a
+--end
+
+--case snapshot isolation finds the parent of a key that joins members by number
+CREATE TABLE p (e ENUM('x', 'y') PRIMARY KEY);
+CREATE TABLE c (id INT PRIMARY KEY, e ENUM('y', 'x') REFERENCES p (e));
+--before DELETE FROM p
+--session a on 1: SET innodb_snapshot_isolation = ON; BEGIN; SELECT * FROM p | INSERT INTO c VALUES (1, 1)
+--session b on 2: INSERT INTO p VALUES (1)
+--error 1020
+--order a b a
