@@ -194,6 +194,7 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   if (const Failure failure = session.log_position().check_definition(definition())) return report(thd, failure);
   if (const Failure failure = type >= TL_FIRST_WRITE ? session.will_write() : Failure{}) return report(thd, failure);
   if (const Failure failure = lock_.choose(thd, cluster_table())) return report(thd, failure);
+  if (thd->rgi_slave == nullptr && thd->rgi_fake == nullptr) warn_of_unpadded_order(*table);
   reader_.reset();
   TableReader& rows = reader();
   if (allows(thd, Shortcut::batched_read)) rows.enable_read_ahead();

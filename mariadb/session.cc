@@ -17,6 +17,7 @@ namespace ndb::mariadb {
 
 struct Session::Sources {
   explicit Sources(THD* thd) : buffer(x, [thd] { return settings::lock_wait_timeout(thd); }) {}
+  const client::WaitPolicy policy{.is_spared = true};  // the data nodes do not count the copied rows as its changes
   handler::Transaction x;
   handler::WriteBuffer buffer;
   bool is_in_use = false;
@@ -102,6 +103,7 @@ handler::WriteBuffer& Session::source_buffer() {
   if (!std::exchange(sources_->is_in_use, true)) {
     sources_->x.attach(*cluster_);
     sources_->x.interrupted = x_.interrupted;
+    sources_->x.set_wait_policy(&sources_->policy);
     sources_->x.set_options(x_.options());
     sources_->x.set_lock_wait(settings::lock_wait_timeout(thd_));
     sources_->buffer.begin_statement(true);

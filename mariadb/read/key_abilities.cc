@@ -2,6 +2,8 @@
 
 #include <bit>
 
+#include "plan.h"
+
 namespace ndb::mariadb {
 namespace {
 
@@ -54,6 +56,17 @@ void tell_key_abilities(const Binding& binding) {
   for (uint key = 0; key < binding.form().s->keys; key++) {
     if (!is_long_unique(binding.form().s->key_info[key])) trim_appended_parts(binding, key);
     mark_key_fields(binding, key);
+  }
+}
+
+void warn_of_unpadded_order(const TABLE& form) {
+  LEX& statement = *form.in_use->lex;
+  if (!has_trait(statement, kChangesRows) || !has_limit(statement)) return;
+  for (const Field* field : std::span(form.field, form.s->fields)) {
+    if (field->real_type() != MYSQL_TYPE_STRING || !field->has_charset()) continue;
+    if ((field->flags & PART_KEY_FLAG) == 0 || (field->charset()->state & MY_CS_NOPAD) == 0) continue;
+    warn(form.in_use,
+         fmt::format("InnoDB's index would pad column '{}', so LIMIT may choose other rows", field->field_name.str));
   }
 }
 

@@ -11,4 +11,7 @@ namespace ndb::mariadb {
 
 void tell_key_abilities(const Binding& binding);  // changes its TABLE, but not the share
 
+// For a statement that writes: an index on CHAR under a nopad collation has another order than InnoDB's.
+void warn_of_unpadded_order(const TABLE& form);
+
 }  // namespace ndb::mariadb

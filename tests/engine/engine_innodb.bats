@@ -117,6 +117,11 @@ is_silent() {
   is_silent 'ALTER TABLE t ADD n INT, ALGORITHM = INSTANT'
 }
 
+@test "a write warns if its LIMIT may depend on InnoDB's padding" {
+  gives 1 "CREATE TABLE t (c CHAR(4) COLLATE utf8mb4_nopad_bin PRIMARY KEY); DELETE FROM t; SHOW WARNINGS" ''
+  [[ $(on 1 "DELETE FROM t ORDER BY c LIMIT 1; SHOW WARNINGS") == *"would pad column 'c'"* ]]
+}
+
 @test "a write warns if its full-text search may find more than InnoDB's" {
   on 1 "CREATE TABLE t (a TEXT, b TEXT, FULLTEXT (a, b)); INSERT INTO t VALUES ('', 'red wine')"
   phrase="MATCH (a, b) AGAINST ('\"red wine\"' IN BOOLEAN MODE)"

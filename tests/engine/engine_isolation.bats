@@ -116,6 +116,15 @@ begin_waiting() {
   [[ $OUTCOME == 'ERROR 1213 '* ]]
 }
 
+@test "a deadlock spares CREATE TABLE .. SELECT" {
+  on 1 "CREATE TABLE second LIKE t; INSERT INTO second SELECT * FROM t"
+  says "BEGIN; UPDATE second SET v = 0" ''
+  begin_waiting 2 "CREATE TABLE copy SELECT k FROM t UNION ALL SELECT k FROM second; SELECT count(*) > 0 FROM copy;"
+  [[ $(say "UPDATE t SET v = 0 WHERE k = 10") == 'ERROR 1213 '* ]]
+  outcome
+  [ "$OUTCOME" = 1 ]
+}
+
 @test "a deadlock of named locks is found behind another waiter, on either server" {
   has_waiters() { gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" "$2"; }
   for server in 1 2; do
