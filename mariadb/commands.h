@@ -66,7 +66,7 @@ inline constexpr auto kCommandKinds = [] {
 
 inline const CommandKind& kind_of(const LEX& lex) { return kCommandKinds[std::min<uint>(lex.sql_command, SQLCOM_END)]; }
 inline bool has_trait(const LEX& lex, std::uint32_t any_of) { return (kind_of(lex).traits & any_of) != 0; }
-inline bool commits_implicitly(const LEX& lex) {
+inline bool may_commit_implicitly(const LEX& lex) {
   return (sql_command_flags[lex.sql_command] & CF_AUTO_COMMIT_TRANS) != 0;
 }
 

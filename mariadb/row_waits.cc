@@ -46,7 +46,15 @@ void RowWaits::will_lock() {
   if (is_earliest_worker()) policy_.is_spared = true;
 }
 
+// InnoDB counts the locks on one page like one change when it chooses the victim of a deadlock.
+void RowWaits::count_locked_rows(std::uint64_t rows) {
+  constexpr std::uint64_t kRowsInPage = 128;
+  locked_rows_ += rows;
+  policy_.lock_weight = static_cast<std::uint16_t>(std::min<std::uint64_t>(locked_rows_ / kRowsInPage, UINT16_MAX));
+}
+
 void RowWaits::end_transaction() {
+  locked_rows_ = 0;
   policy_ = {};
   if (!std::exchange(is_listed_, false)) return;
   const std::lock_guard lock(replica_workers_mutex);

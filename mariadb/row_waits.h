@@ -23,6 +23,7 @@ class RowWaits {
   RowWaits& operator=(const RowWaits&) = delete;
 
   void will_lock();  // the statement may wait for locks
+  void count_locked_rows(std::uint64_t rows);
   void end_transaction();
 
  private:
@@ -33,6 +34,7 @@ class RowWaits {
   THD* const thd_;
   handler::Transaction& x_;
   client::WaitPolicy policy_;
+  std::uint64_t locked_rows_ = 0;
   bool is_listed_ = false;  // among the workers that may hold locks
   std::atomic<bool> can_roll_back_ = true;
 };

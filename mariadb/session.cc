@@ -151,7 +151,7 @@ Failure Session::lock_tables_if_asked() {
 // Under LOCK TABLES, a statement may close a table for a moment, or drop the last one.
 void Session::unlock_tables_if_done() {
   if (locked_tables_ == nullptr) return;
-  const bool is_side_effect = commits_implicitly(*thd_->lex);
+  const bool is_side_effect = may_commit_implicitly(*thd_->lex);
   const auto unlock = [this, is_side_effect] {
     if (is_side_effect && locked_tables_ != nullptr && locked_tables_->check()) locks_.note_lost_tables();
     locked_tables_.reset();
@@ -192,7 +192,7 @@ Failure Session::check_locks() const {
 Failure Session::will_write() {
   if (thd_->lex->sql_command == SQLCOM_LOCK_TABLES) return {};
   if (Failure f = locks_.check_may_write()) return f;
-  if (commits_implicitly(*thd_->lex) || statement_.change().is_open) return {};
+  if (may_commit_implicitly(*thd_->lex) || statement_.change().is_open) return {};
   writes_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
 }

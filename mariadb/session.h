@@ -59,6 +59,7 @@ class Session {
   std::uint64_t table_lock() const;           // under which it changes definitions; 0 = none
   TestedBounds& bounds() { return bounds_; }  // of the statement
   Failure check_bounds();
+  RowWaits& row_waits() { return row_waits_; }
   SessionLocks& locks() { return locks_; }
   wire::Fence fence() const;
   Failure check_locks() const;  // it has lost none

@@ -56,7 +56,7 @@ bool has_statement(const THD& thd) {
   return thd.spcont != nullptr || thd.slave_thread || thd.bootstrap;
 }
 
-bool may_define(const LEX& lex) { return commits_implicitly(lex) || may_change_objects(lex); }
+bool may_define(const LEX& lex) { return may_commit_implicitly(lex) || may_change_objects(lex); }
 
 Statement::Statement(THD* thd) : thd_(thd) {}
 Statement::~Statement() = default;

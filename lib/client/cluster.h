@@ -72,6 +72,7 @@ struct WaitPolicy {
   // From the next request on, a deadlock ends another transaction if it can. It needs feature level 11, and does not
   // cover the first request, which the library resends.
   bool is_spared = false;
+  std::uint16_t lock_weight = 0;  // otherwise its locks count as so many changes; it can only grow
   // It is called at growing intervals while a request has no answer, and may use the cluster, but not the transaction.
   // False ends the wait as Cluster::interrupt_when() describes.
   std::function<bool(Time waited)> keeps_waiting{};

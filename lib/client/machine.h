@@ -102,7 +102,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   // Its requests wait so long for locks, and then get lock_wait_timeout; a deadlock ends it with `deadlock`. With
   // kNodesLockWait, and below meta::kLevelWithIsolation, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
   void set_lock_wait(Handle h, Time most) { transactions_.set_lock_wait(h, most); }
-  void spare(Handle h) { transactions_.spare(h); }  // WaitPolicy::is_spared
+  void set_weight(Handle h, std::uint32_t changes) { transactions_.set_weight(h, changes); }  // of its WaitPolicy
   auto users() const { return transactions_.users(); }
   void set_retried(Handle h) { transactions_.set_retried(h); }
   // The first operations of the next request write rows that the transaction has locked. None can wait, be refused or

@@ -291,7 +291,9 @@ void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent
   vouched_ = 0;
   sent->written_before = written_.size();
   m.set_lock_wait(handle_, lock_wait_);
-  if (wait_policy_ != nullptr && wait_policy_->is_spared) m.spare(handle_);
+  constexpr std::uint32_t kMoreThanAny = 1U << 31;
+  if (wait_policy_ != nullptr)
+    m.set_weight(handle_, wait_policy_->is_spared ? kMoreThanAny : wait_policy_->lock_weight);
   if (is_retried_) m.set_retried(handle_);
   if (writes_) sent->on_disk = disk_tables_in(m, handle_);
   for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {

@@ -65,7 +65,8 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   NDB_CHECK(s.state == SlotState::free);
   s.state = SlotState::building;
   s.begun = s.writes = s.abandoned = s.commit_sent = s.finished = false;
-  s.needs_plan = s.inside = s.only_asks = s.is_retried = s.is_spared = false;
+  s.needs_plan = s.inside = s.only_asks = s.is_retried = false;
+  s.weight = 0;
   s.stage = Stage::plain;
   s.races = 0;
   s.step = s.undo_from = 0;
@@ -302,7 +303,7 @@ bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
     if (s.branches.has_news()) report_direct_work(s, now, out);
     s.locked_rows.clear();
   }
-  if (s.is_spared) report_spared(s, out);
+  if (s.weight != 0) report_weight(s, out);
   transmit(s, h, now, out);
   s.state = SlotState::sent;
   s.sent_at = s.executed_at = now;

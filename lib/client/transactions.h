@@ -70,7 +70,7 @@ class Transactions {
   wire::SqlUser& user(Handle h) { return slots_[h]->label.user; }
   void set_lock_wait(Handle h, Time most) { slots_[h]->lock_wait = most; }
   void set_retried(Handle h) { slots_[h]->is_retried = true; }  // wire::kRetried
-  void spare(Handle h) { slots_[h]->is_spared = true; }
+  void set_weight(Handle h, std::uint32_t changes) { slots_[h]->weight = changes; }
   std::vector<std::pair<TxnId, std::uint64_t>> users() const;  // the open transactions, with their SQL connections
   void vouch(Handle h, std::size_t operations) { slots_[h]->vouched = static_cast<std::uint32_t>(operations); }
   void give_up(Handle h) { slots_[h]->gives_up = true; }
@@ -146,7 +146,7 @@ class Transactions {
     bool needs_plan = false;
     bool gives_up = false;  // the request waits for no further lock
     bool is_retried = false;
-    bool is_spared = false;
+    std::uint32_t weight = 0;        // in a deadlock, besides its changes
     std::uint8_t missed_tables = 0;  // refusals of the request with no_such_table, in the client's own view
     Time lock_wait = kNodesLockWait;
     View judged = 0;      // the view in which that was decided; 0: nothing is written
@@ -179,8 +179,8 @@ class Transactions {
     Portion portion;
     Writer reply;
     RequestResult result;
-    std::uint64_t spared = 0;   // the last `number` whose coordinator has heard of is_spared
-    std::uint64_t expired = 0;  // the last `number` whose link has lost its lease
+    std::pair<std::uint64_t, std::uint32_t> reported_weight;  // a `number`, and what its coordinator has heard
+    std::uint64_t expired = 0;                                // the last `number` whose link has lost its lease
     std::multimap<std::uint32_t, std::shared_ptr<const RebuiltTable>> converted_reads;  // by their places
     std::uint32_t vouched = 0;                                                          // of the first operations
     KnownBranches branches;
@@ -238,7 +238,7 @@ class Transactions {
   bool close_direct(Slot& s, Handle h, env::Outbox& out);
   void direct_link_lost(Slot& s, Handle h, NodeId node);
   static void report_direct_work(Slot& s, Time now, env::Outbox& out);
-  void report_spared(Slot& s, env::Outbox& out) const;
+  void report_weight(Slot& s, env::Outbox& out) const;
   // --- transactions_rebuilt.cc
   bool names_rebuilt_table(const Slot& s);
   bool may_be_rebuilt(const Slot& s, const wire::ExecuteReply& refusal);

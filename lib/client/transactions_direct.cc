@@ -22,15 +22,17 @@ void Transactions::report_direct_work(Slot& s, Time now, env::Outbox& out) {
   s.executed_at = now;
 }
 
-// A deadlock's victim is the transaction with the fewest writes, so this one reports more than any other can have.
-[[gnu::noinline]] void Transactions::report_spared(Slot& s, env::Outbox& out) const {
+// A deadlock's victim is the transaction with the fewest writes, so this one reports its weight as writes.
+[[gnu::noinline]] void Transactions::report_weight(Slot& s, env::Outbox& out) const {
   if (!s.begun && !s.inside) return;
   if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return;
-  if (std::exchange(s.spared, s.number) == s.number) return;
+  const std::uint32_t known = s.reported_weight.first == s.number ? s.reported_weight.second : 0;
+  if (s.weight <= known) return;
+  s.reported_weight = {s.number, s.weight};
   Writer& link = out.link(s.link);
   const std::size_t at = wire::begin_message(link, wire::Type::execute, s.route.worker, 0);
   link.put(wire::Execute{0, 0, wire::kReport, 1, s.number});
-  link.put(wire::DirectWork{.writes = std::uint32_t{1} << 31});
+  link.put(wire::DirectWork{.writes = s.weight - known});
   wire::end_message(link, at);
 }
 

@@ -93,6 +93,7 @@ int TableReader::take(Bytes image, uchar* record) {
   if (may_reject_) locks->use(binding_.table(), position_.image);
   if (ahead_) ahead_->note_row();
   list_.rows++;
+  if (lock_.mode != client::Lock::none) session_.row_waits().count_locked_rows(1);
   const bool changes = lock_.is_for_writes();
   if (changes) owner_.writer().will_change(position_.image);
   const Failure failure = binding_.decode(
@@ -129,6 +130,8 @@ int TableReader::deliver(Failure failure, uchar* record) {
 
 int TableReader::next_in_scan(uchar* record) {
   if (!scan_begins_ && !cursor_) return resume(record, binding_.primary_order(), false);
+  const bool locks_table = scan_begins_ && row_lock() != client::Lock::none && buffer_.transaction().locks_ranges();
+  if (locks_table) session_.row_waits().count_locked_rows(owner_.stats.records);  // its filter may hide most of them
   Cursor& rows = cursor();
   const int status =
       deliver(std::exchange(scan_begins_, false) ? rows.scan(cursor_options(Extent::whole)) : rows.next(), record);

@@ -116,13 +116,16 @@ begin_waiting() {
   [[ $OUTCOME == 'ERROR 1213 '* ]]
 }
 
-@test "a deadlock spares CREATE TABLE .. SELECT" {
-  on 1 "CREATE TABLE second LIKE t; INSERT INTO second SELECT * FROM t"
-  says "BEGIN; UPDATE second SET v = 0" ''
-  begin_waiting 2 "CREATE TABLE copy SELECT k FROM t UNION ALL SELECT k FROM second; SELECT count(*) > 0 FROM copy;"
-  [[ $(say "UPDATE t SET v = 0 WHERE k = 10") == 'ERROR 1213 '* ]]
-  outcome
-  [ "$OUTCOME" = 1 ]
+@test "a deadlock spares a statement that has copied or locked many rows" {
+  on 1 "CREATE TABLE large (k INT PRIMARY KEY) SELECT seq k FROM seq_1_to_2000"
+  for statement in "CREATE "{,TEMPORARY}" TABLE copy SELECT k FROM large UNION ALL SELECT k FROM t" \
+    "DO (SELECT sum(k) FROM large), (SELECT sum(v) FROM t)"; do
+    says "BEGIN; UPDATE t SET v = 0 WHERE k = 10" ''
+    begin_waiting 2 "$statement; SELECT @@warning_count;"
+    [[ $(say "DELETE FROM large WHERE k = 10") == 'ERROR 1213 '* ]]
+    outcome
+    [ "$OUTCOME" = 0 ]
+  done
 }
 
 @test "a deadlock of named locks is found behind another waiter, on either server" {

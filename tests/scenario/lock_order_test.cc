@@ -95,9 +95,11 @@ TEST_CASE("lock order: a waiter's owner can ask the data nodes about the waits, 
   CHECK(w.locks() == "....W.......");
 }
 
-TEST_CASE("lock order: a deadlock ends the smaller transaction, unless that is spared") {
+TEST_CASE("lock order: a deadlock ends the smaller transaction, unless that is spared or has many locks") {
   Stock w;
-  const client::WaitPolicy policy{.is_spared = GENERATE(false, true)};
+  const client::WaitPolicy policy{.is_spared = GENERATE(false, true),
+                                  .lock_weight = GENERATE(as<std::uint16_t>{}, 0, 2)};
+  const bool survives = policy.is_spared || policy.lock_weight != 0;
   for (std::uint64_t k = 4; k < 20; k += 2) {  // in one fragment, and in two
     client::Transaction small = w.holder_of(2), large = w.holder_of(k);
     small.set_wait_policy(&policy);
@@ -106,8 +108,8 @@ TEST_CASE("lock order: a deadlock ends the smaller transaction, unless that is s
     w.add(large, 2, Lock::exclusive);
     REQUIRE_FALSE(large.send_ahead());
     w.add(small, k, Lock::exclusive);
-    CHECK(small.execute().error == (policy.is_spared ? Error::ok : Error::deadlock));
-    CHECK(large.await().error == (policy.is_spared ? Error::deadlock : Error::ok));
+    CHECK(small.execute().error == (survives ? Error::ok : Error::deadlock));
+    CHECK(large.await().error == (survives ? Error::deadlock : Error::ok));
   }
 }
 
