@@ -180,7 +180,11 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
     if (changes_duplicate && table_.conflicts().may_lack_parent_before(*key, write.image))
       return submit(std::move(write), {});
     const Error error = *key == kPrimaryKeyId ? Error::row_exists : Error::unique_violation;
-    return Verdict(Refusal{std::move(write), {error, {}}, key});
+    Refusal refusal{std::move(write), {error, {}}, key};
+    if (*key != kPrimaryKeyId && x_.conflicts() != nullptr) {  // the row has passed its primary key on the way
+      if (Failure conflict = x_.conflicts()->check_refused(refusal)) return conflict;
+    }
+    return Verdict(std::move(refusal));
   }
   const Result<bool> sure = policy_.sure_inserts ? is_sure(row, next) : false;
   if (!sure) return sure.failure();

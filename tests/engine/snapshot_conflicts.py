@@ -40,7 +40,7 @@ SEARCHES += [("u", "u = 30"), ("u", "u = 35"), ("u", "u IN (10, 20, 30)"), ("v",
 STATEMENTS = [form.format(f"t FORCE INDEX ({index})", where) for index, where in SEARCHES for form in (
     "SELECT k, n FROM {} WHERE {} FOR UPDATE", "UPDATE {} SET n = n + 100 WHERE {}")]
 STATEMENTS += [form.format(f"t (k, u) VALUES {rows}") for rows in (
-    "(30, 1)", "(35, 1)", "(1, 30)", "(1, 35)", "(1, 1), (2, 2), (30, 3), (4, 4)", "(1, 1), (2, 2), (35, 3), (4, 4)"
+    "(30, 1)", "(35, 1)", "(1, 30)", "(1, 35)", "(30, 10)", "(1, 1), (2, 2), (30, 3), (4, 4)", "(1, 1), (2, 2), (35, 3), (4, 4)"
 ) for form in ("INSERT INTO {}", "INSERT IGNORE INTO {}", "REPLACE INTO {}", "INSERT INTO {} ON DUPLICATE KEY UPDATE n = 99")]
 STATEMENTS += [form.format(key) for key in (30, 35, 70) for form in (
     "DELETE FROM t WHERE k = {}", "UPDATE t SET v = 1 WHERE k = {}", "UPDATE t SET k = {} WHERE k = 10",
