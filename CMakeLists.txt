@@ -108,7 +108,7 @@ if(NDB_UNITY)
   set_source_files_properties(${txn_sources} PROPERTIES UNITY_GROUP path)
   set_target_properties(ndb_txn PROPERTIES UNITY_BUILD_MODE GROUP)
 endif()
-set(without_rows ndb_config ndb_info ndb_log ndb_mgmt ndb_sandbox ndb_servers ndb_view)
+set(without_rows ndb_config ndb_info ndb_log ndb_mgmt ndb_objects ndb_sandbox ndb_servers ndb_view)
 ndb_optimise_lightly(${without_rows})
 ndb_keep_copies_private(${without_rows})
 target_link_libraries(ndb_base PUBLIC fmt xxhash)
@@ -126,7 +126,7 @@ add_custom_target(tools)  # the programs without the tests
 
 # What a tool needs besides lib/cli. Without SQL and servers it starts fast.
 set(ndb-apply_needs ndb_replay ndb_sql)
-set(ndb-changes_needs ndb_replay)
+set(ndb-changes_needs ndb_binlog ndb_replay)
 set(ndb-import_needs ndb_load)
 set(ndb-mgmd_needs ndb_mgmt)
 set(ndb-node_needs ndb_node)
@@ -150,7 +150,7 @@ foreach(tool IN LISTS tools)
   endif()
 endforeach()
 
-ndb_optimise_lightly(ndb-cert ndb-config ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox)
+ndb_optimise_lightly(ndb-cert ndb-config ndb-converge ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox)
 ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its client
 
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the
@@ -165,7 +165,7 @@ ndb_compile_together(ndb_sqlite)
 add_dependencies(tools ndb_sqlite)
 install(TARGETS ndb_sqlite LIBRARY DESTINATION lib)
 
-set(engine_libraries ndb_sql ndb_servers ndb_admin ndb_compat)
+set(engine_libraries ndb_binlog ndb_sql ndb_objects ndb_servers ndb_admin ndb_compat)
 include(cmake/mariadb.cmake)
 
 if(NDB_TESTS)

@@ -17,7 +17,10 @@ from harness import INNODB, Figures, memory_for, sandbox, sql, write_rows
 PROGRAMS, ROWS = sys.argv[1], min(int(sys.argv[2]), 1_000_000)
 MIGRATION = ["CREATE TABLE {} (id INT PRIMARY KEY, v INT)", "ALTER TABLE {} ADD w INT", "ALTER TABLE {} ADD UNIQUE (v)",
              "ALTER TABLE {} MODIFY w BIGINT", "TRUNCATE {}"]
-MIGRATION_TURNS, COPY_TURNS = 21, 3
+INSTANT = ["MODIFY name VARCHAR({width})", "MODIFY kind ENUM({members})", "MODIFY tags SET({members})", "DROP spare{turn}",
+           "ADD new{turn} INT NOT NULL DEFAULT 7 AFTER id", "MODIFY k INT AFTER new{turn}"]
+MIGRATION_TURNS, COPY_TURNS, INSTANT_TURNS = 21, 3, 7
+FEW_ROWS = 1000
 
 
 class Database(harness.Session):
@@ -39,6 +42,31 @@ class Database(harness.Session):
         assert self.cursor.rowcount == ROWS, f"MariaDB has copied {self.cursor.rowcount} of {ROWS} rows"
         return [seconds]
 
+    def fill(self, table: str, rows: int) -> None:
+        spares = "".join(f"spare{turn} INT NOT NULL DEFAULT 1, " for turn in range(INSTANT_TURNS))
+        self.cursor.execute(f"CREATE TABLE {table} (id INT PRIMARY KEY, name VARCHAR(20), kind ENUM('m0'), tags SET('m0'), "
+                            f"{spares}k INT, KEY (k))")
+        for first in range(0, rows, 50_000):
+            self.cursor.execute(f"INSERT INTO {table} (id, name, kind, tags, k) SELECT seq, seq, 'm0', 'm0', seq "
+                                f"FROM seq_{first}_to_{min(first + 50_000, rows) - 1}")
+
+    def change_instantly(self, table: str, turn: int) -> float:
+        members = ", ".join(f"'m{n}'" for n in range(turn + 2))
+        changes = [change.format(turn=turn, width=21 + turn, members=members) for change in INSTANT]
+        return sum(self.seconds(f"ALTER TABLE {table} {change}") for change in changes)
+
+
+def instant_growth(database: Database) -> Figures:
+    tables = {"many": ROWS, "few": FEW_ROWS}
+    for table, rows in tables.items():
+        database.fill(table, rows)
+    turns = [[database.change_instantly(table, turn) for table in tables] for turn in range(INSTANT_TURNS)]
+    many, few = (statistics.median(seconds) for seconds in zip(*turns))
+    print(f"{len(INSTANT)} instant changes: {many * 1000:.1f} ms with {ROWS} rows, {few * 1000:.1f} ms with {FEW_ROWS}",
+          file=sys.stderr)
+    database.cursor.execute("DROP TABLE many, few")
+    return {"instant_growth": round(many / few, 3), "instant_seconds": round(many, 4)}
+
 
 def compare(name: str, measure: Callable[[Database, int], list[float]], turns: int, statements: list[str],
             databases: list[Database]) -> Figures:
@@ -55,6 +83,7 @@ def measure(directory: str, first: str, second: str) -> Figures:
     databases = [Database(first, engine) for engine in ("ndbcluster", "innodb")]
     sql(second, "USE ndbcluster")  # it knows the database, so it is connected
     figures = compare("migration", Database.migrate, MIGRATION_TURNS, [s.format("m") for s in MIGRATION], databases)
+    figures |= instant_growth(databases[0])
     write_rows(f"{directory}/rows.tsv", ROWS)
     for database in databases:
         database.load(f"{directory}/rows.tsv")

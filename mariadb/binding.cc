@@ -4,6 +4,7 @@
 
 #include "client/side_table.h"
 #include "key_names.h"
+#include "meta/declared.h"
 #include "schema/key_order.h"
 #include "schema/server_image.h"
 #include "read_ahead.h"
@@ -114,7 +115,7 @@ bool Binding::bind_keys() {
     bound.order = table().orders()[static_cast<std::size_t>(order - t.ordered.data())].get();
   }
   for (uint k = 0; k < form_.s->keys; k++) bind_digests(k);
-  return fields_.size() + digests_.size() + (t.hidden_key() >= 0 ? 1 : 0) == t.columns.size();
+  return fields_.size() + digests_.size() + (t.hidden_key() >= 0 ? 1 : 0) == declared_columns(t).size();
 }
 
 const Digest* Binding::digest(uint key, uint part) const {

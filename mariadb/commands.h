@@ -6,16 +6,11 @@
 
 #include <array>
 
+#include "objects/family.h"
+
 namespace ndb::mariadb {
 
-enum ObjectFamily : std::uint8_t {
-  kViews = 1,
-  kTriggers = 2,
-  kRoutines = 4,
-  kEvents = 8,
-  kAccounts = 16,
-  kAllFamilies = 31
-};
+using namespace objects;
 
 // A kind without any of these takes the safe path: it locks what it reads, takes no shortcut, and never runs twice.
 enum CommandTrait : std::uint32_t {
@@ -43,16 +38,20 @@ enum CommandTrait : std::uint32_t {
   kMayCopyTable = 1U << 14,  // also into the cluster, under enforce_storage_engine
   kDefinesKeys = 1U << 15,
   kNamesCollation = 1U << 16,
-  kExcludesReaders = 1U << 17,  // of the table that it opens
+  kExcludesReaders = 1U << 17,  // of the tables and views that it changes
   kLocksTables = 1U << 18,      // beyond its own end
   kMayDropDatabase = 1U << 19,
   kMayCreateAccount = 1U << 20,
   kClearsPasswordErrors = 1U << 21,
+  kCreatesName = 1U << 22,
+  kChangesAllNamed = 1U << 23,  // and not only the first of its tables
+  kDefinesDatabase = 1U << 24,
 };
 
 struct CommandKind {
   std::uint32_t traits = kPlain;
-  unsigned families = 0;  // of the objects that it may change
+  unsigned families = 0;             // of the objects that it may change
+  privilege_t claims_with = NO_ACL;  // it needs one of these on each name that it claims (name_claims.h)
 };
 
 // The last entry stands for an expression of a stored program, and for the server's own work.

@@ -4,6 +4,7 @@
 #include "foreign_key_changes.h"
 #include "membership.h"
 #include "repetition.h"
+#include "statement.h"
 #include "statement_timeout.h"
 
 namespace ndb::mariadb {
@@ -139,6 +140,17 @@ int report_change(THD* thd, const Failure& failure) {
   if (!is_temporary(failure.error) || failure.error == Error::unreachable || failure.error == Error::deadlock)
     return report(thd, failure);
   return report(thd, {Error::timed_out, failure.sentence()});
+}
+
+void report_change_at_end(THD* thd, const Failure& failure) {
+  const ulonglong logs = thd->variables.option_bits & OPTION_BIN_LOG;
+  thd->variables.option_bits &= ~OPTION_BIN_LOG;
+  Statement::of(thd).finally([thd, failure, logs] {
+    thd->variables.option_bits |= logs;
+    if (thd->get_stmt_da()->is_ok()) thd->get_stmt_da()->reset_diagnostics_area();
+    report_change(thd, failure);
+    if (thd->spcont != nullptr) veto_statement(thd, failure);
+  });
 }
 
 }  // namespace ndb::mariadb

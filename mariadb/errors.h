@@ -14,6 +14,8 @@ bool ends_snapshot(Error e);
 int report(THD* thd, const Failure& failure);
 // The same for a change of a definition. It has no row to blame, so the conflicts of its job are errors of their own.
 int report_change(THD* thd, const Failure& failure);
+// For a call whose error MariaDB would ignore: this one replaces the statement's answer.
+void report_change_at_end(THD* thd, const Failure& failure);
 
 // Gives the session one of MariaDB's own errors, which a report of the returned failure leaves in place.
 template <class... Arguments>

@@ -145,6 +145,8 @@ class ha_ndb : public CostedHandler {
   const client::Table& cluster_table() const { return binding_->table(); }
   TableReader& reader();
 
+  Failure explain_if_decided();                    // before MariaDB makes anybody wait
+  void steer_alteration(HA_CREATE_INFO& options);  // before MariaDB decides whether to ask the engine
   Failure create_second_table(const char* path, TABLE& altered, const HA_CREATE_INFO& options);
   bool leaves_cluster() const;
   Failure begin_to_leave();
@@ -163,9 +165,8 @@ class ha_ndb : public CostedHandler {
   void leave_statement();
   int fail(const Failure& failure);
 
-  bool stands_in_ = false;  // for the second table of an ALTER TABLE that has needed none
-  bool is_copy_ = false;    // that ALTER TABLE fills (table_copy.h)
-  bool outdated_ = false;   // and cannot be discovered again now (discovery.h)
+  bool is_copy_ = false;   // that ALTER TABLE fills (table_copy.h)
+  bool outdated_ = false;  // and cannot be discovered again now (discovery.h)
   LockedTableFile locked_file_;
   partition_info* hidden_partitions_ = nullptr;
   std::function<void()> undo_disguise_;

@@ -8,6 +8,7 @@
 #include "key_abilities.h"
 #include "local_tables.h"
 #include "long_hash_keys.h"
+#include "parent_gates.h"
 #include "partitions.h"
 #include "server_image.h"
 #include "shortcuts.h"
@@ -31,7 +32,7 @@ static bool creates_temporary_table() {
          (has_hash_keys ? HA_CAN_HASH_KEYS : 0) | HA_CAN_GEOMETRY | HA_CAN_VIRTUAL_COLUMNS | HA_CAN_SKIP_LOCKED |
          HA_CAN_SQL_HANDLER | HA_AUTO_PART_KEY | HA_CAN_FULLTEXT | HA_CAN_FULLTEXT_EXT | HA_PRIMARY_KEY_IN_READ_INDEX |
          HA_CAN_ONLINE_BACKUPS | HA_CONCURRENT_OPTIMIZE | kNoCopyBesideWriters |
-         (stands_in_ ? HA_NO_COPY_ON_ALTER : 0) | (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
+         (creates_temporary_table() ? 0 : HA_CAN_TABLES_WITHOUT_ROLLBACK);
 }
 
 // An ordered index leads straight to the rows in memory, so MariaDB may scan it instead of the table, and skip a sort.
@@ -100,8 +101,6 @@ Failure ha_ndb::bind() {
 }
 
 int ha_ndb::open(const char*, int, uint) {
-  stands_in_ = table_share->tmp_table != NO_TMP_TABLE && notes_of(ha_thd()).are_tables_final;
-  if (stands_in_) return 0;
   const TableCopy* copy = TableCopy::of(ha_thd());
   is_copy_ = copy != nullptr && copy->is_at(table_share->normalized_path.str);
   dictionary().renew(ha_thd());
@@ -144,7 +143,7 @@ Failure ha_ndb::await_other_servers(std::optional<thr_lock_type> type) const {
   if (is_copy_) return {};
   THD* thd = current_thd;
   if (Failure f = Session::of(thd).locks().open_table(thd)) return f;
-  if (Failure f = lock_before_opening(thd, *table_share, definition())) return f;
+  if (Failure f = lock_before_opening(thd)) return f;
   if (!dictionary().has_locks()) return {};
   for (const TABLE_LIST* t = type ? nullptr : thd->lex->query_tables; t != nullptr; t = t->next_global) {
     if (view_of(t->table_name) == view_of(table_share->table_name) && view_of(t->db) == view_of(table_share->db))
@@ -189,6 +188,8 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   if (outdated_) return fail({Error::no_such_table, {}});
   if (table->pos_in_table_list != nullptr && table->pos_in_table_list->partition_names != nullptr)
     return report(thd, unsupported("the selection of partitions"));
+  const bool writes_child = type >= TL_FIRST_WRITE && !definition().foreign.empty();
+  if (writes_child && !pass_gates_of_parents(thd, definition())) return kReported;
   Session& session = Session::of(thd);
   if (const Failure failure = session.join(ht)) return report(thd, failure);
   if (const Failure failure = session.log_position().check_definition(definition())) return report(thd, failure);
@@ -224,13 +225,17 @@ int ha_ndb::reset() {
 }
 
 int ha_ndb::extra(ha_extra_function operation) {
-  if (operation == HA_EXTRA_IGNORE_DUP_KEY && !stands_in_) writer().handle_duplicates(true);
+  if (operation == HA_EXTRA_IGNORE_DUP_KEY) writer().handle_duplicates(true);
   if (operation == HA_EXTRA_NO_IGNORE_DUP_KEY && writer_) writer_->handle_duplicates(false);
   if (operation == HA_EXTRA_ADD_CHILDREN_LIST && ha_thd()->lex->sql_command == SQLCOM_ALTER_TABLE) {
     substitute_engine(ha_thd());
+    if (explain_if_decided()) return kReported;
     substitute_in_new_partitions(*table);
     hide_partitions_from_foreign_keys();
     disguise_partition_move();
+  }
+  if (operation == HA_EXTRA_PREPARE_FOR_RENAME) {
+    if (const Failure failure = complete_arrival(ha_thd())) return report_change(ha_thd(), failure);
   }
   return 0;
 }

@@ -32,6 +32,7 @@
 #include "table_status.h"
 #include "temporary_table.h"
 #include "transaction_list.h"
+#include "stage_hook.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -66,6 +67,9 @@ void set_calls(handlerton* engine) {
   };
   engine->create_group_by = create_group_handler;
   set_transaction_calls(engine);
+  engine->check_version = [](handlerton*, const char*, const LEX_CUSTRING* version, ulonglong) {
+    return guarded([&] { return cluster_has_definition(view_of(version->str, version->length)) ? 0 : 1; }, 1);
+  };
   engine->drop_table = [](handlerton* h, const char* path) {
     return is_temporary_path(path) ? drop_temporary_table(path) : drop_table(h, path);
   };
@@ -102,7 +106,6 @@ int start_ndbcluster(void* handle) {
   set_calls(ndbcluster_hton);
   ndbcluster_hton->close_connection = transaction_call([](THD* thd) { return Session::close(thd), 0; });
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
-    hear_of_logins();
     contain(durability::start);
     contain(snapshot_isolation::start);
     list_transactions(true);
@@ -131,6 +134,7 @@ int start_ndb(void* handle) {
     list_disk_files(true);
     replace_lock_functions();
     catch_up_before_logins(true);
+    hear_of_stages(true);
     backlog().start();
     connections().start();
   };
@@ -139,6 +143,7 @@ int start_ndb(void* handle) {
 
 int stop_ndb(void*) {
   contain([] {
+    hear_of_stages(false);
     leave_cluster();
     backlog().stop();
     connections().stop();

@@ -6,7 +6,6 @@
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
-#include "online_clauses.h"
 #include "schema/server_image.h"
 #include "schema_client.h"
 #include "sequence_lock.h"
@@ -224,7 +223,7 @@ class SequenceHandler final : public ha_ndb {
   // MariaDB passes on none of the later calls of an ALTER TABLE, so this one does the work.
   enum_alter_inplace_result check_if_supported_inplace_alter(TABLE*, Alter_inplace_info* info) override {
     const int error = run([&] {
-      if (!reorganises(*info)) return sequence_cannot_be_altered();
+      if (info->alter_info->flags != ALTER_RECREATE) return sequence_cannot_be_altered();
       remove_frm_afterwards(ha_thd(), table_share->normalized_path.str);
       return SchemaClient(ha_thd()).reorganise(known_->table.definition());
     });

@@ -4,6 +4,7 @@
 
 #include <sql_acl.h>
 
+#include <string>
 #include <string_view>
 
 namespace ndb::mariadb {
@@ -37,6 +38,7 @@ auto transaction_call(Call) {
   return [](handlerton*, auto... arguments) { return Call()(arguments...); };
 }
 
+inline const char* database_to_lock(const std::string& name) { return name.c_str(); }
 inline const char* text_of(const char* name) { return name; }
 inline const char* partition_named(const char* name) { return name; }
 inline bool same_identifier(const char* a, const char* b) { return my_strcasecmp(system_charset_info, a, b) == 0; }
@@ -112,6 +114,7 @@ auto transaction_call(Call call) {
   return call;
 }
 
+inline Lex_ident_db_normalized database_to_lock(const std::string& name) { return {name.c_str(), name.size()}; }
 inline const char* text_of(const LEX_CSTRING& name) { return name.str; }
 inline Lex_ident_partition partition_named(const char* name) { return Lex_ident_partition(Lex_cstring_strlen(name)); }
 inline bool same_identifier(const char* a, const char* b) { return partition_named(a).streq(partition_named(b)); }

@@ -251,7 +251,6 @@ int Session::fail(const Failure& cause) {
 void Session::end_statement() {
   if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
   if (x_.active()) listed_.set_changed_rows(x_.changed_rows());
-  bounds_ = {};
   in_statement_ = false;
 }
 
@@ -265,6 +264,7 @@ void Session::end_transaction() {
     sources_->x.end_snapshot();
   }
   snapshot_failure_ = {};
+  if (writes_) log_position_.note_commit();
   log_position_.end_transaction();
   has_level_ = false;
   used_.clear();
@@ -275,24 +275,13 @@ void Session::end_transaction() {
   end_statement();
 }
 
-Failure Session::check_bounds() {
-  if (bounds_.empty()) return {};
-  if (Failure failure = buffer_.flush()) return failure;
-  return bounds_.check(*cluster_->catalog());
-}
-
 Failure Session::commit_writes(bool ends_transaction) {
-  if (Failure failure = check_bounds()) return failure;
   if (!ends_transaction) return buffer_.end_statement();
   if (sources_ != nullptr && sources_->x.active()) {
     if (Failure failure = sources_->buffer.commit(false)) return failure;  // it has lost its locks
   }
   if (Failure failure = begin_commit()) return failure;
-  if (bounds_.empty()) return buffer_.commit(settings::durable(thd_));
-  return buffer_.attempt([&] {
-    if (Failure failure = check_bounds()) return failure;  // a replay may have waited for DROP PARTITION
-    return x_.commit(settings::durable(thd_));
-  });
+  return buffer_.commit(settings::durable(thd_));
 }
 
 // The cluster cannot keep a transaction beyond its session. One that has only read needs no second phase.
@@ -310,7 +299,6 @@ int Session::prepare(bool all) {
   NDB_CHECK(!statement_.late_error().is_pending());
   if (thd_->lex->sql_command == SQLCOM_XA_PREPARE) return all ? prepare_xa() : 0;
   Failure failure = buffer_.prepare();
-  if (!failure) failure = check_bounds();
   if (!failure && all) failure = begin_commit();
   return failure ? fail(failure) : 0;
 }

@@ -11,7 +11,6 @@
 #include "row_waits.h"
 #include "session_locks.h"
 #include "statement.h"
-#include "tested_bounds.h"
 #include "transaction_list.h"
 #include "write_gate.h"
 
@@ -51,14 +50,12 @@ class Session {
   LogPosition& log_position() { return log_position_; }
 
   Result<std::shared_ptr<client::Cluster>> connection();
-  void will_lock();                           // the statement may wait for locks
-  void note_use(TableId table);               // the statement may lock rows of it
-  bool has_used(TableId table) const;         // an earlier statement of the transaction has
-  Failure lock_tables_if_asked();             // by the statement, for all its tables at once
-  void unlock_tables_if_done();               // MariaDB has unlocked a table
-  std::uint64_t table_lock() const;           // under which it changes definitions; 0 = none
-  TestedBounds& bounds() { return bounds_; }  // of the statement
-  Failure check_bounds();
+  void will_lock();                    // the statement may wait for locks
+  void note_use(TableId table);        // the statement may lock rows of it
+  bool has_used(TableId table) const;  // an earlier statement of the transaction has
+  Failure lock_tables_if_asked();      // by the statement, for all its tables at once
+  void unlock_tables_if_done();        // MariaDB has unlocked a table
+  std::uint64_t table_lock() const;    // under which it changes definitions; 0 = none
   RowWaits& row_waits() { return row_waits_; }
   SessionLocks& locks() { return locks_; }
   wire::Fence fence() const;
@@ -114,7 +111,6 @@ class Session {
   WriteGate::Pass statement_pass_{servers::Space::statements}, commit_pass_{servers::Space::commits};
   bool writes_ = false;  // a statement of the transaction may have
   query_id_t locking_query_ = 0;
-  TestedBounds bounds_;
   Failure snapshot_failure_;     // the next statement gets it
   ha_rows affected_before_ = 0;  // by the earlier statements of a stored program
   bool in_statement_ = false;

@@ -6,6 +6,7 @@
 #include "log_settings.h"
 #include "object_statements.h"
 #include "snapshot_isolation.h"
+#include "stop_points.h"
 #include "table_copy.h"
 #include <thread>
 
@@ -61,13 +62,6 @@ MYSQL_THDVAR_BOOL(aggregate_pushdown, PLUGIN_VAR_OPCMDARG, "Data nodes compute t
 MYSQL_THDVAR_STR(disk_data, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
                  "Setting it runs a statement about a tablespace or a log file group", run_disk_statement, nullptr,
                  nullptr);
-TYPELIB choices_of(std::span<const char*> names) {
-  TYPELIB choices{};
-  choices.count = static_cast<uint>(names.size() - 1);
-  choices.name = "";
-  choices.type_names = names.data();
-  return choices;
-}
 const char* reported_engine_names[] = {"NDB", "InnoDB", nullptr};
 TYPELIB reported_engine_choices = choices_of(reported_engine_names);
 MYSQL_THDVAR_ENUM(reported_engine, PLUGIN_VAR_RQCMDARG, "The engine that lists of tables name for NDB tables", nullptr,
@@ -85,6 +79,8 @@ MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
                   nullptr, FALSE);
 MYSQL_THDVAR_BOOL(allow_copying_alter_table, PLUGIN_VAR_OPCMDARG,
                   "ALTER TABLE may make writers wait even without ALGORITHM=COPY", nullptr, nullptr, TRUE);
+MYSQL_THDVAR_BOOL(explain_alter, PLUGIN_VAR_NOCMDOPT,
+                  "ALTER TABLE of a table of the cluster only reports its plan, as an error", nullptr, nullptr, FALSE);
 MYSQL_THDVAR_BOOL(share_read_lock, PLUGIN_VAR_OPCMDARG,
                   "FLUSH TABLES WITH READ LOCK and BACKUP STAGE stop the commits of all servers", nullptr, nullptr,
                   TRUE);
@@ -100,23 +96,44 @@ const InnodbSetting innodb_lock_wait("innodb_lock_wait_timeout");
 
 }  // namespace
 
+TYPELIB choices_of(std::span<const char*> names) {
+  TYPELIB choices{};
+  choices.count = static_cast<uint>(names.size() - 1);
+  choices.name = "";
+  choices.type_names = names.data();
+  return choices;
+}
+
 st_mysql_sys_var** variables() {
   static std::vector<st_mysql_sys_var*> all = ignored_variables();
   if (all.back() != nullptr) all.push_back(log_bin_variable());
   if (all.back() != nullptr) std::ranges::copy(durability::variables(), std::back_inserter(all));
   if (all.back() != nullptr) std::ranges::copy(snapshot_isolation::variables(), std::back_inserter(all));
+  if (all.back() != nullptr) std::ranges::copy(stop_point_variables(), std::back_inserter(all));
   if (all.back() != nullptr)
-    all.insert(all.end(), {MYSQL_SYSVAR(connectstring),      MYSQL_SYSVAR(tls_search_path),
-                           MYSQL_SYSVAR(connections),        MYSQL_SYSVAR(wait_connected),
-                           MYSQL_SYSVAR(definition_lease),   MYSQL_SYSVAR(autoincrement_prefetch_sz),
-                           MYSQL_SYSVAR(lock_wait_timeout),  MYSQL_SYSVAR(isolation_levels),
-                           MYSQL_SYSVAR(condition_pushdown), MYSQL_SYSVAR(shortcuts),
-                           MYSQL_SYSVAR(disk_data),          MYSQL_SYSVAR(aggregate_pushdown),
-                           MYSQL_SYSVAR(local_tables),       MYSQL_SYSVAR(share_objects),
-                           MYSQL_SYSVAR(share_accounts),     MYSQL_SYSVAR(share_locks),
-                           MYSQL_SYSVAR(share_read_lock),    MYSQL_SYSVAR(allow_copying_alter_table),
-                           MYSQL_SYSVAR(share_existing),     MYSQL_SYSVAR(nodeid),
-                           MYSQL_SYSVAR(reported_engine),    nullptr});
+    all.insert(all.end(), {MYSQL_SYSVAR(connectstring),
+                           MYSQL_SYSVAR(tls_search_path),
+                           MYSQL_SYSVAR(connections),
+                           MYSQL_SYSVAR(wait_connected),
+                           MYSQL_SYSVAR(definition_lease),
+                           MYSQL_SYSVAR(autoincrement_prefetch_sz),
+                           MYSQL_SYSVAR(lock_wait_timeout),
+                           MYSQL_SYSVAR(isolation_levels),
+                           MYSQL_SYSVAR(condition_pushdown),
+                           MYSQL_SYSVAR(shortcuts),
+                           MYSQL_SYSVAR(disk_data),
+                           MYSQL_SYSVAR(aggregate_pushdown),
+                           MYSQL_SYSVAR(local_tables),
+                           MYSQL_SYSVAR(share_objects),
+                           MYSQL_SYSVAR(share_accounts),
+                           MYSQL_SYSVAR(share_locks),
+                           MYSQL_SYSVAR(share_read_lock),
+                           MYSQL_SYSVAR(allow_copying_alter_table),
+                           MYSQL_SYSVAR(share_existing),
+                           MYSQL_SYSVAR(nodeid),
+                           MYSQL_SYSVAR(reported_engine),
+                           MYSQL_SYSVAR(explain_alter),
+                           nullptr});
   return all.data();
 }
 
@@ -155,6 +172,9 @@ bool reports_innodb(THD* thd) { return THDVAR(thd, reported_engine) != 0; }
 bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
 bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }
 bool allows_copying_alter(THD* thd) { return THDVAR(thd, allow_copying_alter_table) != 0; }
+bool explains_alter(THD* thd) {
+  return THDVAR(thd, explain_alter) != 0 && has_trait(*thd->lex, kAltersTable) && !thd->slave_thread;
+}
 bool shares_read_lock(THD* thd) { return THDVAR(thd, share_read_lock) != 0; }
 bool shares_locks(THD* thd) { return THDVAR(thd, share_locks) != 0; }
 

@@ -7,7 +7,8 @@
 
 namespace ndb::mariadb::settings {
 
-st_mysql_sys_var** variables();  // ends with null
+st_mysql_sys_var** variables();                    // ends with null
+TYPELIB choices_of(std::span<const char*> names);  // which end with null, too
 
 std::string connectstring();
 NodeId node_id();               // 0 = that of the connect string, if any
@@ -27,6 +28,7 @@ bool shares_objects(THD* thd);
 bool shares_accounts(THD* thd);
 bool shares_locks(THD* thd);
 bool allows_copying_alter(THD* thd);
+bool explains_alter(THD* thd);  // and the statement is one
 bool shares_read_lock(THD* thd);
 std::string stop_word_table(THD* thd);         // as InnoDB's variables name it; empty = none
 meta::FullTextIndex fulltext_rules(THD* thd);  // by InnoDB's variables; without name and columns

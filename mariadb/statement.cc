@@ -10,6 +10,7 @@
 #include "session.h"
 #include "snapshot_isolation.h"
 #include "table_copy.h"
+#include "stop_points.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -149,11 +150,12 @@ void Statement::after_publication(Action action) {
 
 void Statement::share_definitions() {
   if (!may_define(*thd_->lex)) return;
+  if (change_.is_open) pause_point(thd_, "statement.executed");
   if (!thd_->bootstrap) publish_defined_database(thd_);
   warn_of_new_local_table(thd_);
   note_replaced_collation(thd_);
   share_changed_objects(thd_);
-  await_reset_log(thd_);
+  settle_own_rename(thd_);
 }
 
 void Statement::end(Frame& ending) {
@@ -170,6 +172,7 @@ void Statement::end(Frame& ending) {
       snapshot_isolation::note_assignment(thd_);
       warn_of_ineffective_settings(thd_);
       share_definitions();
+      Session::of(thd_).log_position().end_statement();
     });
   }
   const auto publish_and_unlock = [&] {

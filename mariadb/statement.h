@@ -18,30 +18,37 @@
 
 #include "admission.h"
 #include "late_error.h"
+#include "objects/report.h"
 #include "repetition.h"
 #include "shortcuts.h"
 #include "statement_change.h"
 #include "table_facts.h"
+
+namespace ndb::schema {
+struct AlterPlan;
+}
 
 namespace ndb::mariadb {
 
 class HeldLock;
 class Renames;
 class TableCopy;
-struct ObjectReport;
 
 // What one call of MariaDB leaves for a later call in the same frame.
 struct StatementNotes {
   std::optional<StatementTraits> traits;
   std::optional<TableSizes> sizes;
   std::optional<std::string> table_to_fill;  // the path of the new table of CREATE .. SELECT
+  std::optional<std::string> arrival;        // the held copy of a table from another engine
+  std::shared_ptr<const schema::AlterPlan> alter_plan;
   std::shared_ptr<Renames> renames;
   std::shared_ptr<ObjectReport> object_report;  // made before MariaDB has changed the objects
   std::shared_ptr<void> event_pause;
+  std::shared_ptr<const meta::Catalog> before_drop;  // DROP DATABASE has dropped the cluster's part at once
+  bool has_claimed_names = false;
   bool is_object_change_prepared = false;
   bool has_waited_for_lease = false;  // in vain
   bool is_engine_substituted = false;
-  bool hides_key_columns = false;
   bool claims_auto_partitioning = false;
   bool are_tables_final = false;  // the cluster has made the ALTER TABLE; MariaDB's further calls are for its files
   bool is_discovering = false;    // by a CREATE TABLE that the engine has written

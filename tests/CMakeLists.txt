@@ -112,6 +112,7 @@ target_include_directories(scenarios PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/scenari
 target_link_libraries(scenarios PRIVATE test_main sim_runs)
 ndb_optimise_lightly(scenarios)
 ndb_background_test(scenarios $<TARGET_FILE:scenarios> ~[long])
+ndb_background_test(unit_admin_long $<TARGET_FILE:unit_admin> [long])
 ndb_background_test(scenarios_long $<TARGET_FILE:scenarios> [long])
 ndb_background_test(scenarios_matrix_long env NDB_STORY_SEEDS=1-2 $<TARGET_FILE:scenarios> "*the commit point:*")
 
@@ -143,7 +144,7 @@ if(NDB_FUZZ)
     add_executable(${n} ${s})
     target_compile_options(${n} PRIVATE -fsanitize=fuzzer)
     target_link_options(${n} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${n} PRIVATE ndb_cli ndb_replay ndb_sql ndb_node ndb_mgmt)
+    target_link_libraries(${n} PRIVATE ndb_binlog ndb_cli ndb_objects ndb_replay ndb_sql ndb_node ndb_mgmt)
   endforeach()
 endif()
 

@@ -25,24 +25,9 @@
             connectstring: "{{ ndb_connectstring }}"
             ids: "{{ ndb_data_nodes | map(attribute='NodeId') | list }}"
 
-        - name: Add the replicas that node groups lack
-          ndb.cluster.replicas:
+        - name: Fill the node groups, form new ones, and spread all tables
+          ndb.cluster.converge:
             connectstring: "{{ ndb_connectstring }}"
-            count: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
+            replicas: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
             data_nodes: "{{ ndb_data_nodes }}"
             leaving: "{{ ndb_remove_ids }}"
-          register: ndb_members
-
-        - name: Create node groups
-          ndb.cluster.new_groups:
-            connectstring: "{{ ndb_connectstring }}"
-            data_nodes: "{{ ndb_data_nodes }}"
-            replicas: "{{ ndb_members.replicas }}"
-            reserved: "{{ ndb_members.added + ndb_remove_ids }}"
-          register: ndb_created
-
-        - name: Spread all tables over the node groups
-          ndb.cluster.reorg:
-            connectstring: "{{ ndb_connectstring }}"
-          register: ndb_spread
-          changed_when: ndb_spread is changed or (ansible_check_mode and ndb_created is changed)

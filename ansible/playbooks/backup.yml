@@ -28,6 +28,19 @@
       delegate_to: "{{ ndb_backup_host }}"
       register: ndb_backup
 
+    - name: Tell the cluster what to expect
+      ansible.builtin.command:
+        argv: "{{ ['ndb-mgm', 'backup', 'expect', '--max-age=' ~ ndb_backup_expected_age, '--format=json',
+                   '--connectstring=' ~ ndb_connectstring]
+                  + (['--to=' ~ ndb_backup_dir] if ndb_backup_dir is defined else [])
+                  + (['--keep=' ~ ndb_backup_keep] if ndb_backup_keep is defined else [])
+                  + (['--remote=' ~ ndb_backup_remote, '--archive=' ~ ndb_backup_remote] if ndb_backup_remote is defined else []) }}"
+      register: ndb_expectation
+      changed_when: (ndb_expectation.stdout | from_json).changed | default(false)
+      run_once: true
+      delegate_to: "{{ ndb_backup_host }}"
+      when: ndb_backup_expected_age is defined
+
     - name: Keep a whole copy of it
       ansible.builtin.command:
         argv: [ndb-mgm, backup, fetch, "{{ ndb_backup.backup }}", "--to={{ copy }}", "--connectstring={{ ndb_connectstring }}"]

@@ -21,48 +21,24 @@
             fail_msg: ndb_remove takes node ids, such as [3, 4].
             quiet: true
 
-        - name: Read the node groups
-          ndb.cluster.cluster_info:
-            connectstring: "{{ ndb_connectstring }}"
-          register: ndb_now
-
-        - name: Find the node groups of these nodes
-          ansible.builtin.set_fact:
-            ndb_leaving: "{{ ndb_now.groups | selectattr('members', 'subset', ndb_remove_ids) | list }}"
-
         - name: Refuse to take a management server
           ansible.builtin.assert:
             that: ndb_servers | map(attribute='NodeId') | intersect(ndb_remove_ids) | length == 0
             fail_msg: ndb_remove names a management server; this playbook removes data nodes.
             quiet: true
 
-        - name: Remove replicas from the node groups that stay
-          ndb.cluster.replicas:
+        - name: Take the nodes out of their groups, and drain the groups that go
+          ndb.cluster.converge:
             connectstring: "{{ ndb_connectstring }}"
-            count: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
+            replicas: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
             data_nodes: "{{ ndb_data_nodes }}"
             leaving: "{{ ndb_remove_ids }}"
-            remove: true
+            shrink: true
           register: ndb_members
 
         - name: Collect the nodes that go
           ansible.builtin.set_fact:
             ndb_going: "{{ ndb_remove_ids | union(ndb_members.removed) }}"
-
-        - name: Move the rows to the other node groups
-          ndb.cluster.reorg:
-            connectstring: "{{ ndb_connectstring }}"
-            drain: "{{ ndb_leaving | map(attribute='id') | list }}"
-          when: ndb_leaving | length > 0
-
-        - name: Drop the node groups
-          ndb.cluster.nodegroup:
-            connectstring: "{{ ndb_connectstring }}"
-            group: "{{ item.id }}"
-            state: absent
-          loop: "{{ ndb_leaving }}"
-          loop_control:
-            label: "{{ item.id }}"
 
         - name: Stop the nodes
           ndb.cluster.node:

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "load/json_rows.h"
 #include "load/tsv.h"
+#include "meta/declared.h"
 #include "replay/event_line.h"
 #include "text/table.h"
 
@@ -14,6 +15,10 @@ using feed::Operation;
 
 namespace {
 constexpr const char* kOperations[] = {"insert", "update", "delete", "table", "drop"};
+
+void put_column_names(const meta::Table& t, std::string* line) {
+  for (const std::string& name : t.names(declared_columns(t))) loading::put_tsv(&(*line += '\t'), name);
+}
 }  // namespace
 
 void Printer::set_numbering(meta::Numbering n) {
@@ -63,8 +68,7 @@ void Printer::event(const feed::Event& e) {
   } else {
     out_ += fmt::format("definition\t{}\t{}\t{}\t{}\t", e.epoch, e.number, apply::change_of(e), apply::object_of(e));
     loading::put_tsv(&out_, apply::name_in(e));
-    for (std::size_t i = 0; e.after && i < e.after->columns.size(); i++)
-      loading::put_tsv(&(out_ += '\t'), e.after->columns[i].name);
+    if (e.after) put_column_names(*e.after.table, &out_);
   }
   out_ += '\n';
 }
@@ -116,7 +120,7 @@ void Printer::schema_change(const feed::Change& c) {
     out_ += R"(,"definition":)" + definition(t);
     if (t.former) out_ += fmt::format(R"(,"former_id":{},"former":{})", t.former->id, definition(*t.former));
   } else {
-    for (const meta::Column& column : t.columns) loading::put_tsv(&(out_ += '\t'), column.name);
+    put_column_names(t, &out_);
   }
 }
 

@@ -1,11 +1,10 @@
 #include "row_lines.h"
 
-#include <numeric>
-
 #include "base/digits.h"
 #include "base/text.h"
 #include "load/json_rows.h"
 #include "load/tsv.h"
+#include "meta/declared.h"
 #include "store/long_value.h"
 #include "store/text.h"
 #include "text/table.h"
@@ -52,8 +51,7 @@ inline char* RowLines::Label::put(char* to) const {
 }
 
 RowLines::RowLines(const feed::Table& table, bool json, bool before) : table_(table), json_(json), before_(before) {
-  std::vector<std::uint16_t> all(table.shape.columns());
-  std::iota(all.begin(), all.end(), std::uint16_t{0});
+  const std::vector<std::uint16_t> all = declared_columns(*table.definition);
   key_ = part_of(table.definition->primary_key, R"(,"key":{)");
   row_ = part_of(all, R"(},"row":{)");
   old_row_ = part_of(all, R"(},"before":{)");

@@ -4,6 +4,8 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "binlog/table_difference.h"
+#include "meta/declared.h"
 #include "meta/names.h"
 #include "schema/database_statement.h"
 #include "schema/key_order.h"
@@ -41,6 +43,66 @@ bool only_widens(const meta::Column& from, const meta::Column& to) {
   return is_string ? from.length <= to.length : from.type == Type::decimal;
 }
 
+// The old table. A dropped column loses its name.
+meta::Table with_new_names(const feed::Event& e) {
+  meta::Table renamed = *e.before.table;
+  for (std::size_t n = 0; n < renamed.columns.size(); n++) {
+    const int now = e.after.column(e.before.identity.columns[n]);
+    renamed.columns[n].name = now < 0 ? "" : e.after->columns[static_cast<std::size_t>(now)].name;
+  }
+  return renamed;
+}
+
+Failure check_expressible(const feed::Event& e, const meta::Table& renamed) {
+  const meta::Table& t = *e.after.table;
+  for (std::size_t n = 0; n < t.columns.size(); n++) {
+    const meta::Column& c = t.columns[n];
+    if (c.hidden) continue;
+    if (const int old = e.before.column(e.after.identity.columns[n]); old >= 0) {
+      if (!only_widens(renamed.columns[static_cast<std::size_t>(old)], c))
+        return inexpressible(e, fmt::format("the new type of column \"{}\"", c.name));
+    } else if (c.now_by_default || c.auto_increment) {
+      return inexpressible(e, fmt::format("the values of the new column \"{}\"", c.name));
+    }
+  }
+  if (renamed.names(renamed.primary_key) != t.names(t.primary_key)) return inexpressible(e, "its new primary key");
+  return {};
+}
+
+// Its constraints are the table's key_clauses().
+binlog::TableClauses clauses_of(const meta::Table& t, const meta::TableIdentity& identity) {
+  binlog::TableClauses clauses;
+  for (std::size_t n = 0; n < t.columns.size(); n++) {
+    if (t.columns[n].hidden) continue;
+    const std::string text = schema::column_clause(t, static_cast<std::uint16_t>(n));
+    clauses.columns.push_back({quoted_name(t.columns[n].name), text, identity.columns[n]});
+  }
+  for (const schema::KeyClause& key : schema::key_clauses(t))
+    clauses.constraints.push_back({key.text(t), "DROP INDEX IF EXISTS " + quoted_name(key.name)});
+  clauses.options = schema::table_options(t);
+  return clauses;
+}
+
+// The columns are renamed between `drops` and `adds`.
+void list_changes(const feed::Event& e, const meta::Table& renamed, Clauses* drops, Clauses* adds) {
+  const meta::Table& t = *e.after.table;
+  const binlog::TableClauses from = clauses_of(renamed, e.before.identity), to = clauses_of(t, e.after.identity);
+  const auto difference = binlog::TableDifference::between(from, to);
+  for (const std::size_t n : difference.dropped_columns) {
+    const auto place = static_cast<std::size_t>(e.before.column(from.columns[n].identity));
+    drops->push_back("DROP COLUMN IF EXISTS " + quoted_name(e.before->columns[place].name));
+  }
+  for (const binlog::TableDifference::Column& c : difference.columns)
+    adds->push_back((c.from ? "MODIFY COLUMN " : "ADD COLUMN IF NOT EXISTS ") + to.columns[c.to].text + c.place);
+  const auto old_keys = schema::key_clauses(renamed), new_keys = schema::key_clauses(t);
+  const auto is_dropped = [&](const meta::OrderedIndex::Part& p) { return renamed.columns[p.column].name.empty(); };
+  for (const std::size_t n : difference.dropped_constraints)
+    (std::ranges::any_of(old_keys[n].parts, is_dropped) ? drops : adds)->push_back(from.constraints[n].drop);
+  for (const std::size_t n : difference.new_constraints)
+    adds->push_back("ADD " + new_keys[n].text(t, " IF NOT EXISTS"));
+  if (difference.has_new_options) adds->push_back(to.options);
+}
+
 class Translation {
  public:
   explicit Translation(const meta::Catalog& now) : now_(now) {}
@@ -52,9 +114,7 @@ class Translation {
   void create(const meta::Table& t);
   void rename(const feed::Event& e);
   Failure alter(const feed::Event& e);
-  Failure change_columns(const feed::Event& e, Clauses* drops, Clauses* adds, meta::Table* renamed);
   void rename_columns(const meta::Table& from, const meta::Table& to, const std::string& table);
-  static Failure change_keys(const feed::Event& e, const meta::Table& renamed, Clauses* drops, Clauses* adds);
   Clauses foreign_keys(const meta::Table& t, std::string_view after_kind) const;
   void alter_table(const std::string& table, const Clauses& clauses);
 
@@ -126,38 +186,6 @@ void Translation::alter_table(const std::string& table, const Clauses& clauses) 
   if (!clauses.empty()) statements_.push_back(fmt::format("ALTER TABLE {} {}", table, fmt::join(clauses, ", ")));
 }
 
-// Gives `renamed`, the old table, the new names of its columns. A dropped column loses its name.
-Failure Translation::change_columns(const feed::Event& e, Clauses* drops, Clauses* adds, meta::Table* renamed) {
-  const meta::Table& t = *e.after.table;
-  for (std::size_t n = 0; n < renamed->columns.size(); n++) {
-    meta::Column& c = renamed->columns[n];
-    const int now = e.after.column(e.before.identity.columns[n]);
-    if (now < 0 && !c.hidden) drops->push_back("DROP COLUMN IF EXISTS " + quoted_name(c.name));
-    c.name = now < 0 ? "" : t.columns[static_cast<std::size_t>(now)].name;
-  }
-  std::string place = " FIRST";
-  int last = -1;
-  bool moves = false;
-  for (std::size_t n = 0; n < t.columns.size(); n++) {
-    const meta::Column& c = t.columns[n];
-    if (c.hidden) continue;
-    const std::string clause = schema::column_clause(t, static_cast<std::uint16_t>(n));
-    if (const int old = e.before.column(e.after.identity.columns[n]); old < 0) {
-      if (c.now_by_default || c.auto_increment)
-        return inexpressible(e, fmt::format("the values of the new column \"{}\"", c.name));
-      adds->push_back(fmt::format("ADD COLUMN IF NOT EXISTS {}{}", clause, place));
-    } else {
-      if (!only_widens(renamed->columns[static_cast<std::size_t>(old)], c))
-        return inexpressible(e, fmt::format("the new type of column \"{}\"", c.name));
-      moves = moves || old < std::exchange(last, old);
-      if (moves || clause != schema::column_clause(*renamed, static_cast<std::uint16_t>(old)))
-        adds->push_back(fmt::format("MODIFY COLUMN {}{}", clause, place));
-    }
-    place = " AFTER " + quoted_name(c.name);
-  }
-  return {};
-}
-
 // By way of other names, since two columns may swap theirs.
 void Translation::rename_columns(const meta::Table& from, const meta::Table& to, const std::string& table) {
   Clauses away, back;
@@ -170,32 +198,12 @@ void Translation::rename_columns(const meta::Table& from, const meta::Table& to,
   alter_table(table, back);
 }
 
-Failure Translation::change_keys(const feed::Event& e, const meta::Table& renamed, Clauses* drops, Clauses* adds) {
-  const meta::Table& t = *e.after.table;
-  if (renamed.names(renamed.primary_key) != t.names(t.primary_key)) return inexpressible(e, "its new primary key");
-  const auto old_keys = schema::key_clauses(renamed), new_keys = schema::key_clauses(t);
-  const auto has = [](const auto& keys, const meta::Table& of, const std::string& text) {
-    return std::ranges::any_of(keys, [&](const schema::KeyClause& key) { return key.text(of) == text; });
-  };
-  const auto is_dropped = [&](const meta::OrderedIndex::Part& p) { return renamed.columns[p.column].name.empty(); };
-  for (const schema::KeyClause& key : old_keys) {
-    if (!has(new_keys, t, key.text(renamed)))
-      (std::ranges::any_of(key.parts, is_dropped) ? drops : adds)
-          ->push_back("DROP INDEX IF EXISTS " + quoted_name(key.name));
-  }
-  for (const schema::KeyClause& key : new_keys) {
-    if (!has(old_keys, renamed, key.text(t))) adds->push_back("ADD " + key.text(t, " IF NOT EXISTS"));
-  }
-  return {};
-}
-
 Failure Translation::alter(const feed::Event& e) {
   const meta::Table& t = *e.after.table;
-  meta::Table renamed = *e.before.table;
+  const meta::Table renamed = with_new_names(e);
   Clauses loosen, drops, adds, tighten;
-  if (Failure f = change_columns(e, &drops, &adds, &renamed)) return f;
-  if (Failure f = change_keys(e, renamed, &drops, &adds)) return f;
-  if (schema::table_options(renamed) != schema::table_options(t)) adds.push_back(schema::table_options(t));
+  if (Failure f = check_expressible(e, renamed)) return f;
+  list_changes(e, renamed, &drops, &adds);
   const bool keeps_name = same_place(renamed, t);
   if (keeps_name || meta::is_copy(renamed)) {
     const Clauses old_keys = foreign_keys(renamed, " IF NOT EXISTS"), new_keys = foreign_keys(t, " IF NOT EXISTS");
@@ -234,7 +242,10 @@ std::string sql_name(const meta::Table& t) {
 
 Result<std::vector<std::string>> statements_for(std::span<const feed::Event> events, const meta::Catalog& now) {
   Translation translation(now);
-  for (const feed::Event& e : events) {
+  std::vector<feed::Event> declared(events.begin(), events.end());
+  for (feed::Event& e : declared) {
+    e.before = as_declared(e.before);
+    e.after = as_declared(e.after);
     if (Failure f = translation.add(e)) return f;
   }
   return std::move(translation).statements();

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "client/side_table.h"
+#include "meta/declared.h"
 #include "meta/names.h"
 #include "meta/origin.h"
 #include "schema/mariadb_dialect.h"
@@ -21,10 +22,10 @@ using schema::is_sequence;
 
 std::vector<std::uint16_t> shown_columns(const meta::Table& t) {
   std::vector<std::uint16_t> shown;
-  for (std::size_t n = 0; n < t.columns.size(); n++) {
+  for (const std::uint16_t n : declared_columns(t)) {
     if (schema::is_digest(t.columns[n])) continue;
     if (!t.columns[n].hidden && !(t.columns[n].name == schema::kSequenceStateColumn && is_sequence(t)))
-      shown.push_back(static_cast<std::uint16_t>(n));
+      shown.push_back(n);
   }
   return shown;
 }

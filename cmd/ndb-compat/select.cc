@@ -6,6 +6,7 @@
 #include "client/reads/index_range.h"
 #include "client/side_table.h"
 #include "compat/layout.h"
+#include "meta/declared.h"
 #include "programs.h"
 #include "store/sort_order.h"
 #include "store/text.h"
@@ -17,12 +18,12 @@ class Selection {
  public:
   Selection(client::Cluster& cluster, const client::Table& table) : cluster_(cluster), table_(table) {
     style_.hex_integers = ndb_arguments().flag("useHexFormat");
-    if (!ndb_arguments().flag("nodata")) columns_ = table.definition().columns;
+    if (!ndb_arguments().flag("nodata")) columns_ = declared_columns(table.definition());
   }
 
   void print_header() const {
     std::string line;
-    for (const meta::Column& c : columns_) line += (line.empty() ? "" : delimiter_) + c.name;
+    for (const std::string& name : table_.definition().names(columns_)) line += (line.empty() ? "" : delimiter_) + name;
     print(line + "\n");
   }
 
@@ -63,15 +64,16 @@ class Selection {
   Failure print_row(Bytes image) {
     std::string line;
     for (std::size_t c = 0; c < columns_.size(); c++) {
-      const store::Value value = table_.shape().get(image, static_cast<std::uint16_t>(c));
+      const meta::Column& column = table_.definition().columns[columns_[c]];
+      const store::Value value = table_.shape().get(image, columns_[c]);
       std::string text;
       if (value.reference) {
         if (Failure f = client::SideTable(cluster_, table_).read(value, [&](Bytes piece) { text += piece; })) return f;
       } else if (!value.is_null()) {
-        store::value_to_text(columns_[c], value, &text);
+        store::value_to_text(column, value, &text);
       }
       if (c != 0) line += delimiter_;
-      line += compat::value_layout(columns_[c], value.is_null() ? std::nullopt : std::optional<Bytes>(text), style_);
+      line += compat::value_layout(column, value.is_null() ? std::nullopt : std::optional<Bytes>(text), style_);
     }
     print(line + "\n");
     printed_++;
@@ -80,7 +82,7 @@ class Selection {
 
   client::Cluster& cluster_;
   const client::Table& table_;
-  std::vector<meta::Column> columns_;
+  std::vector<std::uint16_t> columns_;
   compat::ValueStyle style_;
   const std::string delimiter_ = ndb_arguments().text("delimiter", "\t");
   std::uint64_t printed_ = 0;

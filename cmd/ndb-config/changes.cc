@@ -7,12 +7,14 @@
 
 #include "base/text.h"
 #include "view/json_value.h"
+#include "admin/roles.h"
 #include "admin/status.h"
 #include "os/files.h"
 #include "text/json.h"
 #include "config/image.h"
 #include "config/memory.h"
 #include "config/plain_text.h"
+#include "config/roles.h"
 #include "config/stock_patch.h"
 #include "overrides.h"
 #include "view/replicas.h"
@@ -218,10 +220,14 @@ Comparison compare(Tool& tool, const StoredConfig& from, const config::Config& t
   if (!from.name.empty()) named.system["Name"] = from.name;
   Comparison c;
   c.changes = config::diff(named, to);
+  const bool changes_roles = std::ranges::any_of(c.changes, config::is_of_role);
+  const meta::Nodes roles = changes_roles ? read_roles(tool, from) : meta::Nodes();
+  if (changes_roles) c.changes = config::diff_in_cluster(named, to, roles);
   const bool moves = std::ranges::any_of(
       c.changes, [](const config::Change& x) { return x.parameter == "HostName" || x.parameter == "ServerPort"; });
   const config::Reserve reserve = moves ? read_reserve(tool, from) : config::Reserve();
-  if (!c.changes.empty()) c.problems = config::check_change(named, to, removable_nodes(tool, c.changes), reserve);
+  if (!c.changes.empty())
+    c.problems = config::check_change(named, to, removable_nodes(tool, c.changes), reserve, config::members_of(roles));
   if (stock) {
     if (std::ranges::any_of(to.nodes, [&](const config::Node& n) { return config::total_memory(to, n) != 0; }))
       tool.note("warning: TotalMemoryConfig is ignored: the server has to read it from its own file");
@@ -339,6 +345,8 @@ int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& pres
   if (options.accept_warnings || options.dry_run) keys.emplace_back("accept_warnings", "1");
   auto r = tool.change("ndb apply config", keys, admin::ChangeOptions{.dry_run = options.dry_run}, text);
   if (r) {
+    const auto report = JsonValue::parse(r->bulk);
+    for (const JsonValue& sentence : (*report)["undone"].items) tool.note("warning: " + sentence.text);
     const std::uint64_t generation =
         options.dry_run ? present.generation : std::strtoull(r->value("generation").c_str(), nullptr, 10);
     return report_applied(tool, options, c, generation, r->value("changed") == "1");

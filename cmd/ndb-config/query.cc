@@ -1,6 +1,7 @@
 // Without a subcommand: the query of NDB's ndb_config, and --print-config-ini.
 #include "base/text.h"
 #include "changes.h"
+#include "admin/roles.h"
 #include "admin/status.h"
 #include "cli/ndb_names.h"
 #include "commands.h"
@@ -82,7 +83,8 @@ struct QueryCommand final : Command {
     }
     auto stored = from_node != 0 ? of_node(tool) : read_config(tool, generation);
     if (!stored) return tool.fail(stored.failure());
-    *config = stored->config;
+    const bool prints_present = (ini || toml) && from_node == 0 && generation == 0;
+    *config = prints_present ? read_real_config(tool, *stored) : stored->config;
     system_ = {{"ConfigGenerationNumber", std::to_string(stored->generation)},
                {"PrimaryMGMNode", std::to_string(stored->primary)}};
     if (!stored->name.empty()) system_["Name"] = stored->name;

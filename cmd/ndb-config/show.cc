@@ -1,3 +1,4 @@
+#include "admin/roles.h"
 #include "changes.h"
 #include "commands.h"
 #include "config/query.h"
@@ -27,6 +28,7 @@ struct Show final : Command {
     auto stored = read_config(tool, generation);
     if (!stored) return tool.fail(stored.failure());
     std::string text = stored->text;
+    if ((ini || toml) && generation == 0) stored->config = read_real_config(tool, *stored);
     if (ini) text = config::print_ini(stored->config);
     if (toml) text = config::print_toml(stored->config);
     if (defaults) text = config::differences_from_defaults(stored->config);

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <csignal>
 
+#include "admin/protection.h"
 #include "base/text.h"
+#include "os/ownership.h"
 #include "text/json.h"
 
 namespace ndb::cli {
@@ -16,9 +18,7 @@ int report_archive(const Tool& tool, const ArchiveOptions& options, bool changed
   archive::ArchivePosition p;
   if (Failure f = p.read(files.directory())) return tool.fail(f);
   const auto segments = files.segments();  // `prune` removes the first ones
-  if (std::int64_t after = 0;
-      !segments.empty() && parse_number(segments[0].substr(feed::kSegmentPrefix.size()), &after))
-    p.head.since = std::max(p.head.since, static_cast<Epoch>(after));
+  if (!segments.empty()) p.head.since = std::max(p.head.since, archive::epoch_before_segment(segments.front()));
   const archive::UploadState uploaded = files.upload_state();
   if (!uploaded.remote.empty()) {
     p.head.epoch = uploaded.epoch;
@@ -47,13 +47,23 @@ void announce_stop(const Tool& tool, const ArchiveOptions& options) {
     tool.note("warning: a management server may still expect this archiver, so repeat the command: " + f.sentence());
 }
 
+// An archiver that is given up without its files may have been lost together with them.
+void forget_unseen_archive(Tool& tool, const ArchiveOptions& options) {
+  Notebook notebook(tool);
+  meta::Inspection found = notebook.begin(place_of_directory(options.directory), false);
+  const meta::Archive* known = notebook.known().archive(found.place, false);
+  if (known == nullptr) return;
+  found.holes.push_back({0, known->reported, 0});
+  notebook.tell(found);
+}
+
 }  // namespace
 
 int start_archive(Tool& tool, const ArchiveOptions& options) {
   const archive::ArchiveFiles files(options.directory);
   if (files.running()) {
     if (Failure f = archive::check_owner(tool, files)) return tool.fail(f);
-    if (options.remote != files.upload_state().remote)
+    if (options.remote != archive::Remote::normalised(files.upload_state().remote))
       return tool.refuse("the archive is running without this remote; stop it first");
     if (!options.seal.recipient.empty() && !files.segments().empty() && !files.last_segment_is_locked(""))
       tool.note("warning: the last file of the archive is not encrypted; if it runs without --encrypt, stop it first");
@@ -67,7 +77,10 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
   }
   if (options.dry_run) return report_archive(tool, options, false, "would start the archive");
   if (Failure f = files.prepare_start(options.lag)) return tool.fail(f);
-  auto daemon = os::daemonise({files.pid_file(), files.log_file(), options.foreground});
+  auto daemon = [&] {
+    const os::AsOwnerOf owner(files.directory());  // of the pid file
+    return os::daemonise({files.pid_file(), files.log_file(), options.foreground});
+  }();
   if (!daemon) return tool.fail(daemon.failure());
   if (daemon->is_caller()) {
     return daemon->caller_status() == 0 ? report_archive(tool, options, true, "the archive is running")
@@ -76,7 +89,7 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
   std::signal(SIGTERM, [](int) { archive_stops = 1; });
   const Failure failure = archive::Archiver(tool, options, *daemon, [] { return archive_stops != 0; }).run();
   if (!failure) return kExitDone;
-  if (os::exists(files.stop_file())) (void)os::write_file_atomically(files.stop_file(), failure.sentence());
+  if (os::exists(files.stop_file())) (void)files.write("stop", failure.sentence());
   return daemon->failed(exit_status(failure.error), failure) ? kExitRefused : tool.fail(failure);
 }
 
@@ -85,6 +98,7 @@ int stop_archive(Tool& tool, const ArchiveOptions& options) {
   if (!files.exists()) tool.note(fmt::format("warning: '{}' has no archive", options.directory));
   if (!files.running()) {
     if (!options.dry_run) announce_stop(tool, options);
+    if (!options.dry_run && !files.exists()) forget_unseen_archive(tool, options);
     return report_archive(tool, options, false, "nothing to do: the archive is stopped");
   }
   if (Failure f = archive::check_owner(tool, files)) return tool.fail(f);
@@ -108,7 +122,8 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   const Failure foreign = archive::check_owner(tool, files, 3 * kSecond);
   if (foreign) tool.note("warning: " + foreign.sentence());
   const archive::UploadState uploaded = files.upload_state();
-  if (options.remote != uploaded.remote) return tool.refuse("this archive has uploaded nothing to that remote");
+  if (options.remote != archive::Remote::normalised(uploaded.remote))
+    return tool.refuse("this archive has uploaded nothing to that remote");
   if (!uploaded.remote.empty()) p.head.time_ms = uploaded.time_ms;
   if (!uploaded.trouble.empty()) tool.note("warning: " + uploaded.trouble);
   const Time behind = os::unix_now_ns() - static_cast<Time>(p.head.time_ms) * kMillisecond;
@@ -123,6 +138,10 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
                     "new backup and prune the earlier ones",
                     files.path(missing)));
   }
+  const Epoch omitted = files.omitted_accounts();
+  const auto has_accounts = omitted != 0 ? archive::has_full_backup_since(tool, omitted) : Result<bool>(true);
+  if (!has_accounts || !*has_accounts)
+    tool.note("warning: the archive lacks a change of accounts; its certificate needs --read=mysql.ndb_accounts");
   const int status = report_archive(tool, options, false,
                                     !running ? "the archive is stopped"
                                     : stuck  ? "the archive is far behind; stop it and start it again to see why"

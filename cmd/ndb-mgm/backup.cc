@@ -1,12 +1,13 @@
-// Backups: start, watch, list, verify, fetch, abort and remove them; control the archive.
-#include <filesystem>
+// Backups: the options of all verbs, and the verbs that need few steps.
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 
 #include "archive.h"
-#include "backup_parts.h"
+#include "backup_expect.h"
 #include "backup_remote.h"
+#include "backup_run.h"
 #include "base/shell_word.h"
 #include "base/text.h"
 #include "view/json_value.h"
@@ -29,54 +30,33 @@ namespace {
 constexpr Time kServerPatience = 60 * kSecond;       // without any management server
 constexpr Time kProgressEvery = 200 * kMillisecond;  // for progress; the end is seen at once
 
-struct BackupRow {
-  std::uint64_t id = 0, epoch = 0, rows = 0, bytes = 0, percent = 0, error = 0;
-  std::int64_t started_s = 0, ended_s = 0;
-  std::string state, detail, directory;
-  std::vector<NodeId> nodes;
-  std::optional<std::set<std::string>> tables;  // nothing = all
-  bool tables_gone = false;                     // some have no name any more, and are there as numbers
-  bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
-  bool kept() const { return state == "done"; }
-  ListedBackup listed() const { return {id, bytes, nodes, !directory.empty()}; }
-  archive::Manifest manifest(std::uint64_t cluster) const {
-    archive::Manifest m{.cluster = hex(cluster),
-                        .id = id,
-                        .epoch = epoch,
-                        .rows = rows,
-                        .started_s = started_s,
-                        .ended_s = ended_s,
-                        .partial = tables.has_value(),
-                        .tables = {}};
-    if (tables) m.tables.assign(tables->begin(), tables->end());
-    return m;
-  }
-};
-
 struct BackupCommand final : Command {
   static constexpr std::uint64_t kAsStarted = UINT64_MAX;
-  std::string verb, subject, directory, remote, cluster_id, password_file, compress = "zstd";
+  std::string verb, subject, directory, remote, cluster_id, password_file, archive_place, max_age, compress = "zstd";
   std::uint64_t id = 0, keep = 0, timeout_s = 0, lag_s = kAsStarted;
   std::vector<std::string> tables;
   bool wait = false, encrypt = false, nodaemon = false;
   ChangeOptions change;
-  std::optional<Result<std::shared_ptr<client::Cluster>>> cluster_;
+  std::optional<Notebook> notebook;
+  bool is_quiet = false;
 
   void declare(Options& o) override {
-    o.text("verb", &verb, "start, status, list, verify, fetch, abort, remove, prune or archive", "VERB", true);
-    o.text("id", &subject, "the backup (default: the next, running or newest one); archive: start, stop or status",
-           "ID");
+    o.text("verb", &verb, "run, expect, start, status, list, verify, fetch, abort, remove, prune or archive", "VERB",
+           true);
+    o.text("id", &subject,
+           "the backup (default: the next, running or newest one); archive: start, stop or status; expect: none", "ID");
     o.list("--table", &tables, "start: only this table; may be given again", "NAME");
-    o.text("--to", &directory, "start, archive, prune: the shared directory of the backups; fetch: a file, or -",
-           "PATH");
+    o.text("--to", &directory, "the shared directory of the backups; fetch: a file, or -", "PATH");
     o.text("--remote", &remote, "object storage, as rclone names it", "NAME:PATH");
     o.text("--cluster", &cluster_id, "list, verify, prune with --remote: only the backups of this cluster", "ID");
-    o.flag("--encrypt", &encrypt, "start: encrypt with a passphrase");
+    o.flag("--encrypt", &encrypt, "run, start: encrypt with a passphrase");
     o.text("--password-file", &password_file, "file with the passphrase; -: standard input", "FILE");
-    o.choice("--compress", &compress, "start: how to compress", {"zstd", "none"});
+    o.choice("--compress", &compress, "run, start: how to compress", {"zstd", "none"});
     o.flag("-w,--wait", &wait, "start: wait until the backup is complete");
     o.number("--timeout", &timeout_s, "with --wait: the longest wait; 0 = no limit", "SECONDS");
-    o.number("--keep", &keep, "prune: the number of complete backups that stay", "N");
+    o.number("--keep", &keep, "run, expect, prune: the number of complete backups that stay", "N");
+    o.text("--max-age", &max_age, "expect: how old the newest verified backup may be, such as 26h", "DURATION");
+    o.text("--archive", &archive_place, "expect: the directory or the remote to which an archiver writes", "PLACE");
     o.number("--lag", &lag_s, "archive start: how far the archive may be behind (10)", "SECONDS");
     o.flag("--nodaemon", &nodaemon, "archive start: stay in the foreground");
     change.declare(o);
@@ -86,12 +66,15 @@ struct BackupCommand final : Command {
     if (const char* option = unused_option()) return tool.usage(fmt::format("backup {} takes no {}", verb, option));
     if (const std::string wrong = wrong_place(); !wrong.empty()) return tool.usage(wrong);
     if (Failure f = change.if_version != 0 ? read_status_for(tool, change).failure() : Failure{}) return tool.fail(f);
+    notebook.emplace(tool);
     if (verb == "archive") return archive(tool);
+    if (verb == "expect") return expect(tool);
     std::int64_t number = 0;
     if (!subject.empty() && (!parse_number(subject, &number) || number < 0))
       return tool.usage("'" + subject + "' is not the id of a backup");
     id = static_cast<std::uint64_t>(number);
     if (verb == "prune" && keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
+    if (verb == "run") return run_nightly(tool);
     if (reads_manifests()) return in_remote(tool);
     if (verb == "start" || verb == "status" || verb == "abort") {
       if (tool.is_stock()) return verb == "start" ? start_in_stock(tool) : running_in_stock(tool);
@@ -102,18 +85,22 @@ struct BackupCommand final : Command {
     if (verb == "abort") return abort(tool);
     if (verb == "remove") return remove(tool);
     if (verb == "prune") return prune(tool);
-    return tool.usage("'" + verb + "' is none of start, status, list, verify, fetch, abort, remove, prune, archive");
+    return tool.usage("'" + verb +
+                      "' is none of run, expect, start, status, list, verify, fetch, abort, remove, prune, archive");
   }
 
  private:
   // One that was given, and would not do what it says.
   const char* unused_option() const {
-    const bool writes = verb == "start" || verb == "archive", prunes = verb == "prune";
+    const bool writes = verb == "start" || verb == "archive" || verb == "run";
+    const bool prunes = verb == "prune", expects = verb == "expect";
     if (!tables.empty() && verb != "start") return "--table";
     if (encrypt && !writes) return "--encrypt";
     if (compress != "zstd" && !writes) return "--compress";
-    if (!directory.empty() && !writes && !prunes && verb != "fetch") return "--to";
-    if (keep != 0 && !prunes) return "--keep";
+    if (!directory.empty() && !writes && !prunes && !expects && verb != "fetch") return "--to";
+    if (keep != 0 && !prunes && !expects && verb != "run") return "--keep";
+    if (!max_age.empty() && !expects) return "--max-age";
+    if (!archive_place.empty() && !expects) return "--archive";
     return prunes && !subject.empty() ? "id" : nullptr;
   }
 
@@ -129,44 +116,17 @@ struct BackupCommand final : Command {
     }
     if (remote.empty()) return {};
     if (const Failure f = archive::Remote::check(remote)) return f.sentence();
-    if (verb == "archive") return {};
+    if (verb == "archive" || verb == "run" || verb == "expect") return {};
     if (verb == "start") return wait ? "" : "--remote needs --wait, because this command uploads the backup";
     if (verb != "fetch" && !reads_manifests()) return fmt::format("backup {} takes no --remote", verb);
     return directory.empty() ? "" : fmt::format("backup {} takes either --to or --remote", verb);
   }
 
+  // rclone creates the files of a directory as the mask allows.
+  static void keep_files_private() { ::umask(::umask(0) | S_IRWXO); }
+
   static int refuse(const Tool& tool, const Failure& f) {
     return Tool::unknown_command(f) ? tool.refuse_stock("backup") : tool.fail(f);
-  }
-
-  static Result<std::vector<BackupRow>> read(Tool& tool, std::string* json = nullptr, Time patience = 0) {
-    auto r = tool.ask("ndb list backups", {}, patience);
-    if (!r) return Tool::unknown_command(r.failure()) ? stock_failure("backup") : r.failure();
-    auto v = JsonValue::parse(r->bulk);
-    if (!v) return v.failure();
-    if (json != nullptr) *json = r->bulk;
-    std::vector<BackupRow> all;
-    for (const JsonValue& b : (*v)["backups"].items) {
-      BackupRow row;
-      row.id = b["id"].number();
-      row.state = b["state"].text;
-      if (b["partial"].boolean()) row.tables.emplace();
-      for (const JsonValue& t : b["tables"].items) (row.tables ? *row.tables : row.tables.emplace()).insert(t.text);
-      for (const JsonValue& t : b["gone_tables"].items) row.tables->insert(fmt::format("${}", t.number()));
-      row.tables_gone = !b["gone_tables"].items.empty();
-      row.epoch = b["epoch"].number();
-      row.rows = b["rows"].number();
-      row.bytes = b["bytes"].number();
-      row.percent = b["percent"].number();
-      row.error = b["error"].number();
-      row.directory = b["directory"].text;
-      row.detail = b["detail"].text;
-      row.started_s = static_cast<std::int64_t>(b["started_s"].number());
-      row.ended_s = static_cast<std::int64_t>(b["ended_s"].number());
-      for (const JsonValue& n : b["nodes"].items) row.nodes.push_back(static_cast<NodeId>(n.number()));
-      all.push_back(std::move(row));
-    }
-    return all;
   }
 
   static int say(const Tool& tool, const std::string& text, std::uint64_t backup, bool changed,
@@ -212,6 +172,11 @@ struct BackupCommand final : Command {
     if (lag_s == 0 || lag_s > 3600) return tool.usage("--lag is between 1 and 3600");
     ArchiveOptions o{{directory, {}, static_cast<Time>(lag_s) * kSecond}, nodaemon, change.dry_run};
     o.remote = remote.empty() ? archive::ArchiveFiles(directory).upload_state().remote : remote;
+    if (subject == "start" && remote.empty() && o.remote.starts_with("./") && !os::is_directory(o.remote))
+      return tool.refuse(
+          fmt::format("this archive uploads to '{}' in another working directory; give --remote", o.remote));
+    o.remote = archive::Remote::normalised(o.remote);
+    if (!o.remote.empty()) keep_files_private();
     if (const int status = read_seal(tool, &o.seal, &o.passphrases)) return status;
     if (subject == "start" && !encrypt) {
       const auto read = read_config(tool);
@@ -232,7 +197,7 @@ struct BackupCommand final : Command {
     const bool lacks_file = directory.empty() || (directory == "-" && ::isatty(STDOUT_FILENO));
     if (fetch && lacks_file && remote.empty())
       return tool.usage("fetch needs --to=FILE, or --to=- and a pipe, or --remote");
-    auto all = read(tool);
+    auto all = read_backups(tool);
     if (!all) return tool.fail(all.failure());
     const auto b =
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.kept() && (id == 0 || x.id == id); });
@@ -241,73 +206,173 @@ struct BackupCommand final : Command {
     if (!remote.empty() && !change.dry_run) return upload(tool, *b);
     const auto passphrase = read_passphrase(password_file, true);
     if (!passphrase) return tool.fail(passphrase.failure());
-    const auto cluster = connect_cluster(tool.connectstring);
-    if (!cluster) return tool.fail(cluster.failure());
     tool.on_interrupt("nothing was changed");
+    OwnBackups own(tool, *notebook);
+    if (!fetch) return verify(tool, own, *all, *b, *passphrase);
     RemoteParts parts;
-    if (Failure f = find_parts(**cluster, b->listed(), &parts)) return tool.fail(f);
-    if (fetch && change.dry_run) return say(tool, fmt::format("would fetch backup {}", b->id), b->id, false, &*b);
-    if (Failure f = fetch ? fetch_parts(parts, b->started_s, directory) : verify_parts(parts, *passphrase))
-      return tool.fail(f);
-    if (fetch && directory == "-") return kExitDone;
-    return say(tool,
-               fmt::format("backup {} is {}: {} rows, {}", b->id, fetch ? "in '" + directory + "'" : "intact",
-                           show_count(b->rows), show_bytes(b->bytes)),
-               b->id, false, &*b);
+    if (Failure f = own.find(*b, &parts)) return tool.fail(f);
+    if (change.dry_run) return say(tool, fmt::format("would fetch backup {}", b->id), b->id, false, &*b);
+    if (Failure f = fetch_parts(parts, b->started_s, directory)) return tool.fail(f);
+    if (directory == "-") return kExitDone;
+    return say(tool, fmt::format("backup {} is in '{}': {}", b->id, directory, size_of(b->rows, b->bytes)), b->id,
+               false, &*b);
   }
 
-  int upload(Tool& tool, const BackupRow& b) const {
+  static std::string size_of(std::uint64_t rows, std::uint64_t bytes) {
+    return fmt::format("{} rows, {}", show_count(rows), show_bytes(bytes));
+  }
+
+  static Failure with_earlier(const Failure& damage, std::uint64_t intact) {
+    if (intact == 0) return damage;
+    return {damage.error, fmt::format("{}; backup {} is intact", damage.sentence(), intact)};
+  }
+
+  static int verify(const Tool& tool, OwnBackups& own, const std::vector<BackupRow>& all, const BackupRow& b,
+                    Bytes passphrases) {
+    if (const Failure f = own.verify(b, passphrases))
+      return tool.fail(is_own_damage(f) ? with_earlier(f, own.verify_earlier(all, b, passphrases)) : f);
+    for (const std::string& hole : own.verify_archives(b, passphrases)) tool.note("warning: " + hole);
+    return say(tool, fmt::format("backup {} is intact: {}", b.id, size_of(b.rows, b.bytes)), b.id, false, &b);
+  }
+
+  int upload(Tool& tool, const BackupRow& b) {
     const std::string repeat =
         fmt::format("'ndb-mgm backup fetch {} --remote={}' uploads it", b.id, shell_word(remote));
     tool.on_interrupt("the backup is only in the cluster; " + repeat);
-    const auto cluster = connect_cluster(tool.connectstring);
-    if (!cluster) return tool.fail(cluster.failure());
-    RemoteParts parts;
-    if (Failure f = find_parts(**cluster, b.listed(), &parts)) return tool.fail(f);
-    const auto is_new =
-        upload_parts(tool, parts, b.manifest((*cluster)->catalog()->cluster_id), archive::Remote(remote));
-    if (!is_new)
-      return tool.fail({is_new.error(), is_new.failure().sentence() + "; the cluster has the backup, and " + repeat});
+    keep_files_private();
+    OwnBackups own(tool, *notebook);
+    const auto done = RemoteStore(tool, *notebook, remote).upload(own, b);
+    if (!done)
+      return tool.fail({done.error(), done.failure().sentence() + "; the cluster has the backup, and " + repeat});
     return say(tool,
-               fmt::format("{}backup {} is in '{}': {} rows, {}, epoch {}", *is_new ? "" : "nothing to do: ", b.id,
-                           remote, show_count(b.rows), show_bytes(b.bytes), b.epoch),
-               b.id, *is_new, &b);
+               fmt::format("{}backup {} is in '{}': {}, epoch {}", done->is_new ? "" : "nothing to do: ", b.id, remote,
+                           size_of(b.rows, b.bytes), b.epoch),
+               b.id, done->is_new, &b);
   }
 
   int in_remote(Tool& tool) {
-    const archive::Remote store(remote);
-    auto backups = archive::list_backups(store, cluster_id);
+    RemoteStore store(tool, *notebook, remote);
+    auto backups = verb == "list" ? archive::list_backups(archive::Remote(remote), cluster_id)
+                                  : store.list(cluster_id, verb == "verify");
     if (!backups) return tool.fail(backups.failure());
-    if (verb == "verify" && id == 0 && backups->damage) return tool.fail(backups->damage);
+    if (verb == "verify") return verify_in_remote(tool, store, *backups);
     for (const std::string& sentence : backups->unusable) tool.note("warning: " + sentence);
     if (id != 0) std::erase_if(backups->usable, [&](const archive::Manifest& b) { return b.id != id; });
     const bool lists_all = verb == "list" && id == 0;
-    if (backups->usable.empty() && !lists_all)
-      return tool.fail({Error::no_such_backup, fmt::format("'{}' holds no such backup", remote)});
-    if (verb == "verify") return verify_in_remote(tool, backups->usable.front());
+    if (backups->usable.empty() && !lists_all) return tool.fail(not_in_remote());
     if (verb == "list") {
       print_remote_backups(tool, backups->usable);
       return kExitDone;
     }
-    const auto pruned = archive::prune_remote(store, *backups, keep, change.dry_run);
+    const auto pruned = store.prune(*backups, keep, change.dry_run);
     if (!pruned) return tool.fail(pruned.failure());
-    say_pruned(tool, pruned->backups, pruned->archive_files, backups->usable.size());
-    return kExitDone;
+    Removed removed{{}, pruned->archive_files, backups->usable.size()};
+    for (const archive::Manifest& b : pruned->backups) removed.backups.push_back(b.id);
+    return say_pruned(tool, removed);
   }
 
-  int verify_in_remote(const Tool& tool, const archive::Manifest& b) const {
+  Failure not_in_remote() const { return {Error::no_such_backup, fmt::format("'{}' holds no such backup", remote)}; }
+
+  int verify_in_remote(const Tool& tool, RemoteStore& store, const archive::RemoteBackups& backups) const {
     const auto passphrase = read_passphrase(password_file, true);
-    const auto reach = passphrase ? verify_remote(archive::Remote(remote), b, *passphrase) : passphrase.failure();
+    if (!passphrase) return tool.fail(passphrase.failure());
+    const auto fail = [&](const Failure& f) {
+      if (!archive::is_damage(f)) return tool.fail(f);
+      return tool.fail(with_earlier(f, store.verify_earlier(backups.usable, *passphrase)));
+    };
+    if (id == 0 && backups.damage) return fail(backups.damage);
+    for (const std::string& sentence : backups.unusable) tool.note("warning: " + sentence);
+    const auto b =
+        std::ranges::find_if(backups.usable, [&](const archive::Manifest& x) { return id == 0 || x.id == id; });
+    if (b == backups.usable.end()) return tool.fail(not_in_remote());
+    if (const Failure f = store.verify(*b, *passphrase)) return fail(f);
+    const auto reach = store.verify_archive(*b, *passphrase);
     if (!reach) return tool.fail(reach.failure());
-    std::string text = fmt::format("backup {} is intact: {} rows, {}", b.id, show_count(b.rows), show_bytes(b.bytes));
-    if (reach->has_gap) {
-      text += fmt::format("; the archive has a gap after epoch {}, so make a new backup", reach->epoch);
-    } else if (reach->epoch > b.epoch) {
+    if (reach->damage) return tool.fail(reach->damage);
+    std::string text = fmt::format("backup {} is intact: {}", b->id, size_of(b->rows, b->bytes));
+    const bool has_gap = reach->has_hole() || reach->has_cut_end;
+    if (has_gap) {
+      text += fmt::format("; the archive has a gap after epoch {}, so make a new backup", reach->span.epoch);
+    } else if (reach->span.epoch > b->epoch) {
       text += fmt::format("; the archive continues it until {} UTC",
-                          show_when(static_cast<std::int64_t>(reach->time_ms / 1000)));
+                          show_when(static_cast<std::int64_t>(reach->span.time_ms / 1000)));
     }
-    say(tool, text, b.id, false);
-    return reach->has_gap ? kExitDegraded : kExitDone;
+    say(tool, text, b->id, false);
+    return has_gap ? kExitDegraded : kExitDone;
+  }
+
+  int expect(Tool& tool) const {
+    if (!subject.empty() && subject != "none") return tool.usage("expect takes only the word none, which withdraws it");
+    return expect_backups(tool, {directory, remote, archive_place, max_age, keep, !subject.empty(), change});
+  }
+
+  void take_expected_places() {
+    (void)notebook->begin({}, false);
+    const meta::Expectation& expected = notebook->known().expectation;
+    if (directory.empty() && remote.empty()) {
+      directory = expected.directory;
+      remote = expected.remote;
+    }
+    directory = place_of_directory(directory);
+    const bool is_expected = directory == expected.directory && archive::Remote::normalised(remote) == expected.remote;
+    if (keep == 0 && is_expected) keep = expected.keep;
+  }
+
+  // With the id of a complete backup, the job goes on with that one.
+  Result<BackupRow> make_for_run(Tool& tool, const feed::SealOptions& seal, bool again, bool* is_new) {
+    if (again) id = 0;
+    const auto all = read_backups(tool);
+    if (!all) return all.failure();
+    for (const BackupRow& b : *all) {
+      if (b.id != id || !b.kept()) continue;
+      if (b.tables) return {Error::bad_definition, fmt::format("backup {} has only chosen tables", id)};
+      return b;
+    }
+    const auto number = begin(tool, seal);
+    if (!number) return number.failure();
+    *is_new = true;
+    auto b = await(tool, *number);
+    if (b && b->running()) return {Error::backup_running, fmt::format("backup {} is still running", *number)};
+    return b;
+  }
+
+  int run_nightly(Tool& tool) {
+    is_quiet = ::isatty(STDERR_FILENO) == 0;
+    if (is_quiet) os::Waiting::tell_with(nullptr);
+    if (tool.is_stock()) return tool.refuse_stock("backup run");
+    if (const auto all = read_backups(tool); !all) return tool.fail(all.failure());
+    tool.set_timeout(timeout_s);
+    take_expected_places();
+    RunOptions o{directory, remote, {}, keep, {}};
+    feed::SealOptions seal{.compress = compress == "zstd", .recipient = {}};
+    if (const int status = encrypt ? read_seal(tool, &seal, &o.passphrases) : kExitDone) return status;
+    const auto passphrases = encrypt ? Result<std::string>(o.passphrases) : read_passphrase(password_file, true);
+    if (!passphrases) return tool.fail(passphrases.failure());
+    o.passphrases = *passphrases;
+    if (change.dry_run) return preview_run(tool, seal);
+    if (!remote.empty()) keep_files_private();
+    bool is_new = false;
+    o.make = [&](bool again) { return make_for_run(tool, seal, again, &is_new); };
+    const auto done = run_backup(tool, *notebook, o);
+    if (!done) return tool.fail(done.failure());
+    std::string text = fmt::format("backup {} is intact", done->backup.id);
+    if (!done->removed.empty()) text += "; removed " + done->removed.words();
+    if (tool.json())
+      say(tool, text, done->backup.id, is_new || done->has_uploaded || !done->removed.empty(), &done->backup);
+    return done->removed.is_held_up ? kExitDegraded : kExitDone;
+  }
+
+  int preview_run(Tool& tool, const feed::SealOptions& seal) {
+    const auto all = read_backups(tool);
+    if (!all) return tool.fail(all.failure());
+    const bool exists = std::ranges::any_of(*all, [&](const BackupRow& b) { return b.id == id && b.kept(); });
+    const auto number = exists ? Result<std::uint64_t>(id) : begin(tool, seal);
+    if (!number) return refuse(tool, number.failure());
+    std::string text = fmt::format("would {} backup {}", exists ? "verify" : "make and verify", *number);
+    if (!directory.empty()) text += fmt::format(" in '{}'", directory);
+    if (!remote.empty()) text += fmt::format(", with a copy in '{}'", remote);
+    if (keep != 0) text += fmt::format(", and then keep {}", keep);
+    return say(tool, text, *number, false);
   }
 
   // The shared directory may hold the backups of an earlier cluster.
@@ -324,13 +389,11 @@ struct BackupCommand final : Command {
     return {};
   }
 
-  int start(Tool& tool) {
-    if (wait) tool.set_timeout(timeout_s);
-    if (Failure f = avoid_used_ids(tool)) return refuse(tool, f);
+  // Returns the backup's id.
+  Result<std::uint64_t> begin(Tool& tool, const feed::SealOptions& seal) {
+    if (Failure f = avoid_used_ids(tool)) return f;
     Tool::Keys keys{{"backup", std::to_string(id)}, {"compress", compress == "zstd" ? "1" : "0"}};
     if (!directory.empty()) keys.emplace_back("directory", directory);
-    feed::SealOptions seal;
-    if (const int status = read_seal(tool, &seal)) return status;
     if (encrypt) keys.emplace_back("recipient", trim(base64_encode(seal.recipient)));
     std::string names;
     if (tables.size() == 1) keys.emplace_back("table", tables[0]);
@@ -341,11 +404,28 @@ struct BackupCommand final : Command {
       names = j.end_array().end_object().text();
     }
     auto r = tool.change("ndb start backup", std::move(keys), change, names);
-    if (!r) return refuse(tool, r.failure());
-    const std::uint64_t number = static_cast<std::uint64_t>(std::strtoull(r->value("backup").c_str(), nullptr, 10));
-    if (change.dry_run) return say(tool, fmt::format("would start backup {}", number), number, false);
-    if (!wait) return say(tool, fmt::format("backup {} has begun", number), number, true);
-    return await(tool, number);
+    if (!r) return r.failure();
+    BackupRow begun;
+    begun.id = std::strtoull(r->value("backup").c_str(), nullptr, 10);
+    if (!remote.empty() && tables.empty() && !change.dry_run) RemoteStore(tool, *notebook, remote).await(begun);
+    change.if_version = 0;
+    return begun.id;
+  }
+
+  int start(Tool& tool) {
+    if (wait) tool.set_timeout(timeout_s);
+    feed::SealOptions seal;
+    if (const int status = read_seal(tool, &seal)) return status;
+    const auto number = begin(tool, seal);
+    if (!number) return refuse(tool, number.failure());
+    if (change.dry_run) return say(tool, fmt::format("would start backup {}", *number), *number, false);
+    if (!wait) return say(tool, fmt::format("backup {} has begun", *number), *number, true);
+    const auto b = await(tool, *number);
+    if (!b) return tool.fail(b.failure());
+    if (b->running()) return tool.refuse(fmt::format("backup {} is still running", *number), kExitStillRunning);
+    if (!remote.empty()) return upload(tool, *b);
+    return say(tool, fmt::format("backup {} is complete: {}, epoch {}", *number, size_of(b->rows, b->bytes), b->epoch),
+               *number, true, &*b);
   }
 
   int start_in_stock(Tool& tool) const {
@@ -394,39 +474,34 @@ struct BackupCommand final : Command {
     return r ? say(tool, who + " is aborted", b.id, true) : tool.fail(r.failure());
   }
 
-  int await(Tool& tool, std::uint64_t number) {
+  // The backup still runs if --timeout has ended first.
+  Result<BackupRow> await(Tool& tool, std::uint64_t number) {
     const std::string who = fmt::format("backup {}", number);
     tool.on_interrupt(who + " continues; 'ndb-mgm backup status' shows it");
     const Time deadline = timeout_s == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond;
-    Progress progress(who, "rows", tool.json());
+    Progress progress(who, "rows", tool.json() || is_quiet);
     const os::Waiting waiting("for " + who + " to end");
     std::uint64_t version = 0;
     while (true) {
-      auto all = read(tool, nullptr, kServerPatience);
-      if (!all) return tool.fail(all.failure());
+      auto all = read_backups(tool, nullptr, kServerPatience);
+      if (!all) return all.failure();
       const auto b = std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.id == number; });
-      if (b == all->end()) return tool.fail({Error::no_such_backup, who + " is gone"});
+      if (b == all->end()) return {Error::no_such_backup, who + " is gone"};
       if (b->running() && os::monotonic_now() < deadline) {
         progress.update(b->rows, b->percent == 0 ? 0 : b->rows * 100 / b->percent, b->state);
         version = tool.wait_for_change(version, kProgressEvery);
         continue;
       }
       progress.finish();
-      if (b->running()) return tool.refuse(who + " is still running", kExitStillRunning);
-      if (b->kept()) {
-        if (!remote.empty()) return upload(tool, *b);
-        return say(tool,
-                   fmt::format("{} is complete: {} rows, {}, epoch {}", who, show_count(b->rows), show_bytes(b->bytes),
-                               b->epoch),
-                   number, true, &*b);
-      }
-      return tool.fail({static_cast<Error>(b->error), who + " has no result: " + b->detail});
+      if (b->kept()) OwnBackups(tool, *notebook).note_complete(*b);
+      if (b->running() || b->kept()) return *b;
+      return {static_cast<Error>(b->error), who + " has no result: " + b->detail};
     }
   }
 
   int show(Tool& tool) {
     std::string json;
-    auto all = read(tool, &json);
+    auto all = read_backups(tool, &json);
     if (!all) return tool.fail(all.failure());
     const bool status = verb == "status";
     if (tool.json() && !status && id == 0) {
@@ -458,7 +533,7 @@ struct BackupCommand final : Command {
   }
 
   int abort(Tool& tool) {
-    auto all = read(tool);
+    auto all = read_backups(tool);
     if (!all) return tool.fail(all.failure());
     const auto b =
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return id == 0 ? x.running() : x.id == id; });
@@ -473,6 +548,8 @@ struct BackupCommand final : Command {
   int remove(Tool& tool) {
     if (id == 0) return tool.usage("remove needs the id of a backup");
     const std::string who = fmt::format("backup {}", id);
+    if (is_last_restorable(tool))
+      tool.note(fmt::format("warning: {} is the last backup that can be restored; make a new one", who));
     auto r = tool.change("ndb remove backup", {{"backup", std::to_string(id)}}, change);
     if (!r) return refuse(tool, r.failure());
     const bool changed = r->value("changed") == "1";
@@ -483,95 +560,36 @@ struct BackupCommand final : Command {
                id, changed);
   }
 
-  // One in the directory that the cluster has forgotten, or that another cluster has made; 0 = none.
-  std::uint64_t unlisted_backup(const std::vector<BackupRow>& listed) const {
-    for (const std::uint64_t found : os::BackupDirectory::backups_in(directory)) {
-      if (std::ranges::count(listed, found, &BackupRow::id) == 0) return found;
-    }
-    return 0;
+  bool is_last_restorable(Tool& tool) {
+    const auto all = read_backups(tool);
+    if (!all) return false;
+    const auto is_whole = [](const BackupRow& b) { return b.kept() && !b.tables; };
+    const auto removed = std::ranges::find(*all, id, &BackupRow::id);
+    if (removed == all->end() || !is_whole(*removed)) return false;
+    (void)notebook->begin({}, false);
+    // A remote that gets no backups any more may be gone.
+    const auto is_elsewhere = [&](const meta::Copy& copy) {
+      const bool is_in_use = copy.epoch >= removed->epoch || copy.remote == notebook->known().expectation.remote;
+      return !copy.remote.empty() && copy.is_good() && is_in_use;
+    };
+    if (std::ranges::any_of(notebook->known().copies, is_elsewhere)) return false;
+    OwnBackups own(tool, *notebook);
+    return std::ranges::none_of(*all, [&](const BackupRow& b) { return b.id != id && is_whole(b) && !own.check(b); });
   }
 
-  Failure look_for_parts(const Tool& tool, const BackupRow& b) {
-    if (!cluster_) cluster_ = connect_cluster(tool.connectstring);
-    if (!*cluster_) return cluster_->failure();
-    client::Cluster& cluster = ***cluster_;
-    const auto catalog = cluster.catalog();
-    for (const NodeId writer : b.nodes) {
-      const meta::Node* n = catalog->node(writer);
-      if (b.directory.empty() && n != nullptr && n->state != meta::NodeState::in_sync)
-        return {Error::not_ready, fmt::format("node {} has a part of it, and is not in sync", writer)};
-    }
-    RemoteParts parts;
-    return find_parts(cluster, b.listed(), &parts);
-  }
-
-  void say_pruned(Tool& tool, const std::vector<std::uint64_t>& gone, std::size_t files, std::uint64_t kept) {
-    std::string which = gone.empty() ? "" : (gone.size() == 1 ? "backup " : "backups ") + join_ids(gone, ", ");
-    if (files != 0)
-      which += fmt::format("{}{} {} of the archive", gone.empty() ? "" : " and ", files, files == 1 ? "file" : "files");
-    const std::string text = which.empty()    ? fmt::format("nothing to do: there are {} backups", kept)
-                             : change.dry_run ? "would remove " + which
-                                              : "removed " + which;
-    say(tool, text, gone.empty() ? 0 : gone.front(), !which.empty() && !change.dry_run);
+  int say_pruned(const Tool& tool, const Removed& removed) const {
+    std::string text = (change.dry_run ? "would remove " : "removed ") + removed.words();
+    if (removed.empty()) text = fmt::format("nothing to do: there are {} backups", removed.kept);
+    say(tool, text, removed.backups.empty() ? 0 : removed.backups.front(), !removed.empty() && !change.dry_run);
+    return removed.is_held_up ? kExitDegraded : kExitDone;
   }
 
   int prune(Tool& tool) {
     if (keep >= limits::kBackupsKept)
       return tool.usage(fmt::format("--keep is below {}: the cluster lists no more backups", limits::kBackupsKept));
-    auto all = read(tool);  // the newest first
-    if (!all) return tool.fail(all.failure());
-    if (!directory.empty()) directory = std::filesystem::absolute(directory);
-    const archive::ArchiveFiles archive_files(directory);
-    const bool archived = !directory.empty() && archive_files.exists();
-    if (!directory.empty() && !os::is_directory(directory))
-      tool.note(fmt::format("warning: this host has no directory '{}'", directory));
-    if (Failure f = archived ? archive::check_owner(tool, archive_files) : Failure{}) return tool.fail(f);
-    std::uint64_t kept = 0;
-    std::map<std::filesystem::path, std::map<decltype(BackupRow::tables), std::uint64_t>> by_place;
-    const auto place = [](const std::string& d) { return (std::filesystem::path(d) / "").lexically_normal(); };
-    // The archive serves the backups elsewhere only while it has no usable one of its own.
-    const bool beside_archive =
-        archived && std::ranges::any_of(*all, [&](const BackupRow& b) {
-          return b.kept() && !b.tables && place(b.directory) == place(directory) && !look_for_parts(tool, b);
-        });
-    Epoch oldest = 0;
-    std::vector<std::uint64_t> gone;
-    for (const BackupRow& b : *all) {
-      if (!b.kept()) continue;
-      auto& newer = by_place[place(b.directory)];
-      const bool elsewhere = place(b.directory) != place(directory);
-      const bool spared = elsewhere && !directory.empty() && !b.directory.empty();
-      const bool stays = newer[b.tables] < keep || spared;
-      const Failure missing = stays && !spared ? look_for_parts(tool, b) : Failure{};
-      if (missing) tool.note(fmt::format("warning: backup {} does not count: {}", b.id, missing.sentence()));
-      newer[b.tables] += !missing;
-      if (stays) {
-        kept++;
-        if (b.tables_gone && !spared) {
-          tool.note(
-              fmt::format("backup {} stays: it has tables that have been dropped, truncated or rebuilt since", b.id));
-        }
-        if (beside_archive && elsewhere) continue;
-        if (!b.tables || newer[std::nullopt] == 0) oldest = b.epoch;
-        continue;
-      }
-      auto r = tool.change("ndb remove backup", {{"backup", std::to_string(b.id)}}, change);
-      if (!r) return refuse(tool, r.failure());
-      change.if_version = change.dry_run ? change.if_version : 0;  // this removal has raised it
-      gone.push_back(b.id);
-    }
-    const std::uint64_t unlisted = archived ? unlisted_backup(*all) : 0;
-    if (unlisted != 0) {
-      tool.note(
-          fmt::format("warning: the cluster does not list backup {} in '{}', so all of the archive stays until you "
-                      "delete that backup",
-                      unlisted, directory));
-      oldest = 0;
-    }
-    const auto files = archive_files.prune(oldest, change.dry_run);
-    if (!files) return tool.fail(files.failure());
-    say_pruned(tool, gone, *files, kept);
-    return unlisted == 0 ? kExitDone : kExitDegraded;
+    OwnBackups own(tool, *notebook);
+    const auto removed = prune_cluster(tool, own, {keep, directory, false, change});
+    return removed ? say_pruned(tool, *removed) : refuse(tool, removed.failure());
   }
 };
 

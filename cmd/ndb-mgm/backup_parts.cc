@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "archive/part_files.h"
 #include "base/text.h"
 #include "feed/backup_reader.h"
 #include "feed/tar.h"
@@ -94,6 +95,23 @@ Failure find_parts(client::Cluster& cluster, const ListedBackup& backup, RemoteP
   return {Error::verify_failed,
           fmt::format("the parts of backup {} have {} bytes instead of {}: one is missing or damaged", backup.id, found,
                       backup.bytes)};
+}
+
+Failure check_parts(RemoteParts& parts) {
+  for (RemotePart& part : parts) {
+    if (Failure f = archive::check_part(part)) return f;
+  }
+  return {};
+}
+
+std::uint64_t written_ms(RemoteParts& parts) {
+  std::uint64_t first_ms = UINT64_MAX;
+  for (RemotePart& part : parts) {
+    const auto time_ms = feed::PartReader(part).written_ms();
+    if (!time_ms) return 0;
+    first_ms = std::min(first_ms, *time_ms);
+  }
+  return parts.empty() ? 0 : first_ms;
 }
 
 Failure verify_parts(RemoteParts& parts, Bytes passphrase) {

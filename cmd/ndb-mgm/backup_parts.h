@@ -35,6 +35,8 @@ struct ListedBackup {
 };
 // The writers may have had other numbers of workers then, so it looks for parts until they have `bytes` together.
 Failure find_parts(client::Cluster& cluster, const ListedBackup& backup, RemoteParts* parts);
+Failure check_parts(RemoteParts& parts);       // their checksums, which need no passphrase
+std::uint64_t written_ms(RemoteParts& parts);  // as a restore prints it; 0 = unknown
 Failure verify_parts(RemoteParts& parts, Bytes passphrase);
 Failure verify_backup(feed::BackupReader& reader, Bytes passphrase);  // REQUIRES: it has its parts
 std::uint64_t tar_size(const RemoteParts& parts);

@@ -1,21 +1,53 @@
 // `ndb-mgm backup` with --remote.
 #pragma once
+#include <set>
+
+#include "archive/archive_reach.h"
 #include "archive/remote_backups.h"
-#include "backup_parts.h"
-#include "cli/tool.h"
+#include "backup_own.h"
 
 namespace ndb::cli {
 
-// Completes the manifest. False: the remote has this backup already.
-Result<bool> upload_parts(Tool& tool, RemoteParts& parts, archive::Manifest manifest, const archive::Remote& remote);
-void print_remote_backups(const Tool& tool, const std::vector<archive::Manifest>& backups);
+// Writes, reads and prunes the backups in one remote, and tells the cluster what it finds of its own ones.
+class RemoteStore {
+ public:
+  RemoteStore(Tool& tool, Notebook& notebook, const std::string& location)
+      : tool_(tool), notebook_(notebook), remote_(location), place_(archive::Remote::normalised(location)) {}
 
-struct ArchiveReach {
-  Epoch epoch = 0;
-  std::uint64_t time_ms = 0;
-  bool has_gap = false;  // after that epoch
+  // `cluster` empty: of all clusters. `is_trial`: a failure shows that a restore would fail, too.
+  Result<archive::RemoteBackups> list(const std::string& cluster, bool is_trial);
+  void await(const BackupRow& backup);  // the cluster learns that an upload will follow
+  struct Upload {
+    archive::Manifest manifest;
+    bool is_new = false;  // else the remote had an intact copy
+  };
+  Result<Upload> upload(OwnBackups& own, const BackupRow& backup);
+
+  Failure check(const archive::Manifest& backup);  // tests the checksums, which needs no passphrase; only once
+  Failure verify(const archive::Manifest& backup, Bytes passphrases);
+  struct Reach : archive::ArchiveReach {
+    bool has_cut_end = false;  // the last segment is truncated, or still being uploaded
+  };
+  Result<Reach> verify_archive(const archive::Manifest& backup, Bytes passphrases);
+  // After a damaged one, finds the backup of all tables that a restore would use instead; 0: there is none.
+  std::uint64_t verify_earlier(const std::vector<archive::Manifest>& all, Bytes passphrases);
+  Failure mend_archive(const std::string& spool, Bytes passphrases);
+  Result<archive::Pruned> prune(const archive::RemoteBackups& backups, std::uint64_t keep, bool dry_run);
+
+ private:
+  meta::Inspection begin() { return notebook_.begin(place_, true); }
+  void judge(const archive::Manifest& backup, meta::CopyState state, const Failure& why = {});
+  Failure conclude(const archive::Manifest& backup, Failure failure);
+  Result<Upload> send(OwnBackups& own, const BackupRow& backup, archive::Manifest manifest);
+  Epoch known_end() const;  // of the archive
+
+  Tool& tool_;
+  Notebook& notebook_;
+  const archive::Remote remote_;
+  const std::string place_;
+  std::map<std::string, Failure> checked_;  // by path
 };
-// Downloads and reads the backup and the segments that follow it.
-Result<ArchiveReach> verify_remote(const archive::Remote& remote, const archive::Manifest& backup, Bytes passphrases);
+
+void print_remote_backups(const Tool& tool, const std::vector<archive::Manifest>& backups);
 
 }  // namespace ndb::cli

@@ -5,6 +5,7 @@
 #include "admin/status.h"
 #include "cli/tool.h"
 #include "view/findings.h"
+#include "view/json_records.h"
 #include "commands.h"
 #include "text/json.h"
 
@@ -43,7 +44,7 @@ struct Check final : Command {
     const auto found = view::findings(*status, jobs, limits);
     const view::Severity worst = found.empty() ? view::Severity::info : found[0].severity;
     if (tool.json()) {
-      print_line(json(found, worst));
+      print_line(json(found, worst, status->recovery));
     } else if (worst != view::Severity::info || !quiet) {
       print_lines(*status, found, worst);
     }
@@ -59,7 +60,8 @@ struct Check final : Command {
     return kPluginCritical;
   }
 
-  static std::string json(const std::vector<view::Finding>& found, view::Severity worst) {
+  static std::string json(const std::vector<view::Finding>& found, view::Severity worst,
+                          const view::Recovery& recovery) {
     text::Json j;
     j.object().member("format_version", 1).member("changed", false);
     j.member("status", worst == view::Severity::info ? "ok" : name_of(worst)).name("findings").array();
@@ -67,7 +69,8 @@ struct Check final : Command {
       j.object().member("severity", name_of(f.severity)).member("node", f.node).member("sentence", f.sentence);
       j.member("advice", f.advice).end_object();
     }
-    return j.end_array().end_object().text();
+    view::write_json(j.end_array().name("restore_points"), recovery.points);
+    return j.end_object().text();
   }
 
   // The first line is what a monitoring system shows; performance data follow a bar.
@@ -91,6 +94,8 @@ struct Check final : Command {
       if (f.severity == view::Severity::info && !f.is_notable) continue;
       print_line(without_bars(f.sentence + (f.advice.empty() ? "" : "; " + f.advice)));
     }
+    for (const view::RestorePoint& point : s.recovery.points) print_line(without_bars(point.sentence()));
+    if (s.recovery.points.empty() && s.recovery.is_wanted()) print_line("no backup of all tables could be restored");
   }
 };
 

@@ -19,7 +19,7 @@
 #include "nodes.h"
 #include "os/files.h"
 #include "os/waiting.h"
-#include "pending.h"
+#include "admin/pending.h"
 #include "text/json.h"
 
 namespace ndb::cli {
@@ -156,8 +156,9 @@ class RollingRestart final : public Command {
   // Before the first node goes, so that the cluster is not left half changed.
   Failure check_room(Tool& tool, const ClusterStatus& s) const {
     for (const Step& step : steps_) {
-      if (!step.initial) continue;
-      Failure f = ask_for_objection(tool, s, {.kind = OrderKind::restart, .nodes = {step.node}, .initial = true});
+      if (!s.node(step.node)->data()) continue;
+      Failure f =
+          ask_for_objection(tool, s, {.kind = OrderKind::restart, .nodes = {step.node}, .initial = step.initial});
       if (f.error == Error::not_enough_memory || f.error == Error::not_enough_disk_space) return f;
     }
     return {};

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "admin/status.h"
 #include "commands.h"
-#include "pending.h"
+#include "admin/pending.h"
 #include "text/json.h"
 #include "view/figures.h"
 #include "view/replicas.h"

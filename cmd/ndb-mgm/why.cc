@@ -1,6 +1,7 @@
 // What holds up the cluster, a node or a job, and what to do about it.
 #include <algorithm>
 
+#include "admin/placement.h"
 #include "base/text.h"
 #include "admin/activity.h"
 #include "admin/job.h"
@@ -9,7 +10,7 @@
 #include "commands.h"
 #include "text/json.h"
 #include "nodes.h"
-#include "pending.h"
+#include "admin/pending.h"
 
 namespace ndb::cli {
 namespace {
@@ -52,6 +53,7 @@ struct Why final : Command {
       jobs = std::move(*read);
     }
     if (Failure f = add_activity(tool, &*status)) return tool.fail(f);
+    admin::add_imbalances(tool, &*status);
     auto found = view::findings(*status, jobs);
     add_pending_restarts(tool, *status, &found);
     if (!nodes.empty()) {

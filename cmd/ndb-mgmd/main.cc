@@ -119,6 +119,17 @@ class StoreDirectory {
   os::ScratchDirectory scratch_;
 };
 
+std::vector<std::string> values_read_at_start(const Plan& p, std::uint16_t port) {
+  std::vector<std::string> values{fmt::format("PortNumber={}", port)};
+  for (const config::Parameter& parameter : config::parameters()) {
+    const bool needs_restart = parameter.used() && parameter.restart != config::Restart::online;
+    if (parameter.kind != config::Kind::ndb_mgmd || !needs_restart || parameter.name == "PortNumber") continue;
+    const std::string name(parameter.name);
+    values.push_back(name + "=" + config::effective(p.config, *p.config.find(p.node), name));
+  }
+  return values;
+}
+
 mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_t raft_id, std::uint16_t port) {
   mgmt::ServerOptions s;
   s.node = p.node;
@@ -136,6 +147,7 @@ mgmt::ServerOptions server_options(const Options& o, const Plan& p, std::uint64_
   const char* user = getenv("USER");
   s.version = cli::kToolVersion;
   s.who = std::string(user != nullptr ? user : "unknown") + "@" + os::host_name();
+  s.started_with = values_read_at_start(p, port);
   s.reload = o.reload;
   s.nowait = p.nowait;
   s.alone = !o.config_cache && !p.file_text.empty();

@@ -29,14 +29,17 @@ void warn_of_new_groups(Tool& tool, const std::vector<std::vector<NodeId>>& want
 
 struct Create final : Command {
   std::vector<std::string> nodes;
+  std::uint64_t lowest_id = 0;
   ChangeOptions change;
 
   void declare(Options& o) override {
     o.list("--nodes", &nodes, "the members of a new group; repeat it for several groups", "ID,ID...", true);
+    o.number("--lowest-id", &lowest_id, "take the lowest free numbers from this one on (0)", "N");
     change.declare(o);
   }
 
   int run(Tool& tool) override {
+    if (lowest_id >= kNoGroup) return tool.usage(fmt::format("'{}' is not the number of a node group", lowest_id));
     std::vector<std::vector<NodeId>> wanted;
     for (const std::string& group : nodes) {
       auto ids = parse_node_ids(group);
@@ -44,7 +47,7 @@ struct Create final : Command {
       if (ids->empty()) return tool.fail({Error::wrong_number_of_nodes, "no nodes are given for a new node group"});
       wanted.push_back(std::move(*ids));
     }
-    auto done = create_groups(tool, wanted, change);
+    auto done = create_groups(tool, wanted, change, static_cast<GroupId>(lowest_id));
     if (!done) return tool.fail(done.failure());
     if (done->changed) warn_of_new_groups(tool, wanted, *done);
     if (tool.json()) {

@@ -20,6 +20,8 @@ struct Drop final : Command {
     if (group >= kNoGroup) return tool.usage(fmt::format("'{}' is not the number of a node group", group));
     auto done = drop_group(tool, static_cast<GroupId>(group), change);
     if (!done) return tool.fail(done.failure());
+    if (const std::string& remark = tool.last_reply().value("text"); done->changed && !remark.empty())
+      tool.note("warning: " + remark);
     if (tool.json()) {
       text::Json j;
       j.object().member("format_version", 1).member("changed", done->changed && !change.dry_run);

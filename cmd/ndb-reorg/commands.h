@@ -7,6 +7,7 @@
 #include "admin/job.h"
 #include "cli/options.h"
 #include "cli/tool.h"
+#include "view/placement.h"
 
 namespace ndb::cli {
 
@@ -46,17 +47,11 @@ Result<Job> wait_for_jobs(Tool& tool, const std::vector<std::uint64_t>& ids, std
 // What a server said to a command of ours, which a stock one does not know; the exit status.
 int refused(Tool& tool, const Failure& failure);
 
-// What a reorganisation would move, as the server plans it.
-struct Plan {
-  std::string table, json;
-  bool changed = false;  // there is something to do
-  std::string groups_before, groups_after;
-  std::uint64_t fragments_before = 0, fragments_after = 0, buckets = 0, buckets_moved = 0;
-  std::string rows, rows_moved, bytes_moved;  // "?" when the nodes did not say
-  std::string memory_needed = "?";            // at the node that receives most
-};
-Result<Plan> make_plan_of(Tool& tool, const std::string& table, const std::string& drain, std::uint64_t if_version);
-void print_plans(const Tool& tool, const std::vector<Plan>& plans);
+// Prints what a reorganisation of these tables (TableOptions::tables()) would do; the exit status.
+int show_plan(Tool& tool, const TableOptions& which, const std::vector<std::string>& tables, const std::string& drain,
+              std::uint64_t if_version);
+void print_warnings(const Tool& tool, const view::Forecast& forecast);
+std::string names_as_bulk(const std::vector<std::string>& tables);  // of a request
 // Node groups to be emptied, "1,2" -> "1 2"; fails with the word that is no number.
 Result<std::string> drain_words(const std::string& option);
 

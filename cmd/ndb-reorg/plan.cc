@@ -2,6 +2,7 @@
 
 #include "admin/activity.h"
 #include "base/text.h"
+#include "view/html.h"
 #include "view/json_records.h"
 #include "commands.h"
 #include "text/json.h"
@@ -72,9 +73,140 @@ std::string known(const JsonValue& v) { return v.is_null() ? "?" : show_count(v.
 
 using Broadcasts = std::vector<view::Activity::Broadcast>;
 
-void add_broadcasts(Broadcasts all, Plan* plan) {
-  std::erase_if(all, [&](const auto& b) { return !same_name(b.table, plan->table); });
-  if (!all.empty()) plan->json.insert(plan->json.rfind('}'), ",\"broadcasts\":" + view::json_of_record(all));
+struct Plans {
+  std::vector<JsonValue> tables;
+  view::Forecast forecast;
+  bool would_change = false;
+};
+
+// All in one request, because they have to fit together. Servers up to release 1.3 plan only one at a time.
+Result<Plans> read_plans(Tool& tool, bool all, const std::vector<std::string>& tables, const std::string& drain,
+                         std::uint64_t if_version) {
+  Plans plans;
+  const auto ask = [&](const std::vector<std::string>& names) -> Failure {
+    const auto r = tool.change("ndb start reorg", {{"drain", drain}, {"all", names.empty() ? "1" : "0"}},
+                               admin::ChangeOptions{.dry_run = true, .if_version = if_version},
+                               names.empty() ? "" : names_as_bulk(names));
+    auto v = r ? JsonValue::parse(r->bulk) : r.failure();
+    if (!v) return v.failure();
+    view::read_json(*v, plans.forecast);
+    view::each_field(plans.forecast, [&](std::string_view name, const auto&) {
+      std::erase_if(v->members, [&](const JsonValue::Member& m) { return m.first == name; });
+    });
+    const auto several = std::ranges::find(v->members, "plans", &JsonValue::Member::first);
+    if (several == v->members.end()) {
+      plans.tables.push_back(std::move(*v));
+    } else {
+      plans.tables = std::move(several->second.items);
+    }
+    return {};
+  };
+  if (const Failure together = ask(all ? std::vector<std::string>() : tables)) {
+    if (together.error != Error::bad_message) return together;
+    for (const std::string& table : tables) {
+      if (Failure f = ask({table})) return f;
+    }
+  }
+  plans.would_change =
+      std::ranges::any_of(plans.tables, [](const JsonValue& t) { return t["would_change"].boolean(); });
+  return plans;
+}
+
+void write_value(text::Json& j, const JsonValue& v) {
+  switch (v.kind) {
+    case JsonValue::Kind::null:
+      j.null();
+      break;
+    case JsonValue::Kind::boolean:
+    case JsonValue::Kind::number:
+      j.raw(v.text);
+      break;
+    case JsonValue::Kind::text:
+      j.value(v.text);
+      break;
+    case JsonValue::Kind::list:
+      j.array();
+      for (const JsonValue& item : v.items) write_value(j, item);
+      j.end_array();
+      break;
+    case JsonValue::Kind::object:
+      j.object();
+      for (const auto& [name, member] : v.members) write_value(j.name(name), member);
+      j.end_object();
+      break;
+  }
+}
+
+std::string plans_json(const Plans& plans, const Broadcasts& broadcasts) {
+  text::Json j;
+  const auto begin_table = [&](const JsonValue& table) {
+    j.object();
+    for (const auto& [name, member] : table.members) write_value(j.name(name), member);
+    Broadcasts own = broadcasts;
+    std::erase_if(own, [&](const auto& b) { return !same_name(b.table, table["table"].text); });
+    if (!own.empty()) view::write_json(j.name("broadcasts"), own);
+  };
+  if (plans.tables.size() == 1) {
+    begin_table(plans.tables.front());
+  } else {
+    j.object().member("format_version", 1).member("changed", false).member("would_change", plans.would_change);
+    j.name("plans").array();
+    for (const JsonValue& table : plans.tables) {
+      begin_table(table);
+      j.end_object();
+    }
+    j.end_array();
+  }
+  view::each_field(plans.forecast,
+                   [&](std::string_view name, const auto& member) { view::write_json(j.name(name), member); });
+  return j.end_object().take();
+}
+
+std::string known_bytes(const JsonValue& v) { return v.is_null() ? "?" : show_bytes(v.number()); }
+
+std::string bytes_to_move(const JsonValue& t) {
+  const std::uint64_t disk = t["disk_bytes_moved"].number();
+  return known_bytes(t["bytes_moved"]) + (disk == 0 ? "" : " + " + show_bytes(disk) + " on disk");
+}
+
+std::string plans_page(const Plans& plans) {
+  view::Html page("Plan of a reorganisation", false);
+  for (const std::string& warning : plans.forecast.warnings) page.add("p", warning, "warning");
+  for (const view::LargeKey& key : plans.forecast.large_keys)
+    page.add("p", key.sentence() + "; " + key.advice(), "warning");
+  if (!plans.forecast.nodes.empty()) page.add("h2", "DataMemory").picture(view::forecast_svg(plans.forecast.nodes));
+  std::vector<view::Html::Row> rows;
+  rows.reserve(plans.tables.size());
+  for (const JsonValue& t : plans.tables) {
+    rows.push_back({{t["table"].text, list_of(t["groups_before"]), list_of(t["groups_after"]), known(t["rows"]),
+                     known(t["rows_moved"]), bytes_to_move(t)}});
+  }
+  return page.add("h2", "Tables")
+      .table({"Table", "Groups", "Afterwards", "#Rows", "#Rows to move", "#Bytes to move"}, rows)
+      .take();
+}
+
+void print_plans(const Tool& tool, const Plans& plans) {
+  Table table({"table", "groups", "groups_after", "fragments", "fragments_after", "rows", "rows_to_move",
+               "bytes_to_move", "buckets_to_move", "memory_needed"});
+  for (const JsonValue& t : plans.tables) {
+    table.row({t["table"].text, list_of(t["groups_before"]), list_of(t["groups_after"]), t["fragments_before"].text,
+               t["fragments_after"].text, known(t["rows"]), known(t["rows_moved"]), bytes_to_move(t),
+               t["buckets_moved"].text + "/" + t["buckets"].text, known_bytes(t["memory_needed"])});
+  }
+  table.print(tool.format());
+  if (!plans.would_change) return tool.note("nothing to do: the rows are where they should be");
+  if (tool.format() != Format::table || plans.forecast.nodes.empty()) return;
+  Table nodes({"node", "group", "data_memory", "before", "peak", "after"});
+  for (const view::NodeForecast& n : plans.forecast.nodes) {
+    const auto cell = [&](std::uint64_t bytes) {
+      return fmt::format("{} ({} %)", show_bytes(bytes), n.percent(bytes));
+    };
+    nodes.row({std::to_string(n.node), std::to_string(n.group), show_bytes(n.memory_total), cell(n.memory_before),
+               cell(n.memory_peak), cell(n.memory_after)});
+  }
+  print_line("");
+  nodes.print(Format::table);
 }
 
 void print_broadcasts(const Tool& tool, const Broadcasts& all, const std::vector<std::string>& tables) {
@@ -94,6 +226,8 @@ struct PlanCommand final : Command {
   std::string drain;
   std::uint64_t if_version = 0;
 
+  std::vector<std::string> formats() const override { return {"table", "json", "tsv", "html"}; }
+
   void declare(Options& o) override {
     which.declare(o);
     stock.declare(o);
@@ -110,70 +244,38 @@ struct PlanCommand final : Command {
       return f ? tool.fail(f) : stock.print_plan(tool);
     }
     if (!tables) return TableOptions::refuse(tool, tables.failure());
-    std::vector<Plan> plans;
-    for (const std::string& t : *tables) {
-      auto plan = make_plan_of(tool, t, *groups, if_version);
-      if (!plan) return refused(tool, plan.failure());
-      plans.push_back(std::move(*plan));
-    }
-    const auto activity = read_activity(tool, true);  // an earlier release counts no look-ups
-    for (Plan& plan : plans) add_broadcasts(activity->broadcasts, &plan);
-    print_plans(tool, plans);
-    if (tool.format() == Format::table) print_broadcasts(tool, activity->broadcasts, *tables);
-    return kExitDone;
+    return show_plan(tool, which, *tables, *groups, if_version);
   }
 };
 
 }  // namespace
 
-Result<Plan> make_plan_of(Tool& tool, const std::string& table, const std::string& drain, std::uint64_t if_version) {
-  Tool::Keys keys{{"table", table}, {"drain", drain}};
-  auto r = tool.change("ndb start reorg", keys, admin::ChangeOptions{.dry_run = true, .if_version = if_version});
-  if (!r) return r.failure();
-  auto v = JsonValue::parse(r->bulk);
-  if (!v) return v.failure();
-  const JsonValue& o = *v;
-  Plan p;
-  p.table = table;
-  p.json = r->bulk;
-  p.changed = o["would_change"].boolean();
-  p.groups_before = list_of(o["groups_before"]);
-  p.groups_after = list_of(o["groups_after"]);
-  p.fragments_before = o["fragments_before"].number();
-  p.fragments_after = o["fragments_after"].number();
-  p.buckets = o["buckets"].number();
-  p.buckets_moved = o["buckets_moved"].number();
-  p.rows = known(o["rows"]);
-  p.rows_moved = known(o["rows_moved"]);
-  p.bytes_moved = o["bytes_moved"].is_null() ? "?" : show_bytes(o["bytes_moved"].number());
-  p.memory_needed = o["memory_needed"].is_null() ? "?" : show_bytes(o["memory_needed"].number());
-  if (const std::uint64_t disk = o["disk_bytes_moved"].number(); disk != 0)
-    p.bytes_moved += " + " + show_bytes(disk) + " on disk";
-  return p;
+std::string names_as_bulk(const std::vector<std::string>& tables) {
+  text::Json j;
+  view::write_json(j.object().name("tables"), tables);
+  return j.end_object().take();
 }
 
-void print_plans(const Tool& tool, const std::vector<Plan>& plans) {
-  const bool any = std::any_of(plans.begin(), plans.end(), [](const Plan& p) { return p.changed; });
+void print_warnings(const Tool& tool, const view::Forecast& forecast) {
+  for (const std::string& warning : forecast.warnings) tool.note("warning: " + warning);
+  for (const view::LargeKey& key : forecast.large_keys) tool.note("warning: " + key.sentence() + "; " + key.advice());
+}
+
+int show_plan(Tool& tool, const TableOptions& which, const std::vector<std::string>& tables, const std::string& drain,
+              std::uint64_t if_version) {
+  const auto plans = read_plans(tool, which.all, tables, drain, if_version);
+  if (!plans) return refused(tool, plans.failure());
+  const auto activity = read_activity(tool, true);  // an earlier release counts no look-ups
   if (tool.json()) {
-    if (plans.size() == 1) {
-      print_line(plans[0].json);
-      return;
-    }
-    text::Json j;
-    j.object().member("format_version", 1).member("changed", false).member("would_change", any).name("plans").array();
-    for (const Plan& p : plans) j.raw(p.json);
-    print_line(j.end_array().end_object().text());
-    return;
+    print_line(plans_json(*plans, activity->broadcasts));
+  } else if (tool.format_word == "html") {
+    print(plans_page(*plans));
+  } else {
+    print_plans(tool, *plans);
+    print_warnings(tool, plans->forecast);
+    if (tool.format() == Format::table) print_broadcasts(tool, activity->broadcasts, tables);
   }
-  Table table({"table", "groups", "groups_after", "fragments", "fragments_after", "rows", "rows_to_move",
-               "bytes_to_move", "buckets_to_move", "memory_needed"});
-  for (const Plan& p : plans) {
-    table.row({p.table, p.groups_before, p.groups_after, std::to_string(p.fragments_before),
-               std::to_string(p.fragments_after), p.rows, p.rows_moved, p.bytes_moved,
-               fmt::format("{}/{}", p.buckets_moved, p.buckets), p.memory_needed});
-  }
-  table.print(tool.format());
-  if (!any) tool.note("nothing to do: the rows are where they should be");
+  return kExitDone;
 }
 
 std::unique_ptr<Command> make_plan() { return make_command<PlanCommand>(); }

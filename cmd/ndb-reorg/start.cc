@@ -5,6 +5,7 @@
 #include "os/files.h"
 #include "text/json.h"
 #include "stock.h"
+#include "view/json_records.h"
 
 namespace ndb::cli {
 namespace {
@@ -15,7 +16,8 @@ struct Start final : Command {
   std::string drain;
   PaceOptions pace;
   bool resume = false, wait = false;
-  bool behind = false;  // admin::ReorgStart::behind
+  bool behind = false;      // admin::ReorgStart::behind
+  bool only_marks = false;  // without a job: the log has found nothing to do but to mark drained groups
   std::uint64_t timeout_s = 0;
   ChangeOptions change;
 
@@ -39,17 +41,13 @@ struct Start final : Command {
     if (Failure f = pace.add_to(&keys)) return tool.usage(f.text);
     if (change.dry_run) return plan(tool, *groups);
     if (wait) tool.set_timeout(timeout_s);
-    std::string bulk;
-    if (which.all) {
-      keys.emplace_back("all", "1");
-    } else {
-      text::Json names;
-      names.object().name("tables").array();
-      for (const std::string& name : which.names) names.value(name);
-      bulk = names.end_array().end_object().text();
-    }
+    if (which.all) keys.emplace_back("all", "1");
+    const std::string bulk = which.all ? "" : names_as_bulk(which.names);
     auto r = tool.change("ndb start reorg", keys, change, bulk);
     if (!r) return Tool::unknown_command(r.failure()) ? run_in_stock(tool) : tool.fail(r.failure());
+    if (const auto forecast = view::parse_record<view::Forecast>(r->bulk); forecast && !tool.json())
+      print_warnings(tool, *forecast);
+    only_marks = !r->value("text").empty();
     Job job;
     job.id = std::strtoull(r->value("job").c_str(), nullptr, 10);
     job.table = r->value("table");
@@ -96,19 +94,13 @@ struct Start final : Command {
     auto tables = which.tables(tool);
     if (Tool::unknown_command(tables.failure())) return run_in_stock(tool);
     if (!tables) return TableOptions::refuse(tool, tables.failure());
-    std::vector<Plan> plans;
-    for (const std::string& t : *tables) {
-      auto p = make_plan_of(tool, t, groups, change.if_version);
-      if (!p) return refused(tool, p.failure());
-      plans.push_back(std::move(*p));
-    }
-    print_plans(tool, plans);
-    return kExitDone;
+    return show_plan(tool, which, *tables, groups, change.if_version);
   }
 
   void say(Tool& tool, const Job& job, bool changed) const {
     const std::string number = fmt::format("job {}", job.id);
-    if (job.id == 0 && changed) return print_line("dropped copies of fully replicated tables; no rows have to move");
+    if (job.id == 0 && changed && !only_marks)
+      return print_line("dropped copies of fully replicated tables; no rows have to move");
     if (job.id == 0) {
       print_line(which.names.size() == 1 ? "nothing to do: table '" + which.names[0] + "' is spread as asked already"
                                          : "nothing to do: the tables are spread as asked already");

@@ -2,7 +2,7 @@
 #include <cstdio>
 #include <ctime>
 
-#include "archive/download.h"
+#include "archive/archive_reach.h"
 #include "base/text.h"
 #include "cli/dispatch.h"
 #include "cli/ndb_names.h"
@@ -46,6 +46,13 @@ void add_objects(text::Json& j, const std::vector<RestoredObject>& objects) {
         .member("restored", o.obstacle.empty())
         .member("reason", o.obstacle)
         .end_object();
+  j.end_array();
+}
+
+void add_accounts(text::Json& j, const std::vector<RestoredAccount>& accounts) {
+  j.name("accounts").array();
+  for (const RestoredAccount& a : accounts)
+    j.object().member("account", a.name).member("existed", a.exists).end_object();
   j.end_array();
 }
 
@@ -149,18 +156,21 @@ struct Restore final : cli::Command {
   // Prints the configuration, or downloads what is needed and makes that the backup to restore.
   Failure fetch(cli::Tool& tool, Options* o) {
     const archive::Remote store(remote);
-    const auto backup = choose_backup(tool, store, {cluster, id, o->until});
-    if (!backup) return backup.failure();
+    const WantedBackup wanted{cluster, id, o->until};
+    const auto backups = choose_backups(tool, store, wanted);
+    if (!backups) return backups.failure();
     download.emplace(store);
     if (prints_config) {
-      const auto config = download->get_config(*backup, o->password);
+      const auto config = newest_config(tool, *backups, o->password, &*download);
       if (config) cli::print(*config);
       return config.failure();
     }
-    if (backup->encrypted && o->password.empty())
+    if (backups->front().encrypted && o->password.empty())
       return {Error::bad_definition,
-              fmt::format("backup {} is encrypted: give its passphrase with --password-file", backup->id)};
-    if (Failure f = download->get_backup(*backup, o->until)) return f;
+              fmt::format("backup {} is encrypted: give its passphrase with --password-file", backups->front().id)};
+    const auto backup = download_intact(tool, *backups, wanted, &*download);
+    if (!backup) return backup.failure();
+    if (Failure f = o->until ? download->get_archive(*backup, *o->until) : Failure{}) return f;
     if (!download->cut_end().empty())
       tool.note(fmt::format("warning: the archive's last segment, {}, is truncated and left out", download->cut_end()));
     id = backup->id;
@@ -198,6 +208,7 @@ struct Restore final : cli::Command {
 
   int restore(cli::Tool& tool, Options o) const {
     const bool prints = o.print;
+    const std::string passphrases = o.password;
     std::uint64_t number = id;
     auto found = open(tool, std::move(o), &number);
     if (!found) return tool.fail(found.failure());
@@ -213,7 +224,36 @@ struct Restore final : cli::Command {
     const Failure failure = restorer.run();
     progress.finish();
     if (prints && !failure) return rejected == 0 ? cli::kExitDone : cli::kExitRefused;
-    return report(tool, restorer, number, static_cast<double>(os::Loop::now() - start) / 1e9, failure);
+    const double seconds = static_cast<double>(os::Loop::now() - start) / 1e9;
+    if (!failure) note_later_commits(tool, restorer, passphrases);
+    return report(tool, restorer, number, seconds, failure);
+  }
+
+  void note_later_commits(const cli::Tool& tool, const Restoration& restorer, Bytes passphrases) const {
+    const auto* backup = dynamic_cast<const ClusterBackup*>(&restorer);
+    if (backup == nullptr || to_epoch == "latest" || directory == "-" || only == "schema") return;
+    const std::optional<archive::LaterCommits> later =
+        remote.empty()
+            ? archive::find_later_commits(archive_directory(), backup->cluster(), backup->epoch(), passphrases)
+            : archive::find_later_commits(archive::Remote(remote), hex(backup->cluster()), backup->epoch(),
+                                          passphrases);
+    if (!later) return;
+    const std::string end =
+        fmt::format(", up to {} UTC,", cli::show_when(static_cast<std::int64_t>(later->end_ms / 1000)));
+    tool.note(
+        fmt::format("the archive {} later commits{} which this restore leaves out; --to-epoch=latest includes them",
+                    later->is_certain ? "has" : "may have", later->end_ms != 0 ? end : ","));
+  }
+
+  std::string archive_directory() const {
+    std::string archive = options.archive;
+    const std::string inside = directory + "/" + feed::kArchiveDirectory;
+    const std::string beside =
+        (os::is_directory(directory) ? directory + "/../" : directory.substr(0, directory.rfind('/') + 1)) +
+        feed::kArchiveDirectory;
+    if (archive.empty()) archive = !os::is_directory(inside) && os::is_directory(beside) ? beside : inside;
+    const std::string below = archive + "/" + feed::kArchiveDirectory;
+    return os::is_directory(below) ? below : archive;
   }
 
   Failure interpret(Options* o) const {
@@ -259,13 +299,7 @@ struct Restore final : cli::Command {
     } else if (to_epoch != "latest") {
       return {Error::bad_definition, "--to-epoch: '" + to_epoch + "' is neither an epoch nor latest"};
     }
-    const std::string inside = directory + "/" + feed::kArchiveDirectory;
-    const std::string beside =
-        (os::is_directory(directory) ? directory + "/../" : directory.substr(0, directory.rfind('/') + 1)) +
-        feed::kArchiveDirectory;
-    if (o->archive.empty()) o->archive = !os::is_directory(inside) && os::is_directory(beside) ? beside : inside;
-    if (const std::string below = o->archive + "/" + feed::kArchiveDirectory; os::is_directory(below))
-      o->archive = below;
+    o->archive = archive_directory();
     return {};
   }
 
@@ -316,6 +350,7 @@ struct Restore final : cli::Command {
       text::Json j;
       j.object().member("format_version", 1).member("changed", created || written > 0).member("backup", number);
       j.member("epoch", restorer.epoch())
+          .member("time_s", restorer.time_ms() / 1000)
           .member("rows", rows)
           .member("written", written)
           .member("existing", there)
@@ -323,6 +358,7 @@ struct Restore final : cli::Command {
           .member("violations", restorer.violations());
       j.name("seconds").raw(time).name("tables").raw(tables_json.end_array().text());
       add_objects(j, restorer.objects());
+      add_accounts(j, restorer.accounts());
       if (failure) cli::add_error(j, failure);
       cli::print_line(j.end_object().text());
       return status;
@@ -344,7 +380,10 @@ struct Restore final : cli::Command {
     if (restorer.epoch() != 0) line += fmt::format(" as of epoch {}", restorer.epoch());
     if (there > 0) line += ", " + cli::show_count(there) + " existed already";
     if (rejected > 0) line += ", " + cli::show_count(rejected) + " could not be restored";
-    cli::print_line(line + " in " + cli::show_seconds(seconds));
+    line += " in " + cli::show_seconds(seconds);
+    if (restorer.time_ms() != 0)
+      line += fmt::format("; it reaches {} UTC", cli::show_when(static_cast<std::int64_t>(restorer.time_ms() / 1000)));
+    cli::print_line(line);
     return status;
   }
 };

@@ -7,6 +7,7 @@
 #include "cli/ndb_names.h"
 #include "cli/output.h"
 #include "compat/option_file.h"
+#include "meta/declared.h"
 
 namespace ndb::restore {
 
@@ -45,7 +46,7 @@ Failure RowPrinter::open(const std::map<std::uint32_t, Restored>& tables, const 
   std::set<std::string> paths;
   for (const auto& [id, table] : tables) {
     Output& output = outputs_[table.from];
-    output.columns = definitions.at(id).columns;
+    output.columns = as_declared(definitions.at(id)).columns;
     if (!a.has("tab")) continue;
     std::string name = table.from.substr(table.from.find('.') + 1);
     std::ranges::replace(name, '/', '_');

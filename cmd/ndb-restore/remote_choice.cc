@@ -5,14 +5,23 @@
 #include "base/text.h"
 
 namespace ndb::restore {
+namespace {
 
-Result<archive::Manifest> choose_backup(const cli::Tool& tool, const archive::Remote& remote,
-                                        const WantedBackup& wanted) {
+using Manifests = std::vector<archive::Manifest>;
+
+Failure with_ways_around(const Failure& damage) {
+  return {damage.error,
+          damage.sentence() +
+              "; --backupid can name another backup, and --to-epoch=latest takes an earlier one and the archive"};
+}
+
+}  // namespace
+
+Result<Manifests> choose_backups(const cli::Tool& tool, const archive::Remote& remote, const WantedBackup& wanted) {
   auto stored = archive::list_backups(remote, wanted.cluster);
   if (!stored) return stored.failure();
   // An older backup would silently lose rows, unless the archive makes up for them.
-  if (stored->damage && wanted.id == 0 && !wanted.until)
-    return {stored->damage.error, stored->damage.sentence() + "; --backupid can name another backup"};
+  if (stored->damage && wanted.id == 0 && !wanted.until) return with_ways_around(stored->damage);
   for (const std::string& sentence : stored->unusable) tool.note("warning: " + sentence);
   std::vector<archive::Manifest>& backups = stored->usable;
   if (wanted.id != 0) std::erase_if(backups, [&](const archive::Manifest& b) { return b.id != wanted.id; });
@@ -23,7 +32,8 @@ Result<archive::Manifest> choose_backup(const cli::Tool& tool, const archive::Re
   std::erase_if(backups, [&](const archive::Manifest& b) {
     return b.epoch > until.epoch || static_cast<std::uint64_t>(b.ended_s) >= until.time_ms / 1000;
   });
-  if (backups.empty()) return oldest;  // the archive knows its exact time, and the restore says what is possible
+  if (backups.empty())
+    return Manifests{oldest};  // the archive knows its exact time, and the restore says what is possible
 
   // The newest backup may be that of the empty cluster which is waiting for this restore.
   const archive::Manifest& newest = backups.front();
@@ -35,10 +45,37 @@ Result<archive::Manifest> choose_backup(const cli::Tool& tool, const archive::Re
                         remote.location(), other.cluster, cli::show_when(other.ended_s), newest.cluster,
                         cli::show_when(newest.ended_s))};
   }
-  const auto full = std::ranges::find(backups, false, &archive::Manifest::partial);
-  if (full != backups.end()) return *full;
+  Manifests whole = backups;
+  std::erase_if(whole, [](const archive::Manifest& b) { return b.partial; });
+  if (!whole.empty()) return whole;
   if (wanted.id == 0) tool.note(fmt::format("warning: backup {} has only chosen tables", newest.id));
-  return newest;
+  return Manifests{newest};
+}
+
+Result<std::string> newest_config(const cli::Tool& tool, const Manifests& backups, Bytes passphrases,
+                                  archive::Download* download) {
+  Failure failure;
+  for (const archive::Manifest& backup : backups) {
+    if (failure) tool.note(fmt::format("warning: {}; backup {} is tried instead", failure.sentence(), backup.id));
+    auto config = download->get_config(backup, passphrases);
+    failure = config.failure();
+    if (!archive::is_damage(failure)) return config;
+  }
+  return failure;
+}
+
+Result<archive::Manifest> download_intact(const cli::Tool& tool, const Manifests& backups, const WantedBackup& wanted,
+                                          archive::Download* download) {
+  Failure failure;
+  for (const archive::Manifest& backup : backups) {
+    if (failure) tool.note(fmt::format("warning: {}; backup {} is tried instead", failure.sentence(), backup.id));
+    failure = download->get_backup(backup);
+    if (!failure) return backup;
+    if (!archive::is_damage(failure) || wanted.id != 0) return failure;
+    if (!wanted.until) return with_ways_around(failure);
+    download->remove_backup(backup);
+  }
+  return failure;
 }
 
 }  // namespace ndb::restore

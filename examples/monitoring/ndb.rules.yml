@@ -86,6 +86,14 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} will have filled its DataMemory in three days'
 
+      - alert: NdbNotWritable
+        expr: max(ndb_writable) == 0 and max(ndb_serving) == 1
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: Durable writes fail
+          description: A disk is full or does not answer. ndb-mgm check names it.
+
       - alert: NdbNotDurable
         expr: min(ndb_durable_age_seconds) > 60
         for: 1m
@@ -114,8 +122,24 @@ groups:
         expr: time() - max(ndb_backup_last_success_timestamp_seconds > 0) > 26 * 3600
         labels: {severity: warning}
         annotations:
-          summary: 'The last complete backup is {{ $value | humanizeDuration }} old'
+          summary: 'The last good backup is {{ $value | humanizeDuration }} old'
           description: ndb-mgm backup list shows why later ones failed.
+
+      - alert: NdbBackupOverdue
+        expr: max(ndb_backup_overdue) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The expected place has no recent backup that was verified
+          description: ndb-mgm backup run makes one, or says why it cannot.
+
+      - alert: NdbBackupBad
+        expr: max by (place) (ndb_backup_bad_copy) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The newest backup is damaged or missing in {{ $labels.place }}'
+          description: ndb-mgm check says why, and how far a restore could reach.
 
       - alert: NdbBackupIncomplete
         expr: max(ndb_backup_last_missing_nodes) > 0
@@ -132,6 +156,22 @@ groups:
         annotations:
           summary: 'The archiver of {{ $labels.directory }} does not report'
           description: Start it again before the redo logs lose the changes that it lacks.
+
+      - alert: NdbArchiverMissing
+        expr: max(ndb_archiver_missing) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: No archiver writes to the expected place
+          description: Start it, or withdraw it with ndb-mgm backup expect.
+
+      - alert: NdbArchiveLacksAccounts
+        expr: max(ndb_archive_lacks_accounts) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A restore would miss a change of accounts
+          description: Let the archiver's certificate read the accounts, and make a new backup.
 
       - alert: NdbArchiveLate
         expr: min by (directory) (ndb_archive_late and ndb_archiver_up == 1) == 1

@@ -67,6 +67,7 @@ class Client {
   virtual JobWatcher job_watcher() const { return {}; }   // one for each job
   // It is a member (lib/servers/README.md), and so locks and publishes its changes of definitions itself.
   virtual bool is_member() const { return false; }
+  virtual Keys holder() const { return {}; }  // `lease` and `connection`, if its statement holds the work (meta::Hold)
 
   // The server is not one of ours: it does not know the command.
   static bool unknown_command(const Failure& failure) noexcept;

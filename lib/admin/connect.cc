@@ -235,7 +235,9 @@ Result<text::Answer> Management::request(const std::string& command, const Keys&
     m.kind = probe ? Kind::ours : Kind::stock;
   }
   if (m.kind == Kind::stock) return Failure{Error::internal, "Unknown command, '" + command + "'"};
-  return exchange(command, keys, bulk, timeout);
+  auto answer = exchange(command, keys, bulk, timeout);
+  if (answer) m.kind = Kind::ours;
+  return answer;
 }
 
 Result<text::Answer> Management::exchange(const std::string& command, const Keys& keys, const std::string& bulk,

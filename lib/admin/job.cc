@@ -60,13 +60,18 @@ Result<Job> wait_for_job(Client& tool, std::uint64_t id, Time timeout) {
 
 Result<Job> wait_for_job(Client& tool, std::uint64_t id, Time timeout, const std::function<bool()>& interrupted) {
   const Time deadline = timeout == 0 ? kNever : os::monotonic_now() + timeout;
+  return follow_job(tool, id, [&](const Job&) { return os::monotonic_now() >= deadline || interrupted(); });
+}
+
+Result<Job> follow_job(Client& tool, std::uint64_t id, const std::function<bool(const Job&)>& stops) {
   const Client::JobWatcher watch = tool.job_watcher();
   os::Waiting waiting("for a job");
   std::uint64_t version = 0;
   while (true) {
     auto job = read_job(tool, id, kJobPatience);
-    if (!job || !job->running() || os::monotonic_now() >= deadline || interrupted()) return job;
+    if (!job || !job->running() || stops(*job)) return job;
     waiting.now_for(fmt::format("for job {} ({}) to end", job->id, job->what()));
+    version = std::max<std::uint64_t>(version, std::strtoull(tool.last_reply().value("version").c_str(), nullptr, 10));
     if (watch) watch(*job);
     version = tool.wait_for_change(version, kLookEvery);
   }

@@ -19,6 +19,8 @@ Result<std::vector<Job>> read_jobs(Client& tool);  // newest first
 // still running(). Tolerates the loss of management servers for kJobPatience.
 inline constexpr Time kJobPatience = 60 * kSecond;
 Result<Job> wait_for_job(Client& tool, std::uint64_t id, Time timeout);
+Result<Job> follow_job(Client& tool, std::uint64_t id,
+                       const std::function<bool(const Job&)>& stops);  // or until it ends
 
 struct TableName {
   std::string name, phase;

@@ -35,6 +35,7 @@ class ManagementSchema : public client::Schema {
     return follow(admin::redefine_table(tool_, definition, t, until == Until::planned), until);
   }
   bool takes_whole_statements() override {
+    if (tool_.is_member()) return true;
     const auto level = feature_level();
     return level && *level >= meta::kLevelWithChanges;
   }
@@ -92,6 +93,9 @@ class ManagementSchema : public client::Schema {
 
   // A management server cannot tell the single user from others.
   Failure check_admitted() {
+    const auto brief = tool_.ask("ndb check connection");  // a whole status costs a millisecond
+    if (brief && brief->value("single_user") == "0") return {};
+    if (brief.error() == Error::unreachable) return brief.failure();
     const auto status = read_status(tool_);
     const auto own = status ? find_connectstring(tool_.connectstring) : status.failure();
     if (!own) return own.failure();

@@ -45,6 +45,7 @@ Result<std::string> removal_awaits(const ClusterStatus& s, const NodeStatus& n, 
 Result<bool> change_member(Client& tool, const MemberChange& change, const ChangeOptions& options) {
   Client::Keys keys{{"group", std::to_string(change.group)}, {"node", std::to_string(change.node)}};
   if (change.force) keys.emplace_back("force", "1");
+  if (change.replaces != 0) keys.emplace_back("replaces", std::to_string(change.replaces));
   const auto r = tool.change(change.adds ? "ndb add member" : "ndb remove member", keys, options);
   if (r) return r->value(options.dry_run ? "would_change" : "changed") == "1";
   if (!Client::unknown_command(r.failure())) return r.failure();

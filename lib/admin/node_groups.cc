@@ -52,11 +52,14 @@ const ClusterStatus::Group* find_group(const ClusterStatus& s, std::vector<NodeI
 }
 
 Result<GroupChange> request_groups(Client& tool, const std::vector<std::vector<NodeId>>& wanted,
-                                   const ChangeOptions& options) {
+                                   const ChangeOptions& options, GroupId lowest_id) {
   std::string nodes;
   for (const auto& members : wanted) nodes += (nodes.empty() ? "" : ", ") + view::join_ids(members, " ");
-  auto r = tool.change("ndb create nodegroup", {{"nodes", nodes}}, options);
+  Client::Keys keys{{"nodes", nodes}};
+  if (lowest_id != 0) keys.emplace_back("lowest_id", std::to_string(lowest_id));
+  auto r = tool.change("ndb create nodegroup", keys, options);
   const bool stock = !r && Client::unknown_command(r.failure());
+  if (stock && lowest_id != 0) return stock_failure("create --lowest-id");
   if (stock && wanted.size() > 1) return stock_failure("create with several groups");
   if (stock) r = ask_stock(tool, "create", {{"nodes", nodes}}, options);
   if (!r) return r.failure();
@@ -70,10 +73,11 @@ Result<GroupChange> request_groups(Client& tool, const std::vector<std::vector<N
 
 // The request is sent first: only after a refusal can its groups exist already, and the status that is read then is
 // recent enough to show them. Each round finds an existing group, or ends.
-Result<GroupChange> create_groups(Client& tool, std::vector<std::vector<NodeId>> wanted, const ChangeOptions& options) {
+Result<GroupChange> create_groups(Client& tool, std::vector<std::vector<NodeId>> wanted, const ChangeOptions& options,
+                                  GroupId lowest_id) {
   std::vector<GroupId> there;
   while (true) {
-    auto done = request_groups(tool, wanted, options);
+    auto done = request_groups(tool, wanted, options, lowest_id);
     if (done || !may_hold_already(done.failure())) {
       if (done) done->as_asked = std::move(there);
       return done;

@@ -17,8 +17,9 @@ struct GroupChange {
   std::string request;            // id of the change; empty when there was none
 };
 
-// One group for each list of members, all of them in one change.
-Result<GroupChange> create_groups(Client& tool, std::vector<std::vector<NodeId>> wanted, const ChangeOptions& options);
+// One group for each list of members, all of them in one change. They get the lowest free ids from `lowest_id` on.
+Result<GroupChange> create_groups(Client& tool, std::vector<std::vector<NodeId>> wanted, const ChangeOptions& options,
+                                  GroupId lowest_id = 0);
 Result<GroupChange> drop_group(Client& tool, GroupId group, const ChangeOptions& options);
 
 }  // namespace ndb::admin

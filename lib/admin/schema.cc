@@ -20,6 +20,7 @@ Result<Version> version_in(const Result<Client::Reply>& r) {
 Result<Client::Reply> send(Client& tool, schema::Request request, const Client::Keys& more = {}, bool dry_run = false) {
   request.keys.insert(request.keys.end(), more.begin(), more.end());
   if (tool.table_lock() != 0) request.keys.emplace_back("lock", hex(tool.table_lock()));
+  std::ranges::copy(tool.holder(), std::back_inserter(request.keys));
   if (tool.is_member()) request.keys.emplace_back("member", "1");
   return tool.change(request.command, std::move(request.keys), {dry_run}, request.bulk);
 }
@@ -28,6 +29,7 @@ Client::Keys based_on(const meta::Table& t) { return {{"based_on", hex(fingerpri
 
 // A server of an earlier release would pass over the details of a definition.
 Failure admit_details(Client& tool, bool any, std::uint8_t needed = meta::kLevelWithDetails) {
+  if (tool.is_member() && needed <= meta::kLevelWithSqlServers) return {};
   const auto level = any ? read_feature_level(tool) : std::uint64_t{needed};
   if (!level || *level >= needed) return level.failure();
   return meta::level_needed({}, needed);
@@ -85,14 +87,21 @@ Result<Version> exchange_table(Client& tool, const meta::ExchangeTable& exchange
   return version_in(send(tool, schema::request_for(exchange)));
 }
 
-Result<Version> await_redefinition(Client& tool, const Client::Reply& started) {
-  const std::uint64_t id = std::strtoull(started.value("job").c_str(), nullptr, 10);
-  if (id == 0) return version_in(started);
-  const auto job = wait_for_job(tool, id, 0);
+Result<Version> release_table(Client& tool, const std::string& name) {
+  return version_in(send(tool, {"ndb release table", {{"name", name}}}));
+}
+
+Result<Version> await_alteration(Client& tool, std::uint64_t id, const std::function<bool(const Job&)>& is_far_enough) {
+  const auto job = follow_job(tool, id, [&](const Job& now) { return now.state == "running" && is_far_enough(now); });
   if (!job) return job.failure();
-  if (job->state != "done")
+  if (job->state != "done" && job->state != "running")
     return {static_cast<Error>(job->error), fmt::format("{} is as before (job {}): {}", job->what(), id, job->detail)};
   return tool.wait_for_change(0, kMillisecond);
+}
+
+Result<Version> await_redefinition(Client& tool, const Client::Reply& started) {
+  const std::uint64_t id = std::strtoull(started.value("job").c_str(), nullptr, 10);
+  return id == 0 ? version_in(started) : await_alteration(tool, id, [](const Job&) { return false; });
 }
 
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists) {

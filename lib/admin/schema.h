@@ -21,6 +21,10 @@ Result<Client::Reply> change_table(Client& tool, const meta::TableChange& change
 Result<Version> rename_tables(Client& tool, const meta::RenameTables& renames);
 Result<Version> exchange_table(Client& tool, const meta::ExchangeTable& exchange);  // under Client::table_lock()
 Result<Version> await_redefinition(Client& tool, const Client::Reply& started);     // fails if its job does
+// Waits for the end of this job at most. Fails if it is rolled back.
+Result<Version> await_alteration(Client& tool, std::uint64_t id,
+                                 const std::function<bool(const view::Job&)>& is_far_enough);
+Result<Version> release_table(Client& tool, const std::string& name);  // which Client::holder() holds, or its job
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists);
 Result<Version> drop_parent(Client& tool, const std::string& name);  // meta::DropTable::unchecked
 

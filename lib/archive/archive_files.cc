@@ -6,6 +6,7 @@
 #include "disk/backup_directory.h"
 #include "feed/archive.h"
 #include "os/daemon.h"
+#include "os/ownership.h"
 #include "view/json_records.h"
 
 namespace ndb::archive {
@@ -13,7 +14,8 @@ namespace ndb::archive {
 namespace {
 
 constexpr const char* kLagFile = "lag";
-constexpr const char* kGapFile = "gap";        // for tools before release 1.2, with the id of the last backup
+constexpr const char* kGapFile = "gap";  // for tools before release 1.2, with the id of the last backup
+constexpr const char* kAccountsFile = "accounts-omitted";
 constexpr const char* kListFile = "segments";  // those that were written, one a line; their own epochs may be encrypted
 
 bool read_number(const std::string& path, std::int64_t* number) {
@@ -23,14 +25,32 @@ bool read_number(const std::string& path, std::int64_t* number) {
 
 }  // namespace
 
+Epoch epoch_before_segment(std::string_view name) {
+  std::int64_t after = 0;
+  return parse_number(name.substr(feed::kSegmentPrefix.size()), &after) ? static_cast<Epoch>(after) : 0;
+}
+
 std::string ArchiveFiles::directory() const { return backups_ + "/" + feed::kArchiveDirectory; }
 bool ArchiveFiles::exists() const { return os::exists(directory()); }
 bool ArchiveFiles::running() const { return os::lock_holder(pid_file()).has_value(); }
 
 Failure ArchiveFiles::prepare_start(Time lag) const {
-  if (Failure f = os::make_directories(directory())) return f;
-  if (Failure f = os::remove_file(stop_file())) return f;
-  return os::write_file_atomically(path(kLagFile), std::to_string(lag / kSecond));
+  if (Failure f = os::make_directories_for_owner(directory())) return f;
+  {
+    const os::AsOwnerOf owner(directory());
+    if (Failure f = os::remove_file(stop_file())) return f;
+    for (const std::string& file : {log_file(), pid_file(), path(kListFile)})
+      (void)os::append_file(file, {});  // the start says if one cannot be written
+  }
+  if (const auto names = os::list_directory(directory())) {
+    for (const std::string& name : *names) os::give_to_owner_of_directory(path(name));
+  }
+  return write(kLagFile, std::to_string(lag / kSecond));
+}
+
+Failure ArchiveFiles::write(const std::string& name, Bytes content, unsigned mode) const {
+  const os::AsOwnerOf owner(directory());
+  return os::write_file_atomically(path(name), content, mode);
 }
 
 std::uint64_t ArchiveFiles::lag_seconds() const {
@@ -44,6 +64,7 @@ std::vector<std::string> ArchiveFiles::segments() const {
 }
 
 Failure ArchiveFiles::list_segment(const std::string& name) const {
+  const os::AsOwnerOf owner(directory());
   return os::append_file(path(kListFile), name + "\n");
 }
 
@@ -57,6 +78,13 @@ std::string ArchiveFiles::missing_segment() const {
     if (present.empty() || (name > present.front() && !std::ranges::binary_search(present, name))) missing = name;
   }
   return missing;
+}
+
+Epoch ArchiveFiles::whole_since(Epoch end) const {
+  const std::vector<std::string> present = segments();
+  const std::string missing = missing_segment();
+  const auto next = std::ranges::upper_bound(present, missing);
+  return next == present.end() ? end : epoch_before_segment(*next);
 }
 
 bool ArchiveFiles::last_segment_is_locked(const std::string& passphrases) const {
@@ -88,14 +116,21 @@ UploadState ArchiveFiles::upload_state() const {
 }
 
 Failure ArchiveFiles::write_upload_state(const UploadState& state) const {
-  return os::write_file_atomically(upload_file(), view::json_of_record(state), 0640);
+  return write("uploaded", view::json_of_record(state), 0640);
 }
 
 Failure ArchiveFiles::note_gap() const {
-  return os::write_file_atomically(path(kGapFile), std::to_string(os::BackupDirectory::last_backup(backups_, true)));
+  return write(kGapFile, std::to_string(os::BackupDirectory::last_backup(backups_, true)));
 }
 
 bool ArchiveFiles::gap_is_noted() const { return os::exists(path(kGapFile)); }
 Failure ArchiveFiles::forget_gap() const { return os::remove_file(path(kGapFile)); }
+
+Epoch ArchiveFiles::omitted_accounts() const {
+  std::int64_t epoch = 0;
+  return read_number(path(kAccountsFile), &epoch) ? static_cast<Epoch>(epoch) : 0;
+}
+
+Failure ArchiveFiles::note_omitted_accounts(Epoch epoch) const { return write(kAccountsFile, std::to_string(epoch)); }
 
 }  // namespace ndb::archive

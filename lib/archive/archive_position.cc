@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "feed/part.h"
 #include "os/files.h"
+#include "os/ownership.h"
 
 namespace ndb::archive {
 
@@ -57,6 +58,7 @@ Failure ArchivePosition::unseal(const std::string& path, Bytes passphrases) {
 }
 
 Failure ArchivePosition::write(const std::string& archive, const feed::SealOptions& seal) const {
+  const os::AsOwnerOf owner(archive);
   const bool seals = !seal.recipient.empty();
   if (Failure f = seals ? os::write_file_atomically(sealed_file(archive), sealed(seal), 0640) : Failure{}) return f;
   Writer w;

@@ -4,8 +4,11 @@
 #include <thread>
 #include <utility>
 
+#include "admin/protection.h"
 #include "admin/status.h"
 #include "client/feed_reader.h"
+#include "os/ownership.h"
+#include "view/letters.h"
 
 namespace ndb::archive {
 
@@ -41,7 +44,8 @@ Failure Archiver::run() {
   position_.head.cluster = id;
   if (options_.remote.empty()) return follow_across_gaps(**cluster);
   uploader_.emplace(files_, options_.remote, id, options_.passphrases);
-  if (Failure f = uploader_->start(&position_)) return f;
+  const auto known = admin::read_protection(tool_);
+  if (Failure f = uploader_->start(&position_, known ? *known : view::KnownProtection{})) return f;
   if (Failure f = follow_across_gaps(**cluster)) {
     if (reporter_) (void)uploader_->drain(kUploadPatience);  // a lost cluster makes the last segments matter most
     return f;
@@ -101,8 +105,10 @@ Failure Archiver::follow(client::Cluster& cluster) {
     if (cluster.now() > deadline) return {Error::not_ready, "the cluster delivers no changes: " + reader.trouble()};
     const auto batch = feed.next(100 * kMillisecond);
     if (!batch) return batch.failure();
-    if (*batch != nullptr && (*batch)->omits_accounts)
+    if (*batch != nullptr && (*batch)->omits_accounts) {
       tool_.note("warning: the archive lacks a change of accounts; the certificate needs --read=mysql.ndb_accounts");
+      if (Failure f = files_.note_omitted_accounts((*batch)->epoch)) return f;
+    }
     const bool silent = *batch == nullptr && cluster.now() > heard + kSilence;
     if (silent && cluster_replaced(tool_, position_.head.cluster, kSilence)) return of_another_cluster(files_);
     if (silent || *batch != nullptr) heard = cluster.now();
@@ -125,23 +131,42 @@ Failure Archiver::announce_start() {
     if (!segment_.empty()) return {};  // there is nothing to upload yet
     if (Failure f = uploader_->await_first(kUploadPatience)) return f;
   }
-  reporter_.emplace(tool_.connectstring, position_.head.cluster, [this] { return state(); });
+  std::vector<meta::Inspection> at_start;
+  if (!uploader_) {
+    const std::string place = meta::name_of_place(view::printable(admin::place_of_directory(options_.directory)));
+    at_start.push_back({.place = place, .holes = {{0, files_.whole_since(position_.head.epoch), 0}}});
+  }
+  const auto findings = [this, at_start](Version version) mutable {
+    return uploader_ ? uploader_->take_findings(version) : std::exchange(at_start, {});
+  };
+  reporter_.emplace(
+      tool_.connectstring, position_.head.cluster, [this] { return state(); }, findings);
   if (!daemon_.awaited()) return {};
   daemon_.detach();
   daemon_.ready("");
   return {};
 }
 
-view::ArchiverState Archiver::state() const {
-  const UploadState saved = uploader_ ? uploader_->state() : UploadState{{}, 0, written_ms_, {}};
-  const Time behind = std::max<Time>(0, os::unix_now_ns() - static_cast<Time>(saved.time_ms) * kMillisecond);
-  return {.directory = options_.directory,
-          .host = os::host_name(),
-          .remote = options_.remote,
-          .lag_s = static_cast<std::uint64_t>(options_.lag / kSecond),
-          .behind_s = static_cast<std::uint64_t>(behind / kSecond),
-          .has_gap = uploader_ ? uploader_->lacks_backup() : files_.gap_is_noted(),
-          .trouble = saved.trouble};
+meta::Archiver Archiver::state() const {
+  meta::Archiver state;
+  state.directory = admin::place_of_directory(options_.directory);
+  state.host = os::host_name();
+  state.remote = options_.remote;
+  state.lag_s = static_cast<std::uint64_t>(options_.lag / kSecond);
+  state.omits_accounts = files_.omitted_accounts();
+  if (uploader_) {
+    const UploadState uploaded = uploader_->state();
+    state.written = {uploaded.since, uploaded.epoch, uploaded.segment_ms};
+    state.current_ms = uploaded.time_ms;
+    state.has_gap = uploader_->lacks_backup();
+    state.trouble = uploaded.trouble;
+    return state;
+  }
+  const std::lock_guard lock(written_mutex_);
+  state.written = written_;
+  state.current_ms = written_.time_ms;
+  state.has_gap = files_.gap_is_noted();
+  return state;
 }
 
 void Archiver::add(const feed::Batch& batch) {
@@ -165,12 +190,13 @@ void Archiver::add(const feed::Batch& batch) {
 Failure Archiver::flush() {
   if (!std::exchange(unwritten_, false)) return {};
   const std::string name = feed::segment_file(segment_.after());
-  if (Failure f =
-          os::write_file_atomically(files_.path(name), segment_.encode(position_.head.cluster, options_.seal), 0640))
-    return f;
+  if (Failure f = files_.write(name, segment_.encode(position_.head.cluster, options_.seal), 0640)) return f;
   if (Failure f = std::exchange(listed_, name) != name ? files_.list_segment(name) : Failure{}) return f;
   if (Failure f = position_.write(files_.directory(), position_seal_)) return f;
-  written_ms_ = position_.head.time_ms;
+  {
+    const std::lock_guard lock(written_mutex_);
+    written_ = {position_.head.since, position_.head.epoch, position_.head.time_ms};
+  }
   if (uploader_) {
     upload_if_due();
   } else if (segment_.plain_bytes() >= kSegmentBytes) {
@@ -179,9 +205,11 @@ Failure Archiver::flush() {
   return {};
 }
 
+// A small segment grows while the one before is under way. Otherwise a store that takes longer for a request than the
+// lag would fall further and further behind.
 void Archiver::upload_if_due() {
-  if (os::monotonic_now() >= upload_at_) return upload_segment();
-  uploader_->note_idle(position_.head.time_ms);
+  if (os::monotonic_now() < upload_at_) return uploader_->note_idle(position_.head.time_ms);
+  if (!uploader_->is_busy() || segment_.plain_bytes() >= kSegmentBytes) upload_segment();
 }
 
 // Closes the segment, because the remote's objects are never rewritten. One without an epoch of its own stays open: the
@@ -213,6 +241,7 @@ Result<bool> has_full_backup_since(admin::Client& tool, Epoch since) {
 
 Result<bool> stop_archiver(const ArchiveFiles& files) {
   if (Failure f = os::append_file(files.stop_file(), {})) return f;
+  os::give_to_owner_of_directory(files.stop_file());
   for (const Time deadline = os::monotonic_now() + kArchivePatience; files.running();) {
     if (os::monotonic_now() > deadline) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));

@@ -1,7 +1,7 @@
 // Writes the change feed of a cluster into its archive (docs/internals/FEED.md), from where the last run has stopped.
 #pragma once
-#include <atomic>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -44,7 +44,7 @@ class Archiver {
   void upload_if_due();
   void upload_segment();
   Failure announce_start();
-  view::ArchiverState state() const;  // for any thread
+  meta::Archiver state() const;  // for any thread
   Failure read_level();
   void look_for_backup();
 
@@ -58,8 +58,9 @@ class Archiver {
   Time level_read_ = 0, next_look_ = 0;
   feed::SegmentWriter segment_;
   bool unwritten_ = false;
-  std::string listed_;                         // the last segment that this process has added to the list
-  std::atomic<std::uint64_t> written_ms_ = 0;  // the time of the position in the file
+  std::string listed_;  // the last segment that this process has added to the list
+  mutable std::mutex written_mutex_;
+  meta::Span written_;  // the position in the file
   std::optional<Uploader> uploader_;
   Time upload_at_ = 0;               // of the open segment, at the latest
   bool has_new_definitions_ = true;  // which the uploader lacks

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <set>
 
 #include "feed/tar.h"
 
@@ -18,6 +19,12 @@ constexpr Bytes kMagic{"NDBPART1", 8};
 constexpr int kDepthMax = 8;
 
 bool names_a_part(Bytes file) { return file.starts_with("part.") && !file.ends_with(".new"); }
+
+std::string place_of(const feed::PartName& name) { return feed::directory_of(name.backup) + "/" + feed::file_of(name); }
+
+bool is_in_place(const feed::PartSource& part, const feed::PartName& name) {
+  return part.name().ends_with(place_of(name) + "'");
+}
 
 Failure find_in(const std::string& directory, int depth, std::vector<FilePart>* parts) {
   auto names = os::list_directory(directory);
@@ -98,6 +105,27 @@ Result<Bytes> FilePart::read(std::uint64_t offset, std::size_t n) {
     done += static_cast<std::size_t>(got);
   }
   return Bytes(buffer_);
+}
+
+Failure check_part(feed::PartSource& part) {
+  feed::PartReader reader(part);
+  const auto name = reader.identify();
+  if (!name) return name.failure();
+  if (!is_in_place(part, *name))
+    return {Error::verify_failed, part.name() + " is damaged: it is a copy of '" + place_of(*name) + "'"};
+  return reader.check_blocks();
+}
+
+void drop_stray_copies(std::vector<FilePart>* parts) {
+  std::set<std::string> in_place;
+  for (FilePart& part : *parts) {
+    const auto name = feed::PartReader(part).identify();
+    if (name && is_in_place(part, *name)) in_place.insert(place_of(*name));
+  }
+  std::erase_if(*parts, [&](FilePart& part) {
+    const auto name = feed::PartReader(part).identify();
+    return name && !is_in_place(part, *name) && in_place.contains(place_of(*name));
+  });
 }
 
 Result<std::vector<FilePart>> find_parts(const std::string& path) {

@@ -25,6 +25,10 @@ class FilePart final : public feed::PartSource {
   std::string buffer_;
 };
 
+// Tests the checksums, and that it is the part which its name says. That needs no passphrase.
+Failure check_part(feed::PartSource& part);
+// Leaves out a part under another name if the same part also lies where it belongs.
+void drop_stray_copies(std::vector<FilePart>* parts);
 // A directory is searched at any depth, and may have none.
 Result<std::vector<FilePart>> find_parts(const std::string& path);
 // Gives `*replay` the segments of this archive that it wants.

@@ -1,15 +1,20 @@
 #include "archive/remote.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
 
+#include "admin/protection.h"
 #include "base/text.h"
 #include "os/child.h"
+#include "os/ownership.h"
 #include "os/waiting.h"
+#include "view/json_value.h"
 #include "view/letters.h"
 
 namespace ndb::archive {
@@ -17,6 +22,7 @@ namespace {
 
 constexpr int kFolderNotFound = 3;  // an exit status of rclone
 constexpr int kChildPoll_ms = 10;
+constexpr Time kPausesBeforeRetries[] = {100 * kMillisecond, kSecond};
 
 // Without read-ahead and parallel streams, rclone's memory does not grow with the object. It can retry only the
 // parts of a stream, so it sends parts early.
@@ -53,6 +59,18 @@ std::string complaint_of(os::Child& rclone) {
   return view::shortened(view::printable(line), kLettersMax);
 }
 
+bool is_directory(std::string_view location) { return location.starts_with('/') || location.starts_with("./"); }
+
+// rclone does not sync a file, so a power cut could empty it.
+Failure settle(const std::string& file) {
+  os::give_to_owner_of_directory(file);
+  const os::Fd opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!opened) return {};  // the directory may be one that only takes files
+  if (::fsync(opened.get()) != 0 && errno != EINVAL) return os::os_failure("write", file, errno);
+  (void)os::sync_directory(os::parent_of(file));
+  return {};
+}
+
 }  // namespace
 
 bool is_url(std::string_view text) {
@@ -61,7 +79,7 @@ bool is_url(std::string_view text) {
 }
 
 Failure Remote::check(const std::string& location) {
-  if (location.starts_with('/') || location.starts_with("./")) return {};
+  if (is_directory(location)) return {};
   const std::size_t colon = location.find(':', 1);
   if (location.find('=') < colon)
     return {Error::bad_definition, "--remote takes no parameters, which others could read; put them into rclone.conf"};
@@ -70,17 +88,36 @@ Failure Remote::check(const std::string& location) {
   return {Error::bad_definition, "--remote is NAME:PATH with a name from 'rclone config', or an absolute directory"};
 }
 
+std::string Remote::normalised(const std::string& location) {
+  if (is_directory(location)) return admin::place_of_directory(location);
+  std::string name = location;
+  while (name.ends_with('/') && !name.ends_with(":/")) name.pop_back();
+  return name;
+}
+
 std::string Remote::place_of(const std::string& path) const {
   const bool is_divided = location_.ends_with(':') || location_.ends_with('/');
   return is_divided ? location_ + path : location_ + "/" + path;
 }
 
 Result<std::string> Remote::run(std::string_view action, std::vector<std::string> words, const Source& input) const {
-  const bool lists = words.front() == "lsf";
   words.insert(words.begin(), "rclone");
   words.insert(words.end(), std::begin(kRcloneOptions), std::end(kRcloneOptions));
+  bool was_refused = false;
+  auto output = run_once(action, words, input, &was_refused);
+  for (const Time pause : kPausesBeforeRetries) {
+    if (!std::exchange(was_refused, false) || stop_.stop_requested()) break;
+    os::Waiting::sleep(pause);
+    output = run_once(action, words, input, &was_refused);
+  }
+  return output;
+}
+
+Result<std::string> Remote::run_once(std::string_view action, const std::vector<std::string>& words,
+                                     const Source& input, bool* was_refused) const {
+  const bool lists = words[1] == "lsf";
   os::Fd socket;
-  auto rclone = os::Child::fed(std::move(words), &socket);
+  auto rclone = os::Child::fed(words, &socket);
   if (!rclone) return {rclone.error(), rclone.failure().sentence() + "; --remote needs the package rclone"};
   const os::Waiting waiting(fmt::format("for rclone to {} '{}'", action, location_));
   Failure unsent;
@@ -94,7 +131,8 @@ Result<std::string> Remote::run(std::string_view action, std::vector<std::string
   }
   if (source_failed) return unread;
   if (lists && rclone->status() == kFolderNotFound) return std::string();
-  if (rclone->status() != 0)
+  *was_refused = rclone->status() != 0;
+  if (*was_refused)
     return {Error::os_failed, fmt::format("cannot {} '{}': {}", action, location_, complaint_of(*rclone))};
   if (unsent) return unsent;
   return rclone->output();
@@ -113,9 +151,27 @@ Result<Remote::Listing> Remote::list(const std::string& folder) const {
   return listing;
 }
 
+// Empty: the remote is no directory of this host, or rclone does not tell.
+const std::string& Remote::local_directory() const {
+  if (is_directory(location_)) return location_;
+  if (!local_directory_) {
+    const auto told = run("write to", {"backend", "features", location_}, [](const Sink&) { return Failure{}; });
+    const auto features = told ? view::JsonValue::parse(*told) : told.failure();
+    const bool is_local = features && (*features)["Features"]["IsLocal"].boolean();
+    local_directory_ = is_local ? (*features)["Root"].text : "";
+  }
+  return *local_directory_;
+}
+
 // Without --size, rclone would store a truncated stream and succeed.
 Failure Remote::put(const std::string& path, std::uint64_t size, const Source& source) const {
-  return run("write to", {"rcat", fmt::format("--size={}", size), place_of(path)}, source).failure();
+  const std::string place = place_of(path);
+  const std::string& directory = local_directory();
+  const std::string file = directory + "/" + path;
+  if (!directory.empty()) (void)os::make_directories_for_owner(os::parent_of(file));  // else rclone says why
+  if (Failure failure = run("write to", {"rcat", fmt::format("--size={}", size), place}, source).failure())
+    return failure;
+  return directory.empty() ? Failure{} : settle(file);
 }
 
 Failure Remote::put(const std::string& path, Bytes content) const {

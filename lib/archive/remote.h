@@ -1,10 +1,12 @@
 // Object storage, through the program rclone (docs/decisions/0053-object-storage.md). Paths are relative to the remote.
 //
 // Each call starts one process, which costs about 0.1 s of processor time. Content is streamed, so memory does not
-// depend on the size of an object. rclone takes a missing object for an empty one, so readers check sizes.
+// depend on the size of an object. rclone takes a missing object for an empty one, so readers check sizes. A call
+// that fails is made twice more, so a Source must be able to give its bytes again.
 #pragma once
 #include <functional>
 #include <map>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -23,6 +25,8 @@ class Remote {
  public:
   // Refuses all but NAME:PATH and a path that begins with / or ./
   static Failure check(const std::string& location);
+  // The same from any working directory, and without a slash at its end.
+  static std::string normalised(const std::string& location);
   explicit Remote(std::string location, std::stop_token stop = {})  // a stop ends the call under way
       : location_(std::move(location)), stop_(std::move(stop)) {}
   const std::string& location() const { return location_; }
@@ -37,10 +41,14 @@ class Remote {
   Failure remove(const std::vector<std::string>& paths) const;
 
  private:
+  const std::string& local_directory() const;
   Result<std::string> run(std::string_view action, std::vector<std::string> words, const Source& input) const;
+  Result<std::string> run_once(std::string_view action, const std::vector<std::string>& words, const Source& input,
+                               bool* was_refused) const;
 
   std::string location_;
   std::stop_token stop_;
+  mutable std::optional<std::string> local_directory_;
 };
 
 }  // namespace ndb::archive

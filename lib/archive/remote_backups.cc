@@ -10,29 +10,16 @@
 namespace ndb::archive {
 namespace {
 
-Result<Remote::Listing> list_backup_objects(const Remote& remote, const std::string& cluster) {
-  const auto folders = cluster.empty() ? remote.list("") : Remote::Listing{{cluster + "/", 0}};
-  if (!folders) return folders.failure();
-  Remote::Listing objects;
-  for (const auto& [folder, unused] : *folders) {
-    const std::string id = folder.substr(0, folder.size() - 1);
-    if (!folder.ends_with('/') || !is_cluster_id(id)) continue;
-    const auto listing = remote.list(backups_folder(id));
-    if (!listing) return listing.failure();
-    for (const auto& [name, size] : *listing) objects[backups_folder(id) + name] = size;
-  }
-  return objects;
-}
-
 Result<Manifest> read_manifest(const Download& download, const std::string& path, const Remote::Listing& objects) {
   const auto text = os::read_file(download.file_of(path), kManifestBytesMax);
-  auto manifest = Manifest::parse(text ? *text : "");
+  if (!text) return {Error::no_such_backup, "the remote does not hand out its manifest"};
+  auto manifest = Manifest::parse(*text);
   if (!manifest) return manifest;
   if (manifest->path(kManifestSuffix) != path) return {Error::bad_message, "it describes another backup"};
   const auto tar = objects.find(manifest->path(kTarSuffix));
-  if (tar == objects.end()) return {Error::bad_message, "its tar file is missing"};
+  if (tar == objects.end()) return {Error::verify_failed, "its tar file is missing"};
   if (tar->second == manifest->bytes) return manifest;
-  return {Error::bad_message, fmt::format("its tar file has {} bytes instead of {}", tar->second, manifest->bytes)};
+  return {Error::verify_failed, fmt::format("its tar file has {} bytes instead of {}", tar->second, manifest->bytes)};
 }
 
 std::vector<RemoteSegment> segments_in(const Remote::Listing& listing) {
@@ -75,24 +62,88 @@ void add_orphans(const Remote::Listing& objects, const Manifest& oldest, std::ve
   }
 }
 
+struct Removal {
+  Pruned pruned;
+  std::vector<std::string> manifests, contents;
+};
+
+// Backups before the oldest one whose tar file is lost. One whose manifest cannot be read may still be whole.
+void add_ruins(const RemoteBackups& all, const Manifest& oldest, Removal* removal) {
+  const auto end = all.reasons.lower_bound(oldest.path(""));
+  for (auto ruin = all.reasons.lower_bound(backups_folder(oldest.cluster)); ruin != end; ++ruin) {
+    if (ruin->second.error != Error::verify_failed) continue;
+    const std::string stem = ruin->first.substr(0, ruin->first.rfind('.'));
+    removal->manifests.push_back(ruin->first);
+    removal->contents.insert(removal->contents.end(), {stem + kTarSuffix, stem + kConfigSuffix});
+  }
+}
+
+// `own`: the backups of one cluster, the newest first.
+void plan_removal(const RemoteBackups& all, const std::vector<Manifest>& own, const Remote::Listing& archive,
+                  std::uint64_t keep, const IsIntact& is_intact, Removal* removal) {
+  std::map<std::vector<std::string>, std::uint64_t> counted;  // by their tables
+  const Manifest* oldest = nullptr;                           // that stays; of all tables if there is such a one
+  for (const Manifest& backup : own) {
+    std::uint64_t& newer = counted[backup.tables];
+    if (newer >= keep) {
+      removal->pruned.backups.push_back(backup);
+      removal->manifests.push_back(backup.path(kManifestSuffix));
+      removal->contents.insert(removal->contents.end(), {backup.path(kTarSuffix), backup.path(kConfigSuffix)});
+      continue;
+    }
+    if (newer != 0 || is_intact(backup)) newer++;
+    if (oldest == nullptr || !backup.partial || oldest->partial) oldest = &backup;
+  }
+  // An unusable backup may be the last whole one, and become readable again.
+  const bool is_in_doubt =
+      oldest == nullptr || counted[oldest->tables] == 0 || (oldest->partial && !all.unusable.empty());
+  if (is_in_doubt) return;
+  add_orphans(all.objects, *oldest, &removal->contents);
+  if (counted[{}] >= keep) add_ruins(all, *oldest, removal);
+  for (const std::string& name : outdated_in_archive(archive, oldest->epoch)) {
+    removal->contents.push_back(archive_folder(oldest->cluster) + name);
+    removal->pruned.archive_files++;
+  }
+}
+
 }  // namespace
+
+Result<Remote::Listing> list_backup_objects(const Remote& remote, const std::string& cluster) {
+  const auto folders = cluster.empty() ? remote.list("") : Remote::Listing{{cluster + "/", 0}};
+  if (!folders) return folders.failure();
+  Remote::Listing objects;
+  for (const auto& [folder, unused] : *folders) {
+    const std::string id = folder.substr(0, folder.size() - 1);
+    if (!folder.ends_with('/') || !is_cluster_id(id)) continue;
+    const auto listing = remote.list(backups_folder(id));
+    if (!listing) return listing.failure();
+    for (const auto& [name, size] : *listing) objects[backups_folder(id) + name] = size;
+  }
+  return objects;
+}
 
 Result<RemoteBackups> list_backups(const Remote& remote, const std::string& cluster) {
   auto objects = list_backup_objects(remote, cluster);
   if (!objects) return objects.failure();
+  return read_manifests(remote, std::move(*objects));
+}
+
+Result<RemoteBackups> read_manifests(const Remote& remote, Remote::Listing objects) {
   std::vector<std::string> paths;
-  for (const auto& [path, size] : *objects) {
+  for (const auto& [path, size] : objects) {
     if (path.ends_with(kManifestSuffix) && size <= kManifestBytesMax) paths.push_back(path);
   }
   Download download(remote);
-  if (Failure failure = download.get(paths)) return failure;
-  RemoteBackups backups{{}, {}, {}, std::move(*objects)};
+  const Failure unread = download.get(paths);
+  if (unread && !is_damage(unread)) return unread;
+  RemoteBackups backups{{}, {}, {}, std::move(objects), {}};
   for (const std::string& path : paths) {
     if (auto manifest = read_manifest(download, path, backups.objects)) {
       backups.usable.push_back(std::move(*manifest));
     } else {
       backups.unusable.push_back(fmt::format("'{}' is no usable backup: {}", view::printable(remote.place_of(path)),
                                              manifest.failure().sentence()));
+      backups.reasons[path] = manifest.failure();
       const std::string folder = path.substr(0, path.find('/'));
       const auto is_newer = [&](const std::string& other) { return other > path && other.starts_with(folder); };
       if (std::ranges::none_of(paths, is_newer)) backups.damage = {Error::verify_failed, backups.unusable.back()};
@@ -100,6 +151,22 @@ Result<RemoteBackups> list_backups(const Remote& remote, const std::string& clus
   }
   std::ranges::sort(backups.usable, std::greater(), [](const Manifest& m) { return std::pair(m.ended_s, m.epoch); });
   return backups;
+}
+
+void RemoteBackups::describe(const std::string& cluster, const meta::Protection& known, meta::Inspection* found) const {
+  found->is_listed = true;
+  for (const Manifest& backup : usable) {
+    if (backup.cluster != cluster || backup.partial || found->listed.size() == meta::kCopiesMax) continue;
+    found->listed.push_back(backup.copy(found->place, meta::CopyState::stored));
+  }
+  for (meta::Copy copy : known.copies) {
+    const Manifest name{.cluster = cluster, .id = copy.backup, .epoch = copy.epoch, .tables = {}};
+    const auto reason = reasons.find(name.path(kManifestSuffix));
+    if (copy.remote != found->place || !copy.is_good() || reason == reasons.end()) continue;
+    copy.state = meta::CopyState::damaged;
+    copy.trouble = reason->second.sentence();
+    found->judged.push_back(std::move(copy));
+  }
 }
 
 Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std::string& cluster,
@@ -115,53 +182,42 @@ Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std
   return whole;
 }
 
-Failure upload_backup(const Remote& remote, Manifest manifest, const Source& tar, Bytes config,
+Failure upload_backup(const Remote& remote, Manifest* manifest, const Source& tar, Bytes config,
                       const feed::SealOptions& seal) {
   const Source summed = [&](const Sink& sink) {
+    manifest->crc32c = 0;
     return tar([&](Bytes piece) {
-      manifest.crc32c = crc32c(piece, manifest.crc32c);
+      manifest->crc32c = crc32c(piece, manifest->crc32c);
       return sink(piece);
     });
   };
-  if (Failure failure = remote.put(manifest.path(kTarSuffix), manifest.bytes, summed)) return failure;
+  if (Failure failure = remote.put(manifest->path(kTarSuffix), manifest->bytes, summed)) return failure;
   feed::PartEncoder encoder({}, seal);
   std::string sealed(encoder.begin());
   sealed += encoder.block(feed::BlockKind::head, 0, config);
   sealed += encoder.end(0);
-  if (Failure failure = remote.put(manifest.path(kConfigSuffix), sealed)) return failure;
-  return remote.put(manifest.path(kManifestSuffix), view::json_of_record(manifest) + "\n");
+  if (Failure failure = remote.put(manifest->path(kConfigSuffix), sealed)) return failure;
+  return remote.put(manifest->path(kManifestSuffix), view::json_of_record(*manifest) + "\n");
 }
 
-Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run) {
-  Pruned pruned;
-  std::vector<std::string> manifests, contents;
-  std::map<std::pair<std::string, std::vector<std::string>>, std::uint64_t> newer;
-  std::map<std::string, Manifest> oldest;           // that stays, of each cluster; of all tables if there is such a one
-  std::vector<Manifest> by_epoch = backups.usable;  // a clock may have been wrong
-  std::ranges::sort(by_epoch, std::greater(), &Manifest::epoch);
-  for (const Manifest& m : by_epoch) {
-    if (newer[{m.cluster, m.tables}]++ < keep) {
-      Manifest& so_far = oldest.try_emplace(m.cluster, m).first->second;
-      if (!m.partial || so_far.partial) so_far = m;
-      continue;
-    }
-    pruned.backups.push_back(m.id);
-    manifests.push_back(m.path(kManifestSuffix));
-    contents.insert(contents.end(), {m.path(kTarSuffix), m.path(kConfigSuffix)});
+Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run,
+                            const IsIntact& is_intact) {
+  std::map<std::string, std::vector<Manifest>> by_cluster;
+  for (const Manifest& backup : backups.usable) by_cluster[backup.cluster].push_back(backup);
+  Removal removal;
+  for (auto& [cluster, own] : by_cluster) {
+    std::ranges::sort(own, std::greater(), &Manifest::epoch);  // a clock may have been wrong
+    const auto archive = remote.list(archive_folder(cluster));
+    if (!archive) return archive.failure();
+    Removal at_most;
+    plan_removal(
+        backups, own, *archive, keep, [](const Manifest&) { return true; }, &at_most);
+    if (!at_most.contents.empty()) plan_removal(backups, own, *archive, keep, is_intact, &removal);
   }
-  for (const auto& [cluster, backup] : oldest) {
-    add_orphans(backups.objects, backup, &contents);
-    const auto listing = remote.list(archive_folder(cluster));
-    if (!listing) return listing.failure();
-    for (const std::string& name : outdated_in_archive(*listing, backup.epoch)) {
-      contents.push_back(archive_folder(cluster) + name);
-      pruned.archive_files++;
-    }
-  }
-  if (dry_run) return pruned;
-  if (Failure failure = remote.remove(manifests)) return failure;
-  if (Failure failure = remote.remove(contents)) return failure;
-  return pruned;
+  if (dry_run) return removal.pruned;
+  if (Failure failure = remote.remove(removal.manifests)) return failure;
+  if (Failure failure = remote.remove(removal.contents)) return failure;
+  return removal.pruned;
 }
 
 }  // namespace ndb::archive

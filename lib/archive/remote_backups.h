@@ -11,25 +11,36 @@
 namespace ndb::archive {
 
 struct RemoteBackups {
-  std::vector<Manifest> usable;       // the newest first
-  std::vector<std::string> unusable;  // a sentence for each other manifest
-  Failure damage;                     // one of those is the newest of its cluster
-  Remote::Listing objects;            // by their paths
+  std::vector<Manifest> usable;            // the newest first
+  std::vector<std::string> unusable;       // a sentence for each other manifest
+  Failure damage;                          // one of those is the newest of its cluster
+  Remote::Listing objects;                 // by their paths
+  std::map<std::string, Failure> reasons;  // why each of those is unusable, by its path
+
+  // For the catalog, which knows only the backups of all tables.
+  void describe(const std::string& cluster, const meta::Protection& known, meta::Inspection* found) const;
 };
 Result<RemoteBackups> list_backups(const Remote& remote, const std::string& cluster);  // empty: of all clusters
+// The two steps of list_backups(). A manifest that the remote does not hand out hides no other.
+Result<RemoteBackups> read_manifests(const Remote& remote, Remote::Listing objects);
+Result<Remote::Listing> list_backup_objects(const Remote& remote, const std::string& cluster);
 // The whole ones, by `after`. *cut_end: the name of a truncated one that reaches beyond them all.
 Result<std::vector<RemoteSegment>> list_segments(const Remote& remote, const std::string& cluster,
                                                  std::string* cut_end = nullptr);
 
-// `tar` has manifest.bytes bytes. `seal` is for the configuration.
-Failure upload_backup(const Remote& remote, Manifest manifest, const Source& tar, Bytes config,
+// `tar` has manifest->bytes bytes, and the manifest gets their checksum. `seal` is for the configuration.
+Failure upload_backup(const Remote& remote, Manifest* manifest, const Source& tar, Bytes config,
                       const feed::SealOptions& seal);
 
 struct Pruned {
-  std::vector<std::uint64_t> backups;
+  std::vector<Manifest> backups;
   std::size_t archive_files = 0;
 };
 // Keeps `keep` backups of each cluster and each choice of tables, and the segments that follow the oldest full one.
-Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run);
+// Before it removes anything, it reads those of each kind, from the newest on, until one is intact. The others stay,
+// and do not count.
+using IsIntact = std::function<bool(const Manifest& backup)>;
+Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run,
+                            const IsIntact& is_intact);
 
 }  // namespace ndb::archive

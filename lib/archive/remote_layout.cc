@@ -1,5 +1,7 @@
 #include "archive/remote_layout.h"
 
+#include <span>
+
 #include "view/json_records.h"
 
 namespace ndb::archive {
@@ -22,6 +24,11 @@ Result<Manifest> Manifest::parse(std::string_view json) {
 
 std::string Manifest::path(std::string_view suffix) const {
   return fmt::format("{}{:016}-{}{}", backups_folder(cluster), epoch, id, suffix);
+}
+
+meta::Copy Manifest::copy(const std::string& place, meta::CopyState state, std::string trouble) const {
+  const std::uint64_t time_ms = written_ms != 0 ? written_ms : static_cast<std::uint64_t>(ended_s) * 1000;
+  return {place, id, epoch, time_ms, state, std::move(trouble)};
 }
 
 std::string RemoteSegment::name() const {
@@ -62,6 +69,30 @@ std::vector<RemoteSegment> chain_of(const std::vector<RemoteSegment>& all, Epoch
     if (reached >= until.epoch || longest->time_ms > until.time_ms) break;
   }
   return chain;
+}
+
+std::vector<meta::Span> spans_of(const std::vector<RemoteSegment>& all) {
+  std::vector<meta::Span> spans;
+  for (const RemoteSegment& segment : all) {
+    if (spans.empty() || segment.after > spans.back().epoch) {
+      spans.push_back({segment.after, segment.epoch, segment.time_ms});
+    } else if (segment.epoch > spans.back().epoch) {
+      spans.back() = {spans.back().since, segment.epoch, segment.time_ms};
+    }
+  }
+  return spans;
+}
+
+std::vector<meta::Hole> holes_of(const std::vector<RemoteSegment>& all, Epoch end) {
+  const std::vector<meta::Span> spans = spans_of(all);
+  std::vector<meta::Hole> holes;
+  meta::Span before;
+  for (const meta::Span& span : std::span(spans).last(std::min(spans.size(), meta::kSpansMax))) {
+    holes.push_back({before.epoch, span.since, before.time_ms});
+    before = span;
+  }
+  if (end > before.epoch) holes.push_back({before.epoch, end, before.time_ms});
+  return holes;
 }
 
 }  // namespace ndb::archive

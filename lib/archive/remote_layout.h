@@ -6,6 +6,7 @@
 
 #include "base/fields.h"
 #include "feed/archive.h"
+#include "meta/protection.h"
 
 namespace ndb::archive {
 
@@ -27,10 +28,13 @@ struct Manifest {
   std::uint32_t crc32c = 0;  // ... and its checksum
   bool encrypted = false, partial = false;
   std::vector<std::string> tables;  // of a partial backup
-  NDB_FIELDS(format_version, cluster, id, epoch, rows, started_s, ended_s, bytes, crc32c, encrypted, partial, tables)
+  std::uint64_t written_ms = 0;     // as its files say; 0 = unknown
+  NDB_FIELDS(format_version, cluster, id, epoch, rows, started_s, ended_s, bytes, crc32c, encrypted, partial, tables,
+             written_ms)
 
   static Result<Manifest> parse(std::string_view json);
   std::string path(std::string_view suffix) const;  // those of a cluster sort by epoch
+  meta::Copy copy(const std::string& place, meta::CopyState state, std::string trouble = {}) const;
 };
 
 // All of this is in the segment's name, so a listing is enough to plan a restore.
@@ -47,5 +51,8 @@ struct RemoteSegment {
 // The fewest segments that lead from a backup to a point; those of several archivers may overlap. If there is a gap,
 // the chain ends with the first segment beyond it. REQUIRES: `all` is sorted by `after`.
 std::vector<RemoteSegment> chain_of(const std::vector<RemoteSegment>& all, Epoch backup, feed::PointInTime until);
+// What the segments cover, and what they lack of an archive that has reached the epoch `end`. REQUIRES: the same.
+std::vector<meta::Span> spans_of(const std::vector<RemoteSegment>& all);
+std::vector<meta::Hole> holes_of(const std::vector<RemoteSegment>& all, Epoch end);
 
 }  // namespace ndb::archive

@@ -1,28 +1,28 @@
 #include "archive/reporter.h"
 
-#include <filesystem>
+#include <deque>
 #include <future>
 #include <list>
 
 #include "admin/config.h"
+#include "admin/protection.h"
 #include "base/text.h"
 #include "os/files.h"
 #include "os/waiting.h"
+#include "view/json_records.h"
 #include "view/letters.h"
 
 namespace ndb::archive {
 namespace {
 
 constexpr Time kReportEvery = kSecond, kReportPatience = 2 * kSecond, kFindServersEvery = 60 * kSecond;
+constexpr Time kStopPatience = 10 * kSecond;
+constexpr std::uint64_t kLongestQuiet_s = 15;  // between two entries in the log
+constexpr std::size_t kUntoldMax = 16;
 
 std::string reported(const std::string& text) {
   constexpr std::size_t kBytesMax = limits::kTextLineBytesMax - 32, kLetterBytesMax = 4;
   return view::printable(text.size() <= kBytesMax ? text : view::shortened(text, kBytesMax / kLetterBytesMax));
-}
-
-std::string reported_directory(const std::string& directory) {
-  std::error_code ignored;
-  return reported((std::filesystem::absolute(directory, ignored) / "").lexically_normal().parent_path());
 }
 
 // The connect string may name only some of them.
@@ -51,11 +51,25 @@ class AllServers {
     return {};
   }
 
-  Failure tell(const admin::Client::Keys& keys) {
+  // After the first server that has taken `keys`, the others get `later`, unless that is empty.
+  Failure tell(admin::Client::Keys keys, Time patience, const admin::Client::Keys& later = {}) {
     Failure last;
     for (admin::Management& server : servers_) {
-      const Failure failure = server.request("ndb report archiver", keys, {}, kReportPatience).failure();
+      const Failure failure = server.request("ndb report archiver", keys, {}, patience).failure();
       if (failure && !admin::Client::unknown_command(failure)) last = failure;
+      if (!failure && !later.empty()) keys = later;
+    }
+    return last;
+  }
+
+  // The version of a catalog that has the note.
+  Result<Version> note(const view::ClusterNote& note) {
+    Failure last{Error::unreachable, {}};
+    for (admin::Management& server : servers_) {
+      const auto reply = server.request("ndb note protection", {}, view::json_of_record(note), kReportPatience);
+      if (reply) return Version{std::strtoull(reply->value("version").c_str(), nullptr, 10)};
+      last = reply.failure();
+      if (admin::keeps_no_protection(last)) break;
     }
     return last;
   }
@@ -64,30 +78,77 @@ class AllServers {
   std::list<admin::Management> servers_;  // the first is that of the connect string
 };
 
-admin::Client::Keys keys_of(std::uint64_t cluster, const view::ArchiverState& state) {
-  return {{"directory", reported_directory(state.directory)},
-          {"cluster", hex(cluster)},
-          {"host", reported(state.host)},
-          {"remote", reported(state.remote)},
-          {"lag_s", std::to_string(state.lag_s)},
-          {"behind_s", std::to_string(state.behind_s)},
-          {"gap", state.has_gap ? "1" : "0"},
-          {"trouble", reported(state.trouble)}};
+admin::Client::Keys keys_of(std::uint64_t cluster, const meta::Archiver& state) {
+  const Time behind = std::max<Time>(0, os::unix_now_ns() - static_cast<Time>(state.current_ms) * kMillisecond);
+  return {{"directory", reported(state.directory)}, {"cluster", hex(cluster)},
+          {"host", reported(state.host)},           {"remote", reported(state.remote)},
+          {"lag_s", std::to_string(state.lag_s)},   {"behind_s", std::to_string(behind / kSecond)},
+          {"gap", state.has_gap ? "1" : "0"},       {"trouble", reported(state.trouble)}};
 }
+
+class Reports {
+ public:
+  Reports(std::string connectstring, std::uint64_t cluster)
+      : connectstring_(std::move(connectstring)), cluster_(cluster) {}
+
+  Version version() const { return version_; }
+
+  // A server that misses the reports says so itself.
+  void send(const meta::Archiver& state, const std::vector<meta::Inspection>& findings) {
+    const Time now = os::monotonic_now();
+    if (now >= find_at_ && !servers_.find(connectstring_)) find_at_ = now + kFindServersEvery;
+    untold_.insert(untold_.end(), findings.begin(), findings.end());
+    untold_.resize(std::min(untold_.size(), kUntoldMax));
+    const Failure failure = state == noted_ && now < repeat_at_ ? Failure{} : note_state(state);
+    if (admin::keeps_no_protection(failure)) (void)servers_.tell(keys_of(cluster_, state), kReportPatience);
+    // They follow the state, so that they can cut their holes out of its span.
+    while (!failure && !untold_.empty()) {
+      if (note({.kind = meta::ProtectionNote::Kind::inspection, .inspection = untold_.front()})) break;
+      untold_.pop_front();
+    }
+  }
+
+ private:
+  Failure note(meta::ProtectionNote note) {
+    const auto version = servers_.note({hex(cluster_), std::move(note)});
+    if (version) version_ = *version;
+    return version.failure();
+  }
+
+  Failure note_state(const meta::Archiver& state) {
+    meta::Archiver named = state;
+    named.directory = meta::name_of_place(reported(state.directory));
+    named.remote = meta::name_of_place(view::printable(state.remote));
+    if (Failure failure = note({.kind = meta::ProtectionNote::Kind::archiver_runs, .archiver = named})) return failure;
+    noted_ = state;
+    repeat_at_ = os::monotonic_now() + static_cast<Time>(std::min(state.lag_s / 2, kLongestQuiet_s)) * kSecond;
+    return {};
+  }
+
+  const std::string connectstring_;
+  const std::uint64_t cluster_;
+  AllServers servers_;
+  Time find_at_ = 0, repeat_at_ = 0;
+  meta::Archiver noted_;
+  std::deque<meta::Inspection> untold_;
+  Version version_ = 0;
+};
 
 }  // namespace
 
-Reporter::Reporter(const std::string& connectstring, std::uint64_t cluster, State state) {
+Reporter::Reporter(const std::string& connectstring, std::uint64_t cluster, State state, Findings findings) {
   std::promise<void> first;
   const std::future<void> reported_once = first.get_future();
-  thread_ = std::jthread([=, state = std::move(state), first = std::move(first)](const std::stop_token& stop) mutable {
-    AllServers servers;
-    Time find_at = 0;
-    for (bool is_first = true; !stop.stop_requested(); is_first = false) {
+  thread_ = std::jthread([=, state = std::move(state), findings = std::move(findings),
+                          first = std::move(first)](const std::stop_token& stop) mutable {
+    Reports reports(connectstring, cluster);
+    for (bool is_first = true;; is_first = false) {
+      const bool is_last = stop.stop_requested();
       const Time begin = os::monotonic_now();
-      if (begin >= find_at && !servers.find(connectstring)) find_at = begin + kFindServersEvery;
-      (void)servers.tell(keys_of(cluster, state()));  // a server that misses the reports says so itself
+      const std::vector<meta::Inspection> found = findings(reports.version());
+      reports.send(state(), found);
       if (is_first) first.set_value();
+      if (is_last) return;
       while (!stop.stop_requested() && os::monotonic_now() < begin + kReportEvery)
         os::Waiting::sleep(os::Waiting::kLookEvery);
     }
@@ -99,7 +160,9 @@ Failure report_stop(const std::string& connectstring, const std::string& directo
   AllServers servers;
   if (Failure failure = servers.find(connectstring))
     return admin::Client::unknown_command(failure) ? Failure{} : failure;
-  return servers.tell({{"directory", reported_directory(directory)}, {"stopped", "1"}});
+  const std::string place = reported(admin::place_of_directory(directory));
+  return servers.tell({{"directory", place}, {"host", reported(os::host_name())}, {"stopped", "1"}}, kStopPatience,
+                      {{"directory", place}, {"stopped", "2"}});
 }
 
 }  // namespace ndb::archive

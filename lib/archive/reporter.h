@@ -1,5 +1,8 @@
-// Tells every management server once a second how far an archive is, so that `ndb-mgm check` and the metrics notice a
-// dead or late archiver. It has its own thread: a server that does not answer must not delay the archive.
+// Tells the cluster how far an archive is, so that `ndb-mgm check` and the metrics know what a restore could reach, and
+// notice a dead or late archiver. It has its own thread: a server that does not answer must not delay the archive.
+//
+// From feature level 12 on, one management server puts each report into the metadata log. Below it, every server gets
+// a report once a second, and remembers the archiver by itself.
 #pragma once
 #include <functional>
 #include <thread>
@@ -11,9 +14,11 @@ namespace ndb::archive {
 
 class Reporter {
  public:
-  using State = std::function<view::ArchiverState()>;  // called in its thread
-  // Returns after the first report.
-  Reporter(const std::string& connectstring, std::uint64_t cluster, State state);
+  // Both are called in its thread. `version` is that of the last catalog that has had a report.
+  using State = std::function<meta::Archiver()>;
+  using Findings = std::function<std::vector<meta::Inspection>(Version version)>;
+  // Returns after the first report. The destructor makes a last one.
+  Reporter(const std::string& connectstring, std::uint64_t cluster, State state, Findings findings);
 
  private:
   std::jthread thread_;

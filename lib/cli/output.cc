@@ -88,6 +88,4 @@ std::string with_changed(std::string_view json, bool changed) {
   return out.insert(at, "," + member);
 }
 
-std::string show_when(std::int64_t seconds) { return os::utc_text(seconds * 1'000'000'000).substr(0, 19); }
-
 }  // namespace ndb::cli

@@ -38,6 +38,6 @@ using view::join_ids;
 using view::show_bytes;
 using view::show_count;
 using view::show_seconds;
-std::string show_when(std::int64_t seconds);  // seconds since 1970 -> "2026-11-20 19:49:37", UTC
+using view::show_when;
 
 }  // namespace ndb::cli

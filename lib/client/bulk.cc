@@ -6,6 +6,7 @@
 #include "client/core.h"
 #include "client/own_node_id.h"
 #include "client/reads/table_lock_wait.h"
+#include "client/replaced_columns.h"
 #include "client/side_table.h"
 
 namespace ndb::client {
@@ -108,6 +109,11 @@ void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint
   if (t.refuses(op) || !t.shape().valid_key(key)) {
     s.failed.push_back({number, t.refuses(op) ? Error::server_rule : Error::bad_row_image});
     return;
+  }
+  if (s.waiting.empty()) {  // once for each group, since it takes the connection's lock
+    Failure outdated;
+    s.core->with([&](ClientMachine& m) { outdated = check_replaced_columns(t, m); });
+    if (outdated) return s.failed.push_back({number, outdated.error});
   }
   const std::uint64_t hash = t.shape().hash(key);
   State::One o{op, t.id(), hash, t.shape().key_is_collated() ? hash : block_hash(key), s.bytes.size(), 0, 0, number};

@@ -3,7 +3,9 @@
 #include "base/text.h"
 #include "client/core.h"
 #include "client/reads/table_lock_wait.h"
+#include "client/replaced_columns.h"
 #include "client/retry.h"
+#include "meta/declared.h"
 #include "meta/rights.h"
 #include "store/domain.h"
 #include "wire/client_rights.h"
@@ -122,7 +124,7 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
   if (!shape) return shape.failure();
   t->shape_ = std::make_shared<store::RowShape>(std::move(*shape));
   t->has_filled_columns_ = std::ranges::any_of(t->definition_->columns, [](const meta::Column& column) {
-    return column.hidden || column.now_on_update || store::is_restricted(column);
+    return column.hidden || column.now_on_update || store::is_restricted(column) || is_dropped(column);
   });
   if (!t->definition_->server_rule.empty())
     core_->with([&](ClientMachine& m) { t->guarded_ = !m.options().replays && !m.acts_for_sql_server(); });
@@ -182,9 +184,10 @@ Result<Table> Cluster::known_table(std::string_view name) {
 
 Failure Cluster::wait_for(Version version, Time timeout) {
   const Time deadline = deadline_after(core_->now(), timeout);
-  while (true) {
+  // A node that lacks a committed version usually gets it with its next message.
+  for (Time pause = kMillisecond / 2;; pause = std::min(2 * pause, 20 * kMillisecond)) {
     core_->with([](ClientMachine& m) { m.refresh(); });
-    const Time soon = std::min(deadline, core_->now() + 20 * kMillisecond);
+    const Time soon = std::min(deadline, core_->now() + pause);
     if (core_->wait(soon, [&] { return core_->machine().catalog()->version >= version; })) return {};
     if (core_->now() >= deadline) {
       return {Error::timed_out, fmt::format("version {} of the catalog did not arrive", version)};
@@ -250,10 +253,14 @@ Batch Cluster::batch() { return Batch(core_); }
 Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
   Scan s(core_);
   std::uint32_t capacity = 0;
+  Failure outdated;
   core_->with([&](ClientMachine& m) {
+    outdated = check_replaced_columns(t, m);
+    if (outdated) return;
     s.scan_ = m.scans().open(t.id(), std::move(options));
     capacity = m.scans().capacity();
   });
+  if (outdated) return outdated;
   // One stays free: a write that searches for children would wait for a scan that only its own thread can close.
   if (s.scan_ >= capacity)
     return Failure{Error::too_many_open, fmt::format("too many open scans: a connection can have {}", capacity)};

@@ -147,7 +147,8 @@ class Transaction {
   ~Transaction();
 
   // One value for each column, in definition order. A table without a primary key has a hidden one, which a new row
-  // leaves out; the images of its rows have it in column definition().hidden_key().
+  // leaves out; the images of its rows have it in column definition().hidden_key(). A row may also leave out that
+  // key and all dropped columns; its values then have their declared order (meta/declared.h).
   Failure insert(const Table& t, Values row) { return change(wire::Op::insert, t, row); }
   Failure write(const Table& t, Values row) { return change(wire::Op::write, t, row); }  // insert or replace
   Failure replace(const Table& t, Values row) { return change(wire::Op::replace, t, row); }

@@ -57,6 +57,7 @@ Failure DefinitionFeed::open(const meta::Catalog& now, Epoch position) {
   disk_ = now.disk;
   for (; !coming_.empty() && coming_.front().epoch <= position; coming_.pop_front()) {
     const meta::SchemaEvent& e = coming_.front();
+    if (e.after && (!e.before || e.replaces())) creations_[e.after->id] = e.epoch;
     if (e.before && (!e.after || e.replaces())) fates_.erase(e.before->id);
   }
   for (auto e = coming_.rbegin(); e != coming_.rend(); ++e) {
@@ -159,9 +160,11 @@ void DefinitionFeed::list_existing(Epoch epoch, std::vector<feed::Event>* events
     if (t->owner != 0) continue;
     const meta::TableIdentity& stored = journal_.identities()[id];
     feed::Event e = blank;
+    e.created = creations_[id];
     e.after = {meta::Definition(*t), stored.columns.size() == t->columns.size() ? stored : identity_by_names(*t)};
     if (!is_apply_status(e.after)) events->push_back(with_fate(std::move(e)));
   }
+  creations_.clear();
 }
 
 void DefinitionFeed::begin_batch(Epoch first, feed::Batch* batch) {

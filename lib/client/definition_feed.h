@@ -45,6 +45,7 @@ class DefinitionFeed {
   JournalReader journal_{true};
   std::deque<meta::SchemaEvent> coming_;
   std::map<TableId, std::shared_ptr<Fate>> fates_;
+  std::map<TableId, Epoch> creations_;  // before the feed begins
   bool opened_ = false, listed_ = false;
   meta::Tables tables_;
   meta::Databases databases_;

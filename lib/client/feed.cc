@@ -39,12 +39,14 @@ Result<const feed::Batch*> Feed::next(Time timeout) {
 void Cluster::wait_for_nodes() {
   const auto known = catalog();
   const Time deadline = now() + 2 * kSecond;
+  Time pause = kMillisecond / 8;
   for (const auto& [id, node] : known->nodes) {
     if (node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
     for (WorkerId worker = 0; worker < node.workers && now() < deadline;) {
       const auto state = call({id, worker, wire::Type::feed_state, std::string(16, '\0'), deadline - now()});
       if (state && Reader(*state).get<wire::FeedState>().version < known->version) {
-        sleep(2 * kMillisecond);
+        sleep(pause);
+        pause = std::min(2 * pause, 2 * kMillisecond);
       } else {
         worker++;
       }

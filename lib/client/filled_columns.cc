@@ -3,18 +3,31 @@
 #include <algorithm>
 
 #include "client/core.h"
+#include "meta/declared.h"
 #include "store/domain.h"
 
 namespace ndb::client {
 
+std::vector<Value> with_all_columns(const meta::Table& t, Values row) {
+  std::vector<Value> all(row.begin(), row.end());
+  const int hidden = t.hidden_key();
+  if (hidden >= 0 && row.size() + 1 == t.columns.size()) all.insert(all.begin() + hidden, Value::null());
+  if (all.size() == t.columns.size()) return all;
+  std::vector<std::uint16_t> given = declared_columns(t);
+  std::erase(given, hidden);
+  if (given.size() != row.size()) return {};
+  all.assign(t.columns.size(), Value::null());
+  for (std::size_t i = 0; i < given.size(); i++) all[given[i]] = row[i];
+  return all;
+}
+
 Result<Values> FilledColumns::complete(Values row, bool is_new) {
   const auto& columns = table_.definition().columns;
-  const int hidden = table_.definition().hidden_key();
-  values_.assign(row.begin(), row.end());
-  if (hidden >= 0 && row.size() + 1 == columns.size()) values_.insert(values_.begin() + hidden, Value::null());
+  values_ = with_all_columns(table_.definition(), row);
   if (values_.size() != columns.size()) return Error::bad_row_image;
   for (std::size_t c = 0; c < columns.size(); c++) {
     if (columns[c].hidden && is_new && values_[c].is_null() && !columns[c].auto_increment) values_[c] = new_key();
+    if (table_.shape().column(static_cast<std::uint16_t>(c)).dropped) values_[c] = store::blank_value(columns[c]);
     if (Failure f = conform(columns[c], &values_[c])) return f;
   }
   return Values(values_);
@@ -40,6 +53,7 @@ Failure FilledColumns::stamp(Bytes old_image, const std::function<bool(std::uint
   Writer patch, stamped;
   const auto count = static_cast<std::uint16_t>(shape.columns());
   for (std::uint16_t c = 0; c < count; c++) {
+    if (shape.column(c).dropped) continue;
     const bool same = shape.is_null(old_image, c) == shape.is_null(image->view(), c) &&
                       shape.stored(old_image, c) == shape.stored(image->view(), c);
     changes = changes || !same;

@@ -1,11 +1,14 @@
 // The values that the library supplies or corrects before it encodes a row: a hidden key, ON UPDATE CURRENT_TIMESTAMP,
-// and the spelling of ENUM and SET. Transactions and batches use this by themselves, through SideTable.
+// dropped columns, and the spelling of ENUM and SET. Transactions and batches use this through SideTable.
 #pragma once
 #include <forward_list>
 
 #include "client/cluster.h"
 
 namespace ndb::client {
+
+// A row as Transaction::insert() takes it, with nulls for the columns that it leaves out. Empty: its size is wrong.
+std::vector<Value> with_all_columns(const meta::Table& t, Values row);
 
 // What it returns is valid as long as it lives. REQUIRES: table.has_filled_columns().
 class FilledColumns {

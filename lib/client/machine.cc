@@ -31,6 +31,7 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
     context_.next_tick = now + limits::kClientTick;
     transactions_.tick(now, paused, out);
     scans_.tick(now, paused, out);
+    links_.follow_certificate(out);
   }
   do {
     transactions_.flush(now, out);

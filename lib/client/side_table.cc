@@ -112,6 +112,16 @@ void SideTable::sweep(std::uint64_t now_ms) {
   }
 }
 
+Result<bool> SideTable::has_values() {
+  if (!table_.definition().has_long_values()) return false;
+  store::FilterWriter values;
+  values.compare(0, store::Compare::ne, Value::of_int(0));
+  auto scan = cluster_.scan(table_.side(), {.filter = std::string(values.view())});
+  if (!scan) return scan.failure();
+  Bytes image;
+  return scan->next(&image);
+}
+
 Failure SideTable::discard(std::uint64_t id) {
   return cluster_.run([&](Transaction& x) -> Failure {
     std::string image;
@@ -306,6 +316,8 @@ Failure SideTable::encode_complete(Changes changes, Writer& patch, std::vector<s
 
 bool SideTable::numbers_key(Values row) const {
   const meta::Table& t = table_.definition();
+  std::vector<Value> all;
+  if (table_.shape().has_dropped() && t.hidden_key() < 0) row = all = with_all_columns(t, row);
   return row.size() == t.columns.size() && std::ranges::any_of(t.primary_key, [&](std::uint16_t c) {
            return t.columns[c].auto_increment && row[c].is_null();
          });

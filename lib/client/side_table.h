@@ -28,6 +28,7 @@ class SideTable {
   // Any TEXT or BLOB value, in pieces. row_changed: another transaction has replaced it meanwhile.
   Failure read(const Value& value, const std::function<void(Bytes piece)>& take);
   Failure read(const Value& value, const std::function<void(Bytes piece)>& take, Snapshot& snapshot);
+  Result<bool> has_values();          // outside their rows
   Failure discard(std::uint64_t id);  // unless a row has taken the value
 
   // RowShape::encode(), but values move out of the row, the longest first, until it fits. *written gets their ids.

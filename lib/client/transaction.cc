@@ -1,6 +1,7 @@
 #include "client/cluster.h"
 #include "client/core.h"
 #include "client/own_node_id.h"
+#include "client/replaced_columns.h"
 #include "client/side_table.h"
 
 namespace ndb::client {
@@ -9,6 +10,21 @@ namespace {
 bool follows_other_rows(const meta::Catalog& c, TableId id) {
   const meta::Table* t = c.table(id);
   return t != nullptr && (t->owner != 0 || !t->foreign.empty());
+}
+
+// For one more operation. The first one opens the transaction.
+bool make_room(detail::Core& core, ClientMachine& m, Intent intent, Handle* handle, Failure* why_not) {
+  if (*handle == kNoHandle) {
+    *handle = m.open(0, intent);
+    if (*handle != kNoHandle) core.name_user(m.user(*handle));
+  }
+  if (*handle == kNoHandle) {
+    *why_not = {Error::too_many_open, "too many transactions of this client are open"};
+    return false;
+  }
+  if (m.operations(*handle) < limits::kOperationsPerRequestMax) return true;
+  *why_not = {Error::txn_too_large, "too many operations in one step of a transaction; call execute() in between"};
+  return false;
 }
 
 // The tables with disk columns to which the next request may add bytes. The reply does not say which one was full.
@@ -119,7 +135,16 @@ Failure Transaction::add(wire::Op op, const Table& t, Bytes key, Bytes payload, 
   if (t.refuses(op)) return refuse(meta::server_rule_failure(t.definition()));
   if (!t.shape().valid_key(key))
     return refuse({Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"});
-  return collect(op, t.id(), t.shape().hash(key), key, payload, flags);
+  const std::uint64_t hash = t.shape().hash(key);
+  if (ahead_ != nullptr) return collect(op, t.id(), hash, key, payload, flags);
+  writes_ = writes_ || op >= wire::Op::insert;
+  Failure failure;
+  core_->with([&](ClientMachine& m) {
+    if (!m.acts_for_sql_server()) failure = check_replaced_columns(t, m);
+    if (!failure && make_room(*core_, m, intent_, &handle_, &failure))
+      m.add(handle_, op, t.id(), hash, key, payload, flags);
+  });
+  return failure ? refuse(std::move(failure)) : Failure{};
 }
 
 Failure Transaction::collect(wire::Op op, TableId table, std::uint64_t hash, Bytes key, Bytes payload,
@@ -136,17 +161,7 @@ Failure Transaction::collect(wire::Op op, TableId table, std::uint64_t hash, Byt
   if (Failure f = ahead_ != nullptr ? await() : Failure{}) return f;
   Failure failure;
   core_->with([&](ClientMachine& m) {
-    if (handle_ == kNoHandle) {
-      handle_ = m.open(0, intent_);
-      if (handle_ != kNoHandle) core_->name_user(m.user(handle_));
-    }
-    if (handle_ == kNoHandle) {
-      failure = {Error::too_many_open, "too many transactions of this client are open"};
-    } else if (m.operations(handle_) >= limits::kOperationsPerRequestMax) {
-      failure = {Error::txn_too_large, "too many operations in one step of a transaction; call execute() in between"};
-    } else {
-      m.add(handle_, op, table, hash, key, payload, flags);
-    }
+    if (make_room(*core_, m, intent_, &handle_, &failure)) m.add(handle_, op, table, hash, key, payload, flags);
   });
   return failure ? refuse(std::move(failure)) : Failure{};
 }

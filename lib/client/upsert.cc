@@ -1,5 +1,6 @@
 // Inserts that give way to a row with the same primary key, or with the same value in a unique index.
 #include "client/cluster.h"
+#include "client/filled_columns.h"
 #include "client/numbers.h"
 #include "client/constraints/conflict_search.h"
 #include "meta/features.h"
@@ -14,9 +15,8 @@ bool undoes_inserts(const Cluster& cluster) { return cluster.catalog()->feature_
 std::optional<std::uint16_t> generated_column(const Table& t, Values row) {
   const auto column = Numbers::column_of(t.definition());
   if (!column || t.definition().side == 0) return {};
-  const int hidden = row.size() < t.definition().columns.size() ? t.definition().hidden_key() : -1;
-  return *column == hidden || row[*column - (hidden >= 0 && hidden < *column ? 1u : 0u)].is_null() ? column
-                                                                                                   : std::nullopt;
+  const std::vector<Value> all = with_all_columns(t.definition(), row);
+  return !all.empty() && all[*column].is_null() ? column : std::nullopt;
 }
 
 Result<bool> read_holder(Transaction& x, const Table& t, KeyId key, const ConflictSearch& search, std::string* row) {

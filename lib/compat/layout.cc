@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "base/text.h"
+#include "meta/declared.h"
 
 namespace ndb::compat {
 namespace {
@@ -148,14 +149,14 @@ std::string properties_layout(const meta::Table& t) {
       "Row Checksum: 1\nRow GCI: 1\nSingleUserMode: 0\nForceVarPart: 0\nPartitionCount: {}\nFragmentCount: {}\n"
       "PartitionBalance: {}\nExtraRowGciBits: 0\nExtraRowAuthorBits: 0\nTableStatus: Retrieved\nTable options:{}\n"
       "HashMap: DEFAULT-HASHMAP-{}-{}\n",
-      std::max<std::uint32_t>(t.revision, 1), t.columns.size(), t.primary_key.size(), fragments, fragments,
+      std::max<std::uint32_t>(t.revision, 1), declared_columns(t).size(), t.primary_key.size(), fragments, fragments,
       meta::kBalances[static_cast<std::size_t>(t.balance)], t.fully_replicated ? " readbackup, fullyreplicated" : "",
       limits::kBuckets, fragments);
 }
 
 std::string attributes_layout(const meta::Table& table) {
   std::string text = "-- Attributes --\n";
-  for (std::size_t c = 0; c < table.columns.size(); c++) text += attribute_layout(table, c);
+  for (const std::uint16_t c : declared_columns(table)) text += attribute_layout(table, c);
   return text;
 }
 

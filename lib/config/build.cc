@@ -6,6 +6,7 @@
 #include "config/foreign.h"
 #include "config/memory.h"
 #include "config/raw.h"
+#include "config/roles.h"
 #include "env/limits.h"
 
 namespace ndb::config {
@@ -342,6 +343,7 @@ bool fill_groups(Config& c, bool with_inactive) {
   const std::uint32_t size = replicas(c);
   GroupId next = 0;
   for (Node& n : c.nodes) {
+    if (is_spare(c, n)) continue;
     const bool stays_outside = in_reserve(c, n) && !(with_inactive && is_inactive(c, n));
     if (n.kind != Kind::ndbd || stays_outside || !written_value(c, n, "NodeGroup").empty()) continue;
     while (members[next] >= size) next++;

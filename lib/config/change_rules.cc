@@ -132,8 +132,9 @@ std::string steps(std::uint64_t from, std::uint64_t to) {
 
 class Judge {
  public:
-  Judge(const Config& from, const Config& to, const std::set<NodeId>& removable, const Reserve& reserve)
-      : from_(from), to_(to), removable_(removable), reserve_(reserve) {}
+  Judge(const Config& from, const Config& to, const std::set<NodeId>& removable, const Reserve& reserve,
+        const Members& members)
+      : from_(from), to_(to), removable_(removable), reserve_(reserve), members_(members) {}
 
   std::vector<Problem> run() {
     for (const Change& c : diff(from_, to_)) {
@@ -162,12 +163,21 @@ class Judge {
     return a && in_reserve(from_, *a);
   }
 
+  // [mysqld] sections without a NodeId follow the data nodes, so their ids shift when those come or go.
+  bool is_shift_of_api_ids(const Node& a, const Node& b) const {
+    if (to_.stock) return false;
+    if (a.kind == Kind::ndbd) return b.kind == Kind::api && removable_.contains(a.id);
+    if (a.kind != Kind::api || b.kind != Kind::ndbd) return false;
+    return std::ranges::count(to_.nodes, Kind::api, &Node::kind) >=
+           std::ranges::count(from_.nodes, Kind::api, &Node::kind);
+  }
+
   void node_comes_or_goes(const Change& c) {
     const NodeId id = c.nodes[0];
     const Node* a = from_.find(id);
     const Node* b = to_.find(id);
     if (a && b) {
-      if (c.kind == ChangeKind::removed) {
+      if (c.kind == ChangeKind::removed && !is_shift_of_api_ids(*a, *b)) {
         say_error("{} cannot change from " + std::string(kind_name(a->kind)) + " to " +
                       std::string(kind_name(b->kind)) + "; take a node id that was not used before",
                   id);
@@ -228,6 +238,10 @@ class Judge {
 
   void group(const Change& c, NodeId id) {
     const bool gone = written_value(to_, *to_.find(id), "NodeGroup").empty();
+    const auto stated = static_cast<GroupId>(to_number(c.new_value));
+    const bool is_real = members_.contains(id) && members_.at(id) == stated;
+    const bool is_left_open = gone || stated == kNoGroup;
+    if (is_real || (is_left_open && !members_.empty())) return;
     if (written_as_resting(id) || (gone && to_number(c.old_value) == kNoGroup)) {
       if (gone) {
         say_warning(
@@ -276,14 +290,15 @@ class Judge {
   const Config& to_;
   const std::set<NodeId>& removable_;
   const Reserve& reserve_;
+  const Members& members_;
   Sentences sentences_;
 };
 
 }  // namespace
 
 std::vector<Problem> check_change(const Config& from, const Config& to, const std::set<NodeId>& removable,
-                                  const Reserve& reserve) {
-  return Judge(from, to, removable, reserve).run();
+                                  const Reserve& reserve, const Members& members) {
+  return Judge(from, to, removable, reserve, members).run();
 }
 
 }  // namespace ndb::config

@@ -5,6 +5,7 @@
 #include "base/log_destination.h"
 #include "base/text.h"
 #include "config/raw.h"
+#include "config/roles.h"
 #include "config/reserve.h"
 #include "env/limits.h"
 #include "meta/layout.h"
@@ -189,6 +190,7 @@ class Checker {
       error(line, fmt::format("{}: NodeGroup {} is neither below {} nor 65536 (no group yet)", named(n), wish,
                               limits::kGroupsMax));
     }
+    if (is_spare(c_, n) && n.group != kNoGroup) error(line, named(n) + ": Spare and NodeGroup exclude each other");
     if (wish.empty() && n.group == kNoGroup && in_reserve(c_, n)) warning(line, groupless_reserve_warning(n.id));
   }
 

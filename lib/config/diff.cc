@@ -190,6 +190,7 @@ class Differ {
       c.parameter = name;
       c.kind = !a.count(name) ? ChangeKind::added : !b.count(name) ? ChangeKind::removed : ChangeKind::changed;
       c.restart = p ? p->restart : Restart::node;
+      if (name == "NodeGroup") c.restart = Restart::online;  // no running node reads it
       c.used = p && p->used();
       c.affected = who;
       if (c.restart == Restart::system || c.restart == Restart::initial_system) c.affected = ids_of(to_, Kind::ndbd);

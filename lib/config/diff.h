@@ -38,9 +38,11 @@ std::vector<Change> diff(const Config& from, const Config& to);
 std::string diff_text(const std::vector<Change>&);
 std::string diff_json(const std::vector<Change>&);  // one object with "format_version" and "changes"
 
+using Members = std::map<NodeId, GroupId>;  // of a running cluster; empty: not known
+
 // `removable`: data nodes that are known to be down and in no node group. Nothing is lost with them.
 std::vector<Problem> check_change(const Config& from, const Config& to, const std::set<NodeId>& removable = {},
-                                  const Reserve& reserve = {});
+                                  const Reserve& reserve = {}, const Members& members = {});
 
 struct RestartStep {
   std::vector<NodeId> nodes;  // together; more than one only when the whole cluster must stop

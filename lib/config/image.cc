@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "config/raw.h"
+#include "config/roles.h"
 #include "env/limits.h"
 
 namespace ndb::config {
@@ -52,7 +53,7 @@ meta::StoredConfig to_image(const Config& config, std::string text, std::string_
     out.host = effective(config, n, "HostName");
     out.disabled = in_reserve(config, n);
     if (n.kind == Kind::ndbd) {
-      out.has_group_wish = out.disabled || !written_value(config, n, "NodeGroup").empty();
+      out.has_group_wish = out.disabled || is_spare(config, n) || !written_value(config, n, "NodeGroup").empty();
       out.wished_group = out.has_group_wish ? n.group : kNoGroup;
     }
     const auto defaults = config.defaults.find(n.kind);

@@ -29,6 +29,7 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
     steps_.clear();
     return seals_.clear();
   }
+  undo_abandoned(now, member, drains);
   const auto c = member.catalog();
   for (const auto& [id, job] : c->jobs) {
     if (!job.alters()) steps_.erase(id);
@@ -38,6 +39,7 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
     Step& s = steps_[id];
     const bool is_complete =
         needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, false);
+    if (job.phase == meta::Phase::deciding && is_held(*c, job)) continue;
     if (!is_complete || awaits_sql_servers(*c, job) || (!s.asked.none() && member.proposing(s.asked))) continue;
     const meta::AdvanceAlteration next{id, job.view};
     if (!drains.admit(now, {{}, 0, next})) continue;
@@ -52,6 +54,30 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
       propose(now, member, s, meta::EndSeal{table, seal.view});
   }
   std::erase_if(seals_, [&](const auto& s) { return !views.contains(s.first); });
+}
+
+// A barrier that step() has skipped would count the epochs since its last look once more.
+void Alterations::note_idle_clock(Epoch durable) {
+  for (auto* steps : {&steps_, &seals_}) {
+    for (auto& [id, s] : *steps) {
+      if (s.barrier.durable_wanted() == durable + 1) s.barrier.note_idle_clock();
+    }
+  }
+}
+
+void Alterations::undo_abandoned(Time now, Member& member, Drains& drains) {
+  const auto c = member.catalog();
+  for (const auto& [id, hold] : c->sql_servers.holds) {
+    if (!hold.is_abandoned() || (!undoing_.none() && member.proposing(undoing_))) continue;
+    meta::Command undo{{}, 0, meta::AbortReorg{hold.job, Error::cancelled, "its ALTER TABLE has ended"}};
+    if (hold.job == 0) {
+      const meta::Table* t = c->table(hold.table);
+      if (t == nullptr || c->sealed(t->id)) continue;
+      undo = {{}, c->version, meta::SealTable{t->name, true, false, true}};  // by then, the name may be another table's
+      if (!dry_run(*c, undo).changed) continue;
+    }
+    if (drains.admit(now, undo)) undoing_ = member.propose(now, std::move(undo));
+  }
 }
 
 bool Alterations::complete(Step& s, View view, const meta::Catalog& c, const Leader& leader) {

@@ -15,6 +15,7 @@ class DurableBarrier {
     if (!durable_ && leader.barrier_reached(c, view_, false)) durable_ = c.durable_epoch;
     if (durable_ && std::exchange(*durable_, c.durable_epoch) != c.durable_epoch) epochs_++;
   }
+  void note_idle_clock();  // EpochClock::is_idle(), with the catalog of the last look
   View view() const { return view_; }
   bool is_reached() const { return epochs_ >= kEpochsAwaited; }
   Epoch durable_wanted() const { return durable_ && !is_reached() ? *durable_ + 1 : 0; }  // 0 = none

@@ -4,12 +4,12 @@
 
 namespace ndb::control {
 
-EncodedCatalog::EncodedCatalog(const meta::Catalog& now, const meta::Tables* before) {
-  const meta::RecentTables recent(now.tables);
+EncodedCatalog::EncodedCatalog(const meta::Catalog& now, const meta::Tables* before, bool divides) {
+  const meta::RecentTables recent(divides ? now.tables : meta::Tables());
   if (before != nullptr && before->differences(now.tables) <= limits::kMetaTablesAtOnce &&
-      recent.agrees_with(meta::RecentTables(*before))) {
+      (!divides || recent.agrees_with(meta::RecentTables(*before)))) {
     NDB_PROBE("meta.catalog_in_part");
-    encode_for_client(head_, now, before);
+    encode_changes_for_client(head_, now, before, recent);
     return;
   }
   encode_head_for_client(head_, now);

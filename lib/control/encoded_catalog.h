@@ -11,7 +11,8 @@ namespace ndb::control {
 class EncodedCatalog {
  public:
   // before: the tables that the client has; null = none.
-  EncodedCatalog(const meta::Catalog& now, const meta::Tables* before);
+  // divides: the client may be of an earlier release (meta/recent.h). That costs a look at every table.
+  EncodedCatalog(const meta::Catalog& now, const meta::Tables* before, bool divides = true);
 
   // Encodes a few hundred tables. True: all are encoded, as the other functions require.
   bool prepare_some();

@@ -51,6 +51,10 @@ bool EpochClock::all_answered() const {
   return std::all_of(takers_.begin(), takers_.end(), [](const auto& t) { return t.second.answered; });
 }
 
+bool EpochClock::is_idle(const meta::Catalog& c) const {
+  return was_leading_ && !first_round_ && !running_ && epoch_ == c.durable_epoch;
+}
+
 void EpochClock::order(wire::EpochStep step) {
   step_ = step;
   for (auto& [id, t] : takers_) {

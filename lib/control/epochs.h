@@ -48,6 +48,7 @@ class EpochClock {
   void observe(Epoch e) { observed_ = std::max(observed_, e); }
   // Orders to be sent are left in `orders`. Requests its next call with wake_at().
   void step(Time now, Member& member, const Leader& leader, env::Outbox& out);
+  bool is_idle(const meta::Catalog& c) const;         // the next epoch to become durable has not begun to close
   std::vector<Order> orders;                          // drained by the owner
   void configure(const config::Settings& settings) {  // before the first step, and after every change
     between_epochs_ = settings.between_epochs;

@@ -423,7 +423,9 @@ void Leader::declare(Time now, Member& member, const meta::Node& node, const cha
   out.log(env::Severity::warning, fmt::format("declaring node {} dead: {}", node.id, reason));
   meta::Command c;
   // The leader number voids the verdict if another leader takes over first: that leader has heard the node.
-  c.body = meta::NodeDown{node.id, node.incarnation, reason, forced, number_};
+  meta::NodeDown verdict{node.id, node.incarnation, reason, forced, number_};
+  if (member.catalog()->feature_level >= meta::kLevelWithSpares) verdict.failed_s = (now + out.unix_offset) / kSecond;
+  c.body = std::move(verdict);
   watched_[node.id].verdict = member.propose(now, std::move(c));
 }
 

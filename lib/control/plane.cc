@@ -61,6 +61,7 @@ void Plane::run() {
     storage_watch_.step(now_, member_, leader_);
     backups_.step(now_, member_, leader_);
     alterations_.step(now_, member_, leader_, drains_);
+    if (epochs_.is_idle(*member_.catalog())) alterations_.note_idle_clock(member_.catalog()->durable_epoch);
     lost_copies_.step(now_, member_, leader_, *out_);
     member_changes_.step(now_, member_, leader_, drains_, *out_);
     epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted(),
@@ -189,7 +190,10 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
       Reader r(m.body);
       const std::uint32_t request = r.u32();
       const Version have = r.u64();
-      if (r.done()) feed_.ask(link, m.from, request, have, *catalog_);
+      const wire::Hello* hello = peers_.hello_of(link);
+      const bool reads_all =
+          hello != nullptr && hello->kind == wire::PeerKind::api && hello->incarnation >= meta::kNewestLevel;
+      if (r.done()) feed_.ask(link, m.from, request, have, *catalog_, !reads_all);
       return true;
     }
     case wire::Type::heartbeat:

@@ -14,6 +14,7 @@ struct Compaction {
   std::uint64_t until_units;  // of work::meter
   bool may_allocate = true;   // nodes of trees may shrink, which takes new pages before it frees old ones
   bool everything = false;    // for tests: every slot moves
+  bool tight = false;         // segments of the hash index are joined even if few inserts will split them again
 
   bool moves(RowRef ref) const noexcept { return everything || slab.draining(ref); }
   bool over() const noexcept { return work::meter.units >= until_units; }

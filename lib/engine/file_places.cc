@@ -1,6 +1,7 @@
 #include "engine/file_places.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/probe.h"
@@ -26,7 +27,7 @@ void FilePlaces::attach(DataFiles& device, std::uint32_t segment_bytes) {
 }
 
 void FilePlaces::set_files(std::span<const FileSpec> specs) {
-  for (auto& [id, f] : files_) f.listed = f.open = false;
+  for (auto& [id, f] : files_) f.listed = f.open = f.cannot_extend = false;
   for (const FileSpec& spec : specs) {
     File& f = files_[spec.id];
     f.id = spec.id;
@@ -48,6 +49,8 @@ void FilePlaces::recount() {
     const std::uint64_t places = lacks_places(f) && !f.failure ? f.wanted : f.taken.size();
     rooms_[f.space].incomplete |= static_cast<bool>(f.failure);
     rooms_[f.space].all += places;
+    rooms_[f.space].share += f.wanted;
+    rooms_[f.space].cannot_extend |= f.cannot_extend;
     rooms_[f.space].free += places - f.taken_count;
   }
 }
@@ -117,9 +120,31 @@ void FilePlaces::step(Time now, std::uint64_t tag_base) {
   }
 }
 
+void FilePlaces::extend(SpaceId space, std::uint64_t places, Time now, std::uint64_t tag_base) {
+  File* last = nullptr;
+  for (auto& [id, f] : files_) {
+    if (!f.open || f.space != space) continue;
+    if (f.creating || lacks_places(f)) return;
+    last = &f;
+  }
+  if (last == nullptr || now < last->retry_at) return;
+  last->creating = true;
+  last->extension = places;
+  device_->create(last->id, (last->taken.size() + places) * segment_bytes_, tag_base + last->id);
+}
+
 void FilePlaces::created(FileId file, Failure failure, Time now) {
   File& f = files_.at(file);
   f.creating = false;
+  if (const std::uint64_t places = std::exchange(f.extension, 0); places != 0) {
+    f.cannot_extend = static_cast<bool>(failure);
+    if (failure) {
+      f.retry_at = now + kCreateAgain;
+    } else {
+      f.taken.resize(f.taken.size() + places);
+    }
+    return recount();
+  }
   f.failure = std::move(failure);
   if (f.failure) {
     NDB_PROBE("disk.file_not_created");

@@ -36,6 +36,8 @@ class FilePlaces {
     std::uint64_t live_bytes = 0;  // kept by the log
     Failure failure;               // of the last attempt to create it
     Time retry_at = 0;
+    std::uint64_t extension = 0;  // places beyond its share that are being added
+    bool cannot_extend = false;   // the last attempt has failed
   };
   struct Location {
     File* file = nullptr;
@@ -45,6 +47,8 @@ class FilePlaces {
   struct Room {
     std::uint64_t all = 0, free = 0;
     bool incomplete = false;  // a file could not be created
+    std::uint64_t share = 0;  // `all` without the extensions
+    bool cannot_extend = false;
   };
 
   void attach(DataFiles& device, std::uint32_t segment_bytes);
@@ -60,6 +64,8 @@ class FilePlaces {
 
   // Creates and deletes files. The tags of its requests are `tag_base` plus a file's id.
   void step(Time now, std::uint64_t tag_base);
+  // Adds places to the last open file of the tablespace, unless a request is under way or has just failed.
+  void extend(SpaceId space, std::uint64_t places, Time now, std::uint64_t tag_base);
   void created(FileId file, Failure failure, Time now);
 
  private:

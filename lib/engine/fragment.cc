@@ -61,6 +61,8 @@ std::unique_ptr<Fragment> Fragment::take_all() {
   return all;
 }
 
+std::uint64_t Fragment::charged_bytes() const noexcept { return bytes() - sums_.bytes(); }
+
 // The committed rows of found_.
 void Fragment::append_committed(std::vector<RowRef>& out) const {
   work::add(found_.size() + 1);

@@ -179,6 +179,7 @@ class Fragment {
   // Memory: slots of rows, indexes, sums. A part of a page that no row uses is counted nowhere.
   std::uint64_t row_bytes() const noexcept { return row_bytes_; }
   std::uint64_t bytes() const noexcept { return row_bytes_ + index_.bytes() + sums_.bytes() + ordered_.bytes(); }
+  std::uint64_t charged_bytes() const noexcept;  // to DataMemory: without the sums
 
  private:
   void append_committed(std::vector<RowRef>& out) const;

@@ -206,7 +206,7 @@ bool HashIndex::erase(std::uint32_t h, RowRef ref) {
       // Checking whether the segment can be joined costs a walk over it, so only one line in eight does that when it
       // becomes empty.
       if (b.used == 0 && home_no % 8 == 0) [[unlikely]]
-        try_join(h);
+        try_join(h, kJoinEntries);
       if (entries_ == 0) [[unlikely]] {
         std::vector<Entry> none;
         while (take_segment(none)) {
@@ -236,14 +236,14 @@ bool HashIndex::replace(std::uint32_t h, RowRef old_ref, RowRef new_ref) {
 
 // Joins the segment of h with its other half when both are of one depth and sparse, then continues with the joined
 // segment.
-void HashIndex::try_join(std::uint32_t h) {
+void HashIndex::try_join(std::uint32_t h, unsigned entries_max) {
   for (;;) {
     Segment* s = segment_of(h);
     const unsigned depth = s->line[0].depth;
     if (depth == 0) return;
     Segment* other = segment_of(h ^ 1u << (32 - depth));
     if (other->line[0].depth != depth) return;
-    if (count(*s) + count(*other) > kJoinEntries) return;
+    if (count(*s) + count(*other) > entries_max) return;
     const std::uint64_t n = std::uint64_t{1} << (depth_ - depth + 1);
     const std::uint64_t first = (std::uint64_t{h} >> shift_) & ~(n - 1);
     for (const Line& b : other->line) {
@@ -331,7 +331,7 @@ std::uint64_t HashIndex::compact(std::uint32_t h, const Compaction& compaction, 
   out.clear();
   if (segments_ == 0) return std::uint64_t{1} << 32;
   const std::uint64_t before_join = segments_;
-  try_join(h);
+  try_join(h, compaction.tight ? kLines * kEntries / 8 * 7 : kJoinEntries);
   work::add(kSegmentUnits * (1 + before_join - segments_));
   Segment* s = segment_of(h);
   const std::uint64_t width = std::uint64_t{1} << (32 - s->line[0].depth), begin = h & ~(width - 1);

@@ -203,7 +203,7 @@ class HashIndex {
   void double_directory();
   void halve_directory();
   bool split(std::uint32_t h);
-  void try_join(std::uint32_t h);
+  void try_join(std::uint32_t h, unsigned entries_max);
   void point(std::uint64_t first, std::uint64_t n, Segment* s);
 
   Slab& slab_;

@@ -93,6 +93,7 @@ void ValueLog::submit(Time now) {
       if (now >= space.opened + kEagerSeal) seal(space);
       if (space.open) wake_ = std::min(wake_, space.opened + kEagerSeal);
     }
+    if (started_) borrow_places(id, now);
     if (started_ && !failure_) write_queued(id, space);
   }
   begin_reads();
@@ -270,9 +271,44 @@ std::uint64_t ValueLog::space_bytes(SpaceId id) const {
   return space == spaces_.end() ? 0 : space->second.live_bytes;
 }
 
+void ValueLog::share(SpaceId space, std::uint32_t workers, std::uint64_t others_bytes) {
+  workers_ = workers;
+  others_bytes_[space] = others_bytes;
+}
+
+// A tablespace that grows by itself gets another file when any share fills.
+ValueLog::Fill ValueLog::fill_of(SpaceId id) const {
+  const FilePlaces::Room room = places_.room(id);
+  const Fill own{space_bytes(id), room.all * options_.segment_bytes};
+  const auto others = others_bytes_.find(id);
+  if (others == others_bytes_.end() || growing_.contains(id)) return own;
+  if (room.incomplete || room.cannot_extend) return own;
+  return {own.live_bytes + others->second, room.share * workers_ * options_.segment_bytes};
+}
+
+std::uint8_t ValueLog::percent_full(SpaceId id) const {
+  const Fill fill = fill_of(id);
+  const std::uint64_t percent = fill.live_bytes * 100 / std::max<std::uint64_t>(fill.all_bytes, 1);
+  return static_cast<std::uint8_t>(std::min<std::uint64_t>(percent, 100));
+}
+
+// A little beyond the limit, so that workers with about equal rows keep their files as they are.
+void ValueLog::borrow_places(SpaceId id, Time now) {
+  const auto others = others_bytes_.find(id);
+  if (others == others_bytes_.end() || growing_.contains(id)) return;
+  const FilePlaces::Room room = places_.room(id);
+  if (space_bytes(id) <= limit_bytes(id) / 16 * 17 && !room.cannot_extend) return;
+  const std::uint64_t of_node = room.share * workers_;
+  const std::uint64_t left = of_node - std::min(of_node, others->second / 4 * 5 / options_.segment_bytes);
+  const std::uint64_t wanted = std::min(space_bytes(id) / 2 * 3 / options_.segment_bytes + 1, left);
+  if (wanted > room.all) places_.extend(id, wanted - room.all, now, tag_of(Request::create, 0));
+}
+
 // Rows may wait in memory for the next file of a tablespace that grows.
 bool ValueLog::refuses(SpaceId id, std::uint64_t more_bytes) const {
-  return space_bytes(id) + more_bytes > limit_bytes(id) && (!growing_.contains(id) || places_.room(id).incomplete);
+  const Fill fill = fill_of(id);
+  if (fill.live_bytes + more_bytes <= fill.all_bytes / 5 * 4) return false;
+  return !growing_.contains(id) || places_.room(id).incomplete;
 }
 
 Error ValueLog::admit(SpaceId id, std::uint64_t more_bytes) const {

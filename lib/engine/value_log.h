@@ -91,6 +91,10 @@ class ValueLog {
   Pins& pins() { return pins_; }  // of the client's message that is being served
 
   // ---- room
+  std::uint64_t space_bytes(SpaceId space) const;  // of its live rows
+  // Lets the node's workers fill the tablespace together: one that outgrows its share extends its last file.
+  void share(SpaceId space, std::uint32_t workers, std::uint64_t others_bytes);
+  std::uint8_t percent_full(SpaceId space) const;
   std::uint64_t limit_bytes(SpaceId space) const;  // of live rows, beyond which growth is refused
   // Whether a writer may add an image; `more_bytes`: by how much its transaction makes the rows grow, if at all.
   Error admit(SpaceId space, std::uint64_t more_bytes) const;
@@ -146,7 +150,11 @@ class ValueLog {
   static constexpr std::uint64_t tag_of(Request kind, std::uint32_t number) {
     return std::uint64_t{static_cast<std::uint8_t>(kind)} << 32 | number;
   }
-  std::uint64_t space_bytes(SpaceId space) const;
+  struct Fill {
+    std::uint64_t live_bytes = 0, all_bytes = 0;
+  };
+  Fill fill_of(SpaceId space) const;  // of the node if this worker may borrow, else of its own places
+  void borrow_places(SpaceId space, Time now);
   std::uint32_t new_segment(SpaceId space, Segment::State state);
   void count(const Locator& at, bool live);
   void seal(Space& space);
@@ -165,6 +173,8 @@ class ValueLog {
   std::vector<std::uint32_t> free_numbers_;
   std::map<SpaceId, Space> spaces_;
   std::set<SpaceId> growing_;
+  std::uint32_t workers_ = 1;
+  std::map<SpaceId, std::uint64_t> others_bytes_;        // of the other workers, in the tablespaces that they share
   std::vector<std::uint32_t> emptied_, dead_, damaged_;  // segments; only dead_ is exact
   std::vector<std::shared_ptr<std::string>> spare_buffers_;
   std::uint64_t serial_ = 1, oldest_serial_ = 1;  // of checkpoints; 1 is the one that was loaded

@@ -107,6 +107,10 @@ inline constexpr Time kHoldNarrowing = 20 * kMillisecond;  // between two lists 
 // Of DataMemory. A worker can address 64 GiB, and needs the rest for what other primaries have accepted.
 inline constexpr std::uint64_t kWorkerBytesMax = std::uint64_t{56} << 30;
 constexpr std::uint64_t bytes_for_rows(std::uint64_t data_memory) { return data_memory - data_memory / 20; }
+// Of those, what background work leaves to active clients: it stops, and gives its memory back, before they fail.
+constexpr std::uint64_t headroom_bytes(std::uint64_t data_memory) {
+  return std::max(data_memory / 50, std::min(data_memory / 32, std::uint64_t{512} << 10));
+}
 // For a worker's old versions of rows when DataMemory is full. `share`: DataMemory divided by the number of workers.
 constexpr std::uint64_t old_versions_bytes(std::uint64_t share) {
   return std::max(std::min(share / 8, std::uint64_t{16} << 20), share / 32);

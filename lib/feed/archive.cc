@@ -110,6 +110,7 @@ Failure ArchiveReplay::complete(Epoch epoch, std::uint64_t time_ms, bool doubtfu
     return {};
   }
   time_ms_ = std::max(time_ms_, time_ms);
+  if (epoch <= until_.epoch) sure_ms_ = time_ms_;
   doubtful_ = doubtful && epoch > backup_;
   Bytes rest = open_.view(), body;
   for (EntryHead h; next_entry(rest, &h, &body);) {

@@ -60,6 +60,7 @@ class ArchiveReplay {
   bool too_early() const { return too_early_ || until_.epoch < backup_; }  // the point precedes the backup
   Epoch epoch() const { return epoch_; }
   std::uint64_t time_ms() const { return time_ms_; }      // of that epoch; 0 = unknown
+  std::uint64_t sure_ms() const { return sure_ms_; }      // it has passed on all commits up to this time; 0 = unknown
   bool doubtful() const { return doubtful_; }             // of that epoch, as SegmentWriter::add says
   bool changes_follow() const { return !open_.empty(); }  // between that epoch and the next one whose time is known
 
@@ -70,7 +71,7 @@ class ArchiveReplay {
   const PointInTime until_;
   const Take take_;
   Epoch epoch_;
-  std::uint64_t time_ms_ = 0;
+  std::uint64_t time_ms_ = 0, sure_ms_ = 0;
   bool reached_, gap_ = false, too_early_ = false, doubtful_ = false;
   Writer open_;  // entries of epochs that are not complete yet
 };

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "meta/command.h"
 #include "meta/listed.h"
+#include "meta/widening.h"
 #include "store/row_converter.h"
 
 namespace ndb::feed {
@@ -32,8 +33,12 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase, NodeId share)
   }
   head_ = parts_.front().head;
   end_ = parts_.front().end;
-  PartReader& first = *parts_.front().reader;
-  if (const auto end = first.read(first.blocks().back(), &written_ms_); !end) return end.failure();
+  written_ms_ = UINT64_MAX;
+  for (Part& p : parts_) {
+    const auto time_ms = p.reader->written_ms();
+    if (!time_ms) return time_ms.failure();
+    written_ms_ = std::min(written_ms_, *time_ms);
+  }
   if (Failure f = check_complete(share)) return f;
   for (Part& p : parts_) {
     std::map<TableId, meta::Table> tables;
@@ -88,7 +93,10 @@ Failure BackupReader::replay(const EntryHead& head, Bytes body) {
   }
   const bool lacking = t.created <= end_.version || t.since != 0;  // its earlier rows
   if (!tables_.contains(id) && lacking) return {};
-  if (tables_.contains(id) && tables_[id].columns.size() > t.columns.size()) return {};  // the backup's is newer
+  const auto is_newer = [&](const meta::Table& x) {
+    return x.columns.size() > t.columns.size() || widens_a_column(t, x);
+  };
+  if (tables_.contains(id) && is_newer(tables_[id])) return {};
   for (auto& [other_id, other] : tables_) {  // it is replaced, unless a later entry gives it another name
     if (other_id != id && same_name(other.name, t.name)) other.name.clear();
   }
@@ -273,6 +281,13 @@ Failure BackupReader::read_changes() {
 }
 
 Failure BackupReader::each_row(TableId table, const TakeRow& take) {
+  const store::RowShape& shape = content_.at(table).shape;
+  if (!shape.has_dropped()) return each_stored_row(table, take);
+  Writer room;  // a row may have been copied before its column was dropped
+  return each_stored_row(table, [&](Bytes image) { return take(shape.blanked(image, room)); });
+}
+
+Failure BackupReader::each_stored_row(TableId table, const TakeRow& take) {
   const Content& c = content_.at(table);
   if (const meta::Table& t = tables_.at(table);
       c.rebuilt && t.former && t.former->id < table && tables_.contains(t.former->id)) {

@@ -84,6 +84,7 @@ class BackupReader {
   Failure read_identities(Bytes block);
   Failure replay_event(Bytes encoded);
   Failure read_counts(Part& part);
+  Failure each_stored_row(TableId table, const TakeRow& take);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
   Failure offer(const Part& part, const Content& c, Bytes image, const TakeRow& take);
 

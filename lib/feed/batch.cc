@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "meta/names.h"
 #include "meta/rights.h"
+#include "meta/widening.h"
 #include "store/single_write.h"
 
 namespace ndb::feed {
@@ -242,7 +243,8 @@ Failure BatchBuilder::recall_former(Batch* batch) {
       }
       if (t->since == batch->after) break;
       const auto known = tables_[t->former->id].table;
-      const bool outdated = !known || known->definition->columns.size() < t->former->columns.size();
+      const bool outdated = !known || known->definition->columns.size() < t->former->columns.size() ||
+                            widens_a_column(*known->definition, *t->former);
       const meta::Table& now = *tables_.at(id).table->definition;  // another table may have its old name by now
       if (outdated || !same_place(*known->definition, now)) {
         const auto former = std::make_shared<meta::Table>(outdated ? *t->former : *known->definition);
@@ -316,7 +318,7 @@ Failure BatchBuilder::add_change(const EntryHead& entry, const store::ChangeView
   const Table* table = open(entry, batch);
   if (table == nullptr) return {};
   const bool removes = change.head.kind == store::ChangeKind::remove;
-  const Change& c =
+  Change& c =
       batch->changes.emplace_back(Change{.operation = operation_of(removes, (change.head.flags & store::kInserts) != 0),
                                          .applied = applied_.contains(entry.txn()),
                                          .table = table,
@@ -327,7 +329,17 @@ Failure BatchBuilder::add_change(const EntryHead& entry, const store::ChangeView
                                          .before = change.before()});
   const bool fits = (removes ? table->shape.valid_key(c.removed_key) : table->shape.valid_image(c.after)) &&
                     (c.before.empty() || table->shape.valid_image(c.before));
-  return fits ? Failure{} : misfit(*table, c.epoch);
+  if (!fits) return misfit(*table, c.epoch);
+  if (!table->shape.has_dropped()) return {};
+  c.after = blanked(table->shape, c.after);
+  c.before = blanked(table->shape, c.before);
+  return {};
+}
+
+Bytes BatchBuilder::blanked(const store::RowShape& shape, Bytes image) {
+  Writer room;
+  const Bytes blank = shape.blanked(image, room);
+  return blank == image ? image : Bytes(blanked_.emplace_back(blank));
 }
 
 // Fills in chosen_. True: some entry has a double write.
@@ -367,7 +379,8 @@ Failure BatchBuilder::add_changes(Bytes entries, Batch* batch) {
   for (const auto& [epoch, at] : chosen_) {
     Logged l{load<EntryHead>(at), {}};
     const Bytes body(at + sizeof l.entry, l.entry.bytes - sizeof l.entry);
-    if (l.entry.kind == EntryKind::writes && delivers_runs_ && !doubles) {
+    const bool is_run = l.entry.kind == EntryKind::writes && delivers_runs_ && !doubles;
+    if (is_run && !tables_.at(+l.entry.table).table->shape.has_dropped()) {
       if (Failure f = add_run(l.entry, body, batch)) return f;
       continue;
     }
@@ -388,6 +401,7 @@ Failure BatchBuilder::add_changes(Bytes entries, Batch* batch) {
 Failure BatchBuilder::build(Bytes entries, Batch* batch) {
   batch->changes.clear();
   retired_.clear();
+  blanked_.clear();
   if (Failure f = gap_ ? gap_ : recall_former(batch)) return f;
   deliver_databases(batch);
   rebuilds_before(batch->after + 1, batch);

@@ -60,6 +60,7 @@ struct Event : meta::SchemaEvent {
   meta::TableState newest{};  // none: the table has been dropped
   std::uint64_t newest_number = 0;
   bool emptied_later = false;
+  Epoch created = 0;  // of an existing table: the epoch of the event that gave it its id; 0 = the journal lacks that
 };
 
 struct Batch {
@@ -125,6 +126,7 @@ class BatchBuilder {
   const Table* open(const EntryHead& entry, Batch* batch);
   Failure add_run(const EntryHead& entry, Bytes run, Batch* batch);
   Failure add_change(const EntryHead& entry, const store::ChangeView& change, Batch* batch);
+  Bytes blanked(const store::RowShape& shape, Bytes image);
   void rebuilds_before(Epoch epoch, Batch* batch);
 
   std::vector<std::string> names_;
@@ -146,6 +148,7 @@ class BatchBuilder {
   // Of the batch that is being built:
   std::vector<std::pair<Epoch, const char*>> chosen_;  // the entries of followed tables, ascending by epoch
   std::set<TxnId> applied_;                            // the transactions of ndb-apply
+  std::deque<std::string> blanked_;                    // images without the values of dropped columns
 };
 
 }  // namespace ndb::feed

@@ -115,7 +115,31 @@ Failure PartReader::open(Bytes passphrase) {
   return read_index();
 }
 
-Failure PartReader::read_index() {
+Result<std::uint64_t> PartReader::written_ms() {
+  if (auto name = identify(); !name) return name.failure();
+  const auto index = find_index();
+  const auto block = index ? fetch(*index) : index.failure();
+  if (!block) return block.failure();
+  return std::uint64_t{load<BlockHead>(block->data()).when_ms};
+}
+
+Failure PartReader::check_blocks() {
+  if (Failure f = written_ms().failure()) return f;
+  const auto index = find_index();
+  if (!index) return index.failure();
+  std::uint64_t offset = first_;
+  for (std::uint32_t number = 0; offset < index->offset; number++) {
+    const auto head = source_.read(offset, sizeof(BlockHead));
+    if (!head) return head.failure();
+    const auto h = load<BlockHead>(head->data());
+    if (Failure f = fetch({offset, h.kind, 0}).failure()) return f;
+    if (h.number != number) return damaged(offset, "a block is out of place");
+    offset += h.bytes;
+  }
+  return offset == index->offset ? Failure{} : damaged(index->offset, "its trailer");
+}
+
+Result<BlockPlace> PartReader::find_index() {
   const std::uint64_t size = source_.size();
   if (size < first_ + kTrailerBytes) return {Error::bad_message, source_.name() + " is not finished"};
   auto trailer = source_.read(size - kTrailerBytes, kTrailerBytes);
@@ -124,6 +148,13 @@ Failure PartReader::read_index() {
     return {Error::bad_message, source_.name() + " is not finished, or it was cut off"};
   const BlockPlace place{load<std::uint64_t>(trailer->data()), BlockKind::index, 0};
   if (place.offset < first_ || place.offset > size - kTrailerBytes) return damaged(size - kTrailerBytes, "its trailer");
+  return place;
+}
+
+Failure PartReader::read_index() {
+  const auto found = find_index();
+  if (!found) return found.failure();
+  const BlockPlace place = *found;
   const auto index = read(place);
   if (!index) return index.failure();
   if (index->size() % kIndexEntryBytes != 0) return damaged(place.offset, "its index");

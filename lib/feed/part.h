@@ -111,7 +111,9 @@ class PartReader {
   explicit PartReader(PartSource& source) : source_(source) {}
   // Only what an encrypted part says, too.
   Result<PartName> identify();
-  Result<std::string> recipient();  // feed/seal.h; empty: it is not encrypted
+  Result<std::string> recipient();     // feed/seal.h; empty: it is not encrypted
+  Result<std::uint64_t> written_ms();  // when it was finished
+  Failure check_blocks();              // reads all of it, and tests the checksums
   // bad_definition: no passphrase, or a wrong one; bad_message: damaged, not finished, or another kind of file.
   Failure open(Bytes passphrase);
   const std::vector<BlockPlace>& blocks() const { return blocks_; }
@@ -121,6 +123,7 @@ class PartReader {
  private:
   Result<Bytes> fetch(const BlockPlace& place);  // with its head
   Failure damaged(std::uint64_t offset, const std::string& what) const;
+  Result<BlockPlace> find_index();
   Failure read_index();
   PartSource& source_;
   Opener opener_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "store/single_write.h"
+
 namespace ndb::feed {
 
 void Slicer::add(Bytes entries) {
@@ -10,23 +12,33 @@ void Slicer::add(Bytes entries) {
   sort(entries);
 }
 
-// Data nodes pack runs only without FeedBeforeImages. A run stays whole, and precedes the other changes of its epoch.
+// A run is unpacked, because its rows may have other changes before and after it.
 void Slicer::sort(Bytes entries) {
-  Writer key, entry;
+  Writer key, entry, unpacked;
+  const auto add_entry = [&](const EntryHead& head, std::uint64_t hash, Bytes body) {
+    key.clear();
+    put_big_endian(key, head.epoch);
+    key.u64(hash);
+    entry.clear();
+    put_entry(entry, head, body);
+    sorter_.add(key.view(), entry.view());
+  };
   EntryHead head;
   for (Bytes rest; next_entry(entries, &head, &rest);) {
-    while (!rest.empty()) {
-      const Bytes all = rest;
-      store::ChangeView change{};
-      const bool is_single = head.kind == EntryKind::changes && store::next_change(rest, &change);
-      if (!is_single) rest = {};
-      key.clear();
-      put_big_endian(key, head.epoch);
-      if (is_single) key.u64(change.head.hash);
-      entry.clear();
-      put_entry(entry, head, all.substr(0, all.size() - rest.size()));
-      sorter_.add(key.view(), entry.view());
+    for (store::SingleWrite write{}; head.kind == EntryKind::writes && unpack_next(rest, &write);) {
+      EntryHead single = head;
+      single.kind = EntryKind::changes;
+      single.session = write.txn.session;
+      single.number = write.txn.number;
+      unpacked.clear();
+      unpacked.put(write.change().head);
+      unpacked.raw(write.bytes);
+      add_entry(single, write.hash, unpacked.view());
     }
+    store::ChangeView change{};
+    for (Bytes after = rest; head.kind == EntryKind::changes && store::next_change(after, &change); rest = after)
+      add_entry(head, change.head.hash, rest.substr(0, rest.size() - after.size()));
+    if (!rest.empty()) add_entry(head, 0, rest);  // the batch's builder reports the damage
   }
 }
 
@@ -37,7 +49,7 @@ bool Slicer::take(Writer* slice) {
   }
   slice->clear();
   for (std::string last; const Sorter::Item* item = sorter_.front(); sorter_.pop()) {
-    const bool is_same_row = item->key == last && last.size() > sizeof(Epoch);
+    const bool is_same_row = item->key == last;
     if (slice->size() > slice_bytes_ && !is_same_row) return true;
     slice->raw(item->value);
     last = item->key;

@@ -5,9 +5,7 @@ namespace ndb::feed {
 void ValueParts::add(const Change& change) {
   constexpr std::uint16_t kData = 2;
   const TableId side = change.table->definition->id;
-  if (change.operation == Operation::drop) {
-    for (auto& [id, kept] : values_) kept.is_awaited = kept.is_awaited && kept.side != side;
-  }
+  if (change.operation == Operation::drop) abandon(side);
   if (change.operation >= Operation::define) return;
   store::KeyBuffer buffer;
   Reader key(change.key(buffer));
@@ -38,6 +36,10 @@ bool ValueParts::use(const store::LongValue& value, std::string* whole) {
 bool ValueParts::is_removed(const store::LongValue& value) const {
   const auto kept = values_.find(value.id);
   return kept != values_.end() && kept->second.removed != 0;
+}
+
+void ValueParts::abandon(TableId side) {
+  for (auto& [id, kept] : values_) kept.is_awaited = kept.is_awaited && kept.side != side;
 }
 
 void ValueParts::forget(Epoch upto) {

@@ -14,6 +14,7 @@ class ValueParts {
   void add(const Change& change);                               // of a side table
   bool use(const store::LongValue& value, std::string* whole);  // false: parts are missing
   bool is_removed(const store::LongValue& value) const;
+  void abandon(TableId side);  // no row will use its new values
   void forget(Epoch upto);
 
  private:

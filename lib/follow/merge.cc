@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/declared.h"
 
 namespace ndb::follow {
 
@@ -83,27 +84,18 @@ TableState aligned(TableState other, const TableState& other_base, const TableSt
 
 meta::Table renumbered(const TableState& from, const TableState& to) {
   meta::Table t = from ? meta::rules::as_defined(*from.table) : meta::Table();
-  const auto lost = [&](std::uint16_t& column) {
-    const int place = column < from->columns.size() ? to.column(from.identity.columns[column]) : -1;
-    column = static_cast<std::uint16_t>(place);
-    return place < 0;
+  std::vector<int> places;
+  for (std::size_t c = 0; c < t.columns.size(); c++) {
+    const meta::Column* column = column_of(to, from.identity.columns[c]);
+    const bool is_gone = column == nullptr || (is_dropped(*column) && std::ranges::count(t.primary_key, c) == 0);
+    places.push_back(is_gone ? -1 : to.column(from.identity.columns[c]));
+  }
+  const auto loses_name = [&](std::uint16_t c) {
+    return c >= places.size() || places[c] < 0 || t.columns[c].name != to->columns[std::size_t(places[c])].name;
   };
-  const auto keep = [](auto& items, auto is_lost) {
-    for (auto i = items.begin(); i != items.end();) i = is_lost(*i) ? items.erase(i) : i + 1;
-  };
-  const auto any_lost = [&](auto& item) { return std::ranges::any_of(item.columns, lost); };
-  keep(t.primary_key, lost);
-  keep(t.distribution_key, lost);
-  keep(t.unique, any_lost);
-  keep(t.fulltext, any_lost);
-  keep(t.foreign, any_lost);
-  keep(t.ordered, [&](meta::OrderedIndex& i) {
-    return std::ranges::any_of(i.parts, [&](meta::OrderedIndex::Part& p) { return lost(p.column); });
-  });
-  keep(t.checks, [&](meta::Check& c) {  // its expression names the columns
-    const auto used = c.columns;
-    return any_lost(c) || from->names(used) != to->names(c.columns);
-  });
+  // The expression of a check names its columns.
+  std::erase_if(t.checks, [&](const meta::Check& check) { return std::ranges::any_of(check.columns, loses_name); });
+  renumber_columns(places, &t);
   for (meta::ForeignKey& key : t.foreign) key.unchecked = false;
   t.columns = to->columns;
   return t;
@@ -128,7 +120,8 @@ TableState merged(const TableState& here, const TableState& before, const TableS
   return {meta::Definition(std::move(t)), columns.identity};
 }
 
-bool same_content(const TableState& a, const TableState& b) {
+bool same_content(const TableState& one, const TableState& other) {
+  const TableState a = as_declared(one), b = as_declared(other);
   const auto in_both = [&](std::uint64_t id) {
     const meta::Column *x = column_of(a, id), *y = column_of(b, id);
     return y != nullptr && x->name == y->name && same_attributes(*x, *y);

@@ -18,8 +18,8 @@ meta::Table renumbered(const TableState& from, const TableState& to);
 // `here`, changed as `before` was changed into `after`. Where both have changed the same thing, `after` counts.
 TableState merged(const TableState& here, const TableState& before, const TableState& after);
 
-// Apart from the order of columns, indexes and constraints, and from what belongs to one cluster.
-bool same_content(const TableState& a, const TableState& b);
+// Apart from dropped columns, from the order of columns, indexes and constraints, and from what belongs to one cluster.
+bool same_content(const TableState& one, const TableState& other);
 inline bool look_alike(const TableState& a, const TableState& b) { return same_content(matched(*a.table, {b}), b); }
 
 }  // namespace ndb::follow

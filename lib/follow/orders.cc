@@ -107,7 +107,7 @@ Result<Order> order_towards(Target& target, const TableState& here, const TableS
     if (Order order = change_order(here, {meta::Definition(wanted), goal.identity})) return order;
   }
   if (Order order = column_order(here, goal, rebuilds)) return order;
-  if (meta::rules::as_defined(wanted) == meta::rules::as_defined(renumbered(here, here))) return Order{};
+  if (meta::rules::as_defined(wanted) == meta::rules::as_defined(with_checks(*here.table, false))) return Order{};
   return definition_order("redefine", {meta::Definition(wanted), goal.identity}, target.has_identities());
 }
 

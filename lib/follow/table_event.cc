@@ -1,6 +1,7 @@
 #include "follow/table_event.h"
 
 #include "meta/apply/apply_rules.h"
+#include "meta/declared.h"
 #include "schema/digests.h"
 
 namespace ndb::follow {
@@ -295,7 +296,7 @@ Result<Way> TableEvent::way() const {
   for (std::size_t i = 0; i < entry.columns.size(); i++) {
     const int place =
         e_.number < link_.settled ? settled_place(e_, i, version) : version->column(entry.columns[i].name);
-    if (place < 0 && !two_way_)
+    if (place < 0 && !two_way_ && !is_dropped(entry.columns[i]))
       return {Error::no_such_column,
               fmt::format("table '{}' has lost column '{}' here", entry.name, entry.columns[i].name)};
     entry.columns[i].name = place < 0 ? fmt::format("$gone {}", i) : version->columns[std::size_t(place)].name;

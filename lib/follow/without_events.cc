@@ -1,6 +1,8 @@
 #include "follow/without_events.h"
 
+#include "meta/declared.h"
 #include "meta/names.h"
+#include "meta/widening.h"
 
 namespace ndb::follow {
 
@@ -242,6 +244,7 @@ Result<Order> Guesser::change(const meta::Table& here, meta::Table source, const
     }
     const bool follows = !two_way || former != nullptr || (c.auto_increment && here.side == 0);
     if (follows && same_type(c, own) && c.nullable == own.nullable) c = own;
+    if (is_widening(own, c) && c.nullable == own.nullable) c = own;  // the source's rows need the room
     c.name = own.name;
   }
   if (two_way && !is_called(here, source.name))
@@ -251,6 +254,8 @@ Result<Order> Guesser::change(const meta::Table& here, meta::Table source, const
     std::tie(old.comment, old.first_number, old.collation, old.on_disk, old.tablespace) =
         std::tie(here.comment, here.first_number, here.collation, here.on_disk, here.tablespace);
   }
+  const bool has_layout = !is_stored_as_declared(source) || !is_stored_as_declared(here);
+  if (!two_way && has_layout) old.server_image = here.server_image;  // it has the order of the columns
   old.ordered.clear();
   std::erase_if(source.ordered, [&](const meta::OrderedIndex& i) {
     const auto named = [&](const auto& other) { return same_name(other.name, i.name); };

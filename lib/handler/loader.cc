@@ -145,6 +145,7 @@ Result<Verdict> Loader::overwrite(Bytes old_image, const NewRow& row) {
   for (std::uint16_t column = 0; column < static_cast<std::uint16_t>(table.shape().columns()); column++) {
     const Bytes source = column == table.definition().hidden_key() ? old_image : Bytes(row.image);
     values.push_back(table.shape().get(source, column));
+    if (table.shape().column(column).dropped) continue;
     differs = differs || !same_value(table.shape(), old_image, source, column);
   }
   if (!differs) return Verdict();

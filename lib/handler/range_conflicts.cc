@@ -1,5 +1,7 @@
 #include "handler/range_conflicts.h"
 
+#include "handler/row_hash.h"
+
 namespace ndb::handler {
 
 Failure RangeConflicts::open(const std::optional<client::RangeOptions>& range) {
@@ -43,7 +45,8 @@ Result<std::uint64_t> RangeConflicts::sum_of_rest(Side& side) {
   std::uint64_t sum = 0;
   store::KeyBuffer buffer;
   while (!side.at_end) {
-    if (x_.own(table_.id(), table_.shape().key_of(side.image, buffer)) == nullptr) sum += block_hash(side.image);
+    if (x_.own(table_.id(), table_.shape().key_of(side.image, buffer)) == nullptr)
+      sum += hash_of_values(table_.shape(), side.image);
     if (Failure failure = advance(side)) return failure;
   }
   return sum;
@@ -55,7 +58,7 @@ Failure RangeConflicts::compare_through(std::optional<Bytes> place) {
     const bool has_left = now_.at_end || (!then_.at_end && precedes(then_.place, now_.place));
     Side& first = has_left ? then_ : now_;
     if (place && precedes(*place, first.place)) break;
-    const bool is_unchanged = !has_left && !then_.at_end && then_.image == now_.image;
+    const bool is_unchanged = !has_left && !then_.at_end && has_same_values(table_.shape(), then_.image, now_.image);
     if (is_unchanged) {
       if (Failure failure = advance(then_)) return failure;
     } else if (!has_left || is_primary_) {

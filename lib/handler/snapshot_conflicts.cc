@@ -1,5 +1,6 @@
 #include "handler/snapshot_conflicts.h"
 
+#include "handler/row_hash.h"
 #include "handler/write.h"
 
 namespace ndb::handler {
@@ -7,9 +8,9 @@ namespace {
 
 constexpr std::size_t kUnfetchedMax = 4096;
 
-std::string fingerprint_of(Bytes image) {
+std::string fingerprint_of(const client::Table& table, Bytes image) {
   std::string bytes(sizeof(std::uint64_t), '\0');
-  save(bytes.data(), block_hash(image));
+  save(bytes.data(), hash_of_values(table.shape(), image));
   return bytes;
 }
 
@@ -46,7 +47,7 @@ bool SnapshotConflicts::is_verified(const client::Table& table, Bytes key) const
 // ---- reads
 
 void SnapshotConflicts::note_read(const client::Table& table, Bytes key, Bytes image) {
-  fingerprints_.add(table, key, client::Lock::shared, fingerprint_of(image));
+  fingerprints_.add(table, key, client::Lock::shared, fingerprint_of(table, image));
 }
 
 void SnapshotConflicts::note_lock(const client::Table& table, Bytes key) {
@@ -67,7 +68,7 @@ Failure SnapshotConflicts::check_locked(const client::Table& table, Bytes key, B
   }
   const std::string* in_snapshot = fingerprints_.find(table, key, client::Lock::shared);
   NDB_CHECK(in_snapshot != nullptr);
-  if (*in_snapshot != fingerprint_of(image)) return snapshot_conflict(table);
+  if (*in_snapshot != fingerprint_of(table, image)) return snapshot_conflict(table);
   verified_.add(table, key, client::Lock::shared, {});
   return {};
 }
@@ -150,7 +151,9 @@ Failure SnapshotConflicts::check_suspects() {
     if (!then) return then.failure();
     const auto now = x_.newest().read_keys(rows.table, keys);
     if (!now) return now.failure();
-    if (*then != *now) return snapshot_conflict(rows.table);
+    for (std::size_t i = 0; i < keys.size(); i++) {
+      if (!has_same_values(rows.table.shape(), (*then)[i], (*now)[i])) return snapshot_conflict(rows.table);
+    }
     for (const std::string& key : keys) verified_.add(rows.table, key, client::Lock::shared, {});
   }
   return {};

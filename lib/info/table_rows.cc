@@ -1,5 +1,6 @@
 // The tables about tables: their fragments, memory, traffic and jobs.
 #include "info/rows.h"
+#include "meta/declared.h"
 #include "meta/names.h"
 
 namespace ndb::info {
@@ -152,10 +153,11 @@ Failure fill_dictionary_tables(const Sources& sources, Contents* out) {
     if (t->owner != 0) continue;
     const auto shape = store::RowShape::make(*t);
     add_row(out, id, t->database.empty() ? meta::kDefaultDatabase : t->database, own_name(*t), "Retrieved",
-            t->columns.size(), t->primary_key.size(), fmt::to_string(fmt::join(t->names(t->primary_key), ",")),
-            t->disk.any() ? "disk" : "memory", kNull, kNull, 0, t->fully_replicated, kNull, shape->image_bytes_max(),
-            kNull, kNull, if_any(t->disk.tablespace), "HashMapPartition", kNull, all_fragments_of(*catalog, *t),
-            fragments_of(t.get()), meta::kBalances[static_cast<int>(t->balance)], kNull, "locked", kNull, kNull, kNull);
+            declared_columns(*t).size(), t->primary_key.size(),
+            fmt::to_string(fmt::join(t->names(t->primary_key), ",")), t->disk.any() ? "disk" : "memory", kNull, kNull,
+            0, t->fully_replicated, kNull, shape->image_bytes_max(), kNull, kNull, if_any(t->disk.tablespace),
+            "HashMapPartition", kNull, all_fragments_of(*catalog, *t), fragments_of(t.get()),
+            meta::kBalances[static_cast<int>(t->balance)], kNull, "locked", kNull, kNull, kNull);
   }
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "meta/declared.h"
 
 namespace ndb::loading {
 
@@ -104,7 +105,8 @@ FieldMap map_positions(const meta::Table& t, const FieldOptions& o) {
     while (std::ranges::count(o.ignored, std::to_string(map.columns.size() + 1)) > 0)
       map.columns.push_back(FieldMap::kIgnored);
   };
-  for (const meta::Column& c : t.columns) {
+  for (const std::uint16_t number : declared_columns(t)) {
+    const meta::Column& c = t.columns[number];
     if (c.hidden || (c.auto_increment && o.without_auto_increment)) continue;
     pass_ignored();
     map_field(t, o, c.name, &map);

@@ -357,7 +357,9 @@ Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>
 namespace {
 // A row that is older than a column lacks it, so its bytes differ from those of an equal new one.
 bool same_values(const store::RowShape& shape, Bytes a, Bytes b) {
+  if (shape.is_newer(a)) return false;
   for (std::uint16_t c = 0; c < shape.columns(); c++) {
+    if (shape.column(c).dropped) continue;
     if (shape.is_null(a, c) != shape.is_null(b, c) || shape.stored(a, c) != shape.stored(b, c)) return false;
   }
   return true;
@@ -380,7 +382,7 @@ bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_
   }
   if (o_.only_compares && *e == Error::no_such_row) return *load_result = LoadResult::conflict, true;
   if (*e == Error::ok) {
-    const bool same = image == g.image(row) || (table_->added != 0 && same_values(shape_, image, g.image(row)));
+    const bool same = image == g.image(row) || same_values(shape_, image, g.image(row));
     if (o_.replace && !row.numbered && !same) {
       *e = compared;
       return compared == Error::unique_violation;

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/text.h"
+#include "meta/declared.h"
 #include "store/domain.h"
 #include "store/text.h"
 #include "meta/listed.h"
@@ -34,9 +35,10 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
   named_by_.clear();
   field_column_.clear();
   std::vector<bool> named(columns.size());
-  for (std::size_t i = 0; i < (names.empty() ? columns.size() : names.size()); i++) {
-    if (names.empty() && columns[i].hidden) continue;
-    const int c = names.empty() ? static_cast<int>(i) : find_column(names[i]);
+  const std::vector<std::uint16_t> declared = declared_columns(*table_);
+  for (std::size_t i = 0; i < (names.empty() ? declared.size() : names.size()); i++) {
+    if (names.empty() && columns[declared[i]].hidden) continue;
+    const int c = names.empty() ? declared[i] : find_column(names[i]);
     if (c < 0) return {Error::no_such_column, "table '" + table_->name + "' has no column '" + names[i] + "'"};
     const auto column = static_cast<std::uint16_t>(c);
     if (named[column]) return {Error::bad_definition, "column '" + columns[column].name + "' is named twice"};
@@ -47,7 +49,9 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
   default_text_.assign(columns.size(), "");
   for (std::size_t c = 0; c < columns.size(); c++) {
     if (named[c]) continue;
-    if (columns[c].default_value) {
+    if (is_dropped(columns[c])) {
+      defaults_[c] = store::blank_value(columns[c]);
+    } else if (columns[c].default_value) {
       store::value_from_text(columns[c], *columns[c].default_value, &defaults_[c], &default_text_[c]);
     } else if (columns[c].now_by_default && !options_.now.empty()) {
       store::value_from_text(columns[c], store::time_for(columns[c], options_.now), &defaults_[c], &default_text_[c]);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "meta/listed.h"
 #include "meta/members.h"
+#include "meta/weights.h"
 #include "meta/worker_spread.h"
 
 namespace ndb::meta {
@@ -225,6 +226,7 @@ std::vector<GroupId> groups_for(const Catalog& c, const Table& t, std::vector<Gr
 }  // namespace
 
 bool being_drained(const Catalog& c, GroupId g) {
+  if (const Group* group = c.group(g); group != nullptr && group->leaving) return true;
   return std::any_of(c.jobs.begin(), c.jobs.end(),
                      [&](const auto& j) { return j.second.active() && contains(j.second.drain, g); });
 }
@@ -258,6 +260,7 @@ Result<Distribution> new_distribution(const Catalog& c, const Table& t, GroupId 
     return Failure{Error::not_ready, "tables are being moved off all node groups; wait for that, or cancel it"};
   }
   d.map = initial_map(static_cast<std::uint32_t>(d.groups.size()));
+  if (c.groups.size() > 1) d.map = weighted_map(d.groups, d.map, d.map, weights_for(c, t));
   return d;
 }
 
@@ -349,10 +352,9 @@ Result<Distribution> over_workers(const Catalog& c, const Table& t, const std::v
   return d;
 }
 
-}  // namespace
-
-Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain,
-                                          Spread spread) {
+// With as many buckets for each fragment.
+Result<Distribution> even_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain,
+                                       Spread spread) {
   for (const GroupId g : drain) {
     if (c.group(g) == nullptr) return Failure{Error::no_such_group, fmt::format("no such node group: {}", g)};
   }
@@ -396,6 +398,15 @@ Result<Distribution> planned_distribution(const Catalog& c, const Table& t, cons
     if (!uneven(d.next, d.groups.size())) return d;
   }
   d.next = balanced_map(d.map, from, to);
+  return d;
+}
+
+}  // namespace
+
+Result<Distribution> planned_distribution(const Catalog& c, const Table& t, const std::vector<GroupId>& drain,
+                                          Spread spread) {
+  Result<Distribution> d = even_distribution(c, t, drain, spread);
+  if (d && !d->next.empty()) d->next = weighted_map(d->groups, d->map, d->next, weights_for(c, t));
   return d;
 }
 

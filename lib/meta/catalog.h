@@ -49,6 +49,10 @@ struct Node {
   std::uint8_t workers = 1;
   std::uint64_t generation = 0;  // of the configuration that it runs with
   bool removed = false;          // it was taken out of a node group, and has been in none since; clients are not told
+  // From kLevelWithSpares on; clients are not told.
+  std::int64_t failed_s = 0;  // when it was declared dead, in seconds since 1970; 0 = it runs, or may have been stopped
+  NodeId replaces = 0;        // the failed member for which it has entered its group; outside one: the reverse
+  std::uint64_t host_memory = 0;  // its DataMemory, if its host decides that and the configuration does not say it
   friend bool operator==(const Node&, const Node&) = default;
 };
 
@@ -70,6 +74,7 @@ struct Group {
   Epoch since = 0;              // durable epoch at its creation or first fragment: all its rows are later
   View grown = 0;               // of the last log entry that made a fragment in it
   std::map<NodeId, Passage> passages{};  // of members; without `none`
+  bool leaving = false;  // all tables are drained from it, so it gets no new fragment; clients are not told
   Passage passage(NodeId node) const {
     const auto i = passages.find(node);
     return i == passages.end() ? Passage::none : i->second;
@@ -149,6 +154,17 @@ struct Pace {
 // What a reorganisation spreads its tables over. A node holds a row twice while it goes to another of its workers.
 enum class Spread : std::uint8_t { workers, only_groups };
 
+// Where the sizes of their rows send some tables (meta/destinations.h). Copies share the list; null = it is empty.
+struct Destination;
+struct Destinations : std::shared_ptr<const std::vector<Destination>> {
+  Destinations() = default;
+  explicit Destinations(std::vector<Destination> all);
+  friend bool operator==(const Destinations& a, const Destinations& b);
+};
+
+// Node groups get buckets in proportion to these (meta/weights.h).
+using Weights = std::map<GroupId, std::uint64_t>;
+
 // A reorganisation takes its tables through the phases in lots of limits::kLotTables.
 struct Job {
   std::uint64_t id = 0;
@@ -178,6 +194,8 @@ struct Job {
   View view = 0;                 // in which its present step began
   bool rows_pending = false;     // in this step a management server goes through the rows
   std::vector<TableId> retired;  // dropped at its end; after a rebuild the old version is the first
+  bool spreads = false;          // its tables were built where there was room, so a reorganisation follows it
+  Destinations destinations{};   // of an active reorganisation
   bool alters() const { return kind == JobKind::alter && active(); }
   bool active() const { return state == JobState::running || state == JobState::waiting; }
   friend bool operator==(const Job&, const Job&) = default;
@@ -192,6 +210,8 @@ struct Seal {
   bool unchecked = false;  // SealTable::unchecked
   friend bool operator==(const Seal&, const Seal&) = default;
 };
+
+struct Protection;  // meta/protection.h
 
 struct Catalog {
   Version version = 0;           // index of the last applied log entry
@@ -226,6 +246,7 @@ struct Catalog {
   std::map<std::uint64_t, std::shared_ptr<const TableChange>> changes;  // by the job that will commit them
   Requests requests;  // the last limits::kRequestIdsKept, oldest first
   SqlServers sql_servers{};
+  std::shared_ptr<const Protection> protection{};  // null = nothing is stated or known; clients are not told
 
   const Node* node(NodeId id) const {
     auto i = nodes.find(id);
@@ -314,7 +335,7 @@ const Group* lost_target(const Catalog& c);
 std::string lost_target_text(const Group& g);
 // Fragments that a new table gets on this group: by default, replicas for each worker that every member has.
 std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance = {});
-bool being_drained(const Catalog& c, GroupId g);  // by a running or waiting reorganisation
+bool being_drained(const Catalog& c, GroupId g);  // it is leaving, or an active job drains it
 // Those that should each have a copy of this table.
 std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);
 // Those of them that have none, or one that misses workers.

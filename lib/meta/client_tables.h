@@ -35,6 +35,8 @@ class ClientTables {
   bool any_database_;
 };
 
+// As encode_for_client(). REQUIRES: `recent` divides the tables as it did those of `before`, which may be null.
+void encode_changes_for_client(Writer& w, const Catalog& c, const Tables* before, const RecentTables& recent);
 // What follows the list of all tables if none of them is recent.
 void encode_databases_for_client(Writer& w, const Catalog& c);
 // Reads both lists, and the databases, the level and the tablespaces into `rest`. False: malformed.

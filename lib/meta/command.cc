@@ -2,6 +2,8 @@
 
 #include "meta/codec/catalog_codec.h"
 #include "meta/codec/codec.h"
+#include "meta/destinations.h"
+#include "meta/protection.h"
 
 namespace ndb::meta {
 namespace {
@@ -10,7 +12,8 @@ using codec::count;
 using codec::flag;
 using codec::text;
 
-constexpr std::uint8_t kFormatWithProvenance = 2, kFormatWithLock = 3;  // of a command
+constexpr std::uint8_t kFormatWithProvenance = 2, kFormatWithLock = 3, kFormatWithHolder = 4,
+                       kFormatWithRoom = 5;  // of a command
 
 void encode_nodes(Writer& w, const std::vector<NodeId>& nodes) {
   count(w, nodes.size());
@@ -49,7 +52,8 @@ void put(Writer& w, const NodeJoins& x) {
   w.u8(x.workers);
   w.u64(x.generation);
   w.u8(x.initial ? 1 : x.empty_disk ? 2 : 0);
-  if (x.backup != 0) w.u64(x.backup);  // older programs end here
+  if (x.backup != 0 || x.host_memory != 0) w.u64(x.backup);  // older programs end here
+  if (x.host_memory != 0) w.u64(x.host_memory);
 }
 void take(Reader& r, NodeJoins* x) {
   x->node = r.u16();
@@ -63,6 +67,7 @@ void take(Reader& r, NodeJoins* x) {
   x->initial = rows == 1;
   x->empty_disk = rows == 2;
   if (r.left() > 0) x->backup = r.u64();
+  if (r.left() > 0) x->host_memory = r.u64();
 }
 
 void put(Writer& w, const StartCluster& x) { encode_nodes(w, x.nodes); }
@@ -87,6 +92,7 @@ void put(Writer& w, const NodeDown& x) {
   w.bytes32(x.reason);
   flag(w, x.forced);
   w.u64(x.leader_number);
+  if (x.failed_s != 0) w.u64(static_cast<std::uint64_t>(x.failed_s));
 }
 void take(Reader& r, NodeDown* x) {
   x->node = r.u16();
@@ -94,15 +100,22 @@ void take(Reader& r, NodeDown* x) {
   x->reason = text(r);
   x->forced = flag(r);
   x->leader_number = r.u64();
+  if (r.left() == 0) return;
+  x->failed_s = static_cast<std::int64_t>(r.u64());
+  if (x->failed_s <= 0) r.fail();
 }
 
 void put(Writer& w, const CreateGroups& x) {
   count(w, x.groups.size());
   for (const auto& nodes : x.groups) encode_nodes(w, nodes);
+  if (x.lowest_id != 0) w.u32(x.lowest_id);
 }
 void take(Reader& r, CreateGroups* x) {
   x->groups.resize(count(r, limits::kNodeIdMax, 4));
   for (auto& nodes : x->groups) nodes = decode_nodes(r);
+  if (r.left() == 0) return;
+  x->lowest_id = r.u32();
+  if (x->lowest_id == 0) r.fail();
 }
 
 void put(Writer& w, const DropGroup& x) { w.u32(x.group); }
@@ -151,7 +164,8 @@ void put(Writer& w, const StartReorg& x) {
     count(w, x.tables.size());
     for (const std::string& name : x.tables) w.bytes32(name);
   }
-  if (x.pace != Pace{}) put(w, x.pace);
+  if (x.pace != Pace{} || x.destinations) put(w, x.pace);
+  if (x.destinations) meta::encode(w, x.destinations);
 }
 void take(Reader& r, StartReorg* x) {
   x->tables.clear();
@@ -167,6 +181,7 @@ void take(Reader& r, StartReorg* x) {
     for (std::uint32_t n = count(r, limits::kTablesMax, 4); n > 0 && !r.bad(); n--) x->tables.push_back(text(r));
   }
   if (r.left() > 0) take(r, &x->pace);
+  if (r.left() > 0) meta::decode(r, &x->destinations);
 }
 
 void put(Writer& w, const AdvanceReorg& x) {
@@ -470,6 +485,13 @@ void take(Reader& r, DropDatabase* x) {
 void put(Writer& w, const ChangeSqlServers& x) { encode(w, x); }
 void take(Reader& r, ChangeSqlServers* x) { decode(r, x); }
 
+void put(Writer& w, const NoteProtection& x) { encode(w, x.note ? *x.note : ProtectionNote{}); }
+void take(Reader& r, NoteProtection* x) {
+  ProtectionNote note;
+  decode(r, &note);
+  x->note = std::make_shared<const ProtectionNote>(std::move(note));
+}
+
 void put(Writer& w, const ChangeDiskObjects& x) { encode(w, x); }
 void take(Reader& r, ChangeDiskObjects* x) { decode(r, x); }
 
@@ -494,9 +516,35 @@ void put(Writer& w, const ChangeMembers& x) {
   w.u32(x.group);
   w.u16(x.node);
   w.u64(x.view);
+  if (x.replaces != 0) w.u16(x.replaces);
 }
 void take(Reader& r, ChangeMembers* x) {
   *x = {codec::number(r, ChangeMembers::Step::undo, ChangeMembers::Step::add), r.u32(), r.u16(), r.u64()};
+  if (r.left() == 0) return;
+  x->replaces = r.u16();
+  if (x->replaces == 0) r.fail();
+}
+
+std::uint8_t format_of_command(const Command& c) {
+  if (!c.room.empty()) return kFormatWithRoom;
+  if (c.holder.lease != 0) return kFormatWithHolder;
+  if (c.lock != 0) return kFormatWithLock;
+  return c.provenance != Provenance{} ? kFormatWithProvenance : codec::kFormat;
+}
+
+void put(Writer& w, const Weights& weights) {
+  count(w, weights.size());
+  for (const auto& [group, weight] : weights) {
+    w.u32(group);
+    w.u64(weight);
+  }
+}
+void take(Reader& r, Weights* weights) {
+  for (std::uint32_t n = count(r, limits::kGroupsMax, 12); n > 0; n--) {
+    const GroupId group = r.u32();
+    if (weights->lower_bound(group) != weights->end()) r.fail();
+    (*weights)[group] = r.u64();
+  }
 }
 
 // The number on the wire is the position in CommandBody: new commands go to its end.
@@ -524,25 +572,29 @@ AlterTable RenameTables::Pair::command() const {
 }
 
 void encode(Writer& w, const Command& c) {
-  const bool has_provenance = c.provenance != Provenance{};
-  w.u8(c.lock != 0 ? kFormatWithLock : has_provenance ? kFormatWithProvenance : codec::kFormat);
+  const std::uint8_t format = format_of_command(c);
+  w.u8(format);
   w.u64(c.request.high);
   w.u64(c.request.low);
   w.u64(c.expect_version);
-  if (has_provenance || c.lock != 0) encode(w, c.provenance);
-  if (c.lock != 0) w.u64(c.lock);
+  if (format >= kFormatWithProvenance) encode(w, c.provenance);
+  if (format >= kFormatWithLock) w.u64(c.lock);
+  if (format >= kFormatWithHolder) w.put(c.holder);
+  if (format >= kFormatWithRoom) put(w, c.room);
   w.u8(static_cast<std::uint8_t>(c.body.index()));
   std::visit([&](const auto& x) { put(w, x); }, c.body);
 }
 
 bool decode(Reader& r, Command* c) {
   Command v;
-  const std::uint8_t format = codec::number(r, kFormatWithLock, codec::kFormat);
+  const std::uint8_t format = codec::number(r, kFormatWithRoom, codec::kFormat);
   v.request = codec::decode_request_id(r);
   v.expect_version = r.u64();
   if (format >= kFormatWithProvenance) decode(r, &v.provenance);
-  if (format == kFormatWithLock && (v.lock = r.u64()) == 0) r.fail();
-  if (format == kFormatWithProvenance && v.provenance == Provenance{}) r.fail();  // one form only
+  if (format >= kFormatWithLock) v.lock = r.u64();
+  if (format >= kFormatWithHolder) v.holder = {r.u64(), r.u64()};
+  if (format >= kFormatWithRoom) take(r, &v.room);
+  if (format != format_of_command(v)) r.fail();  // one form only
   const std::uint8_t kind = r.u8();
   if (!r.bad()) take_body(r, kind, &v.body);
   if (r.bad()) return false;
@@ -596,7 +648,8 @@ const char* name_of(const CommandBody& b) {
                                       "lock tables",
                                       "unlock tables",
                                       "exchange table",
-                                      "change SQL servers"};
+                                      "change SQL servers",
+                                      "note protection"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

@@ -41,7 +41,8 @@ struct NodeJoins {
   std::uint64_t generation = 0;
   bool initial = false;
   bool empty_disk = false;
-  std::uint64_t backup = 0;  // the highest id of the backups in its directory; 0 = none
+  std::uint64_t backup = 0;       // the highest id of the backups in its directory; 0 = none
+  std::uint64_t host_memory = 0;  // as in Node
 };
 // Before the cluster's first start: all of `nodes` (joining) become members of groups (filled in the order of node ids,
 // explicit wishes first) and in_sync at once, with empty tables. Refused when started already.
@@ -68,10 +69,12 @@ struct NodeDown {
   std::string reason;
   bool forced = false;
   std::uint64_t leader_number = 0;
+  std::int64_t failed_s = 0;  // of a verdict: Node::failed_s
 };
 // One or several new groups, all in one change. Checks and numbers: 325, 322, 326 per id in list order, then 320, 324.
 struct CreateGroups {
   std::vector<std::vector<NodeId>> groups;
+  GroupId lowest_id = 0;  // they get the lowest free ids from this one on
 };
 // Refused with group_in_use (text lists the tables) while any fragment of any table is there.
 struct DropGroup {
@@ -98,6 +101,7 @@ struct StartReorg {
   std::uint64_t rows_to_move = 0;
   Pace pace;
   Spread spread = Spread::workers;
+  Destinations destinations{};  // from kLevelWithPlacement on
 };
 // Changes the pace of an active job; what is not given stays.
 struct ChangePace {
@@ -291,6 +295,7 @@ struct ChangeMembers {
   GroupId group = 0;
   NodeId node = 0;
   View view = 0;  // finish and undo, which the leader proposes: refused (version_moved) unless the group has this view
+  NodeId replaces = 0;  // add: Node::replaces
 };
 
 // Gives a table another definition and name (meta/table_change.h). As with RedefineTable, this may start a job, whose
@@ -331,6 +336,12 @@ struct ExchangeTable {
   Table result;
 };
 
+// Records what should protect the cluster against its loss, or what a tool has found (meta/protection.h).
+struct ProtectionNote;
+struct NoteProtection {
+  std::shared_ptr<const ProtectionNote> note;  // null = an empty one
+};
+
 using CommandBody =
     std::variant<LeaderStarts, ChangeConfig, NodeJoins, StartCluster, NodeInSync, NodeDown, CreateGroups, DropGroup,
                  CreateTable, DropTable, StartReorg, AdvanceReorg, AbortReorg, SetSingleUser, SetNodeEnabled,
@@ -338,7 +349,7 @@ using CommandBody =
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
                  SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase, ChangeDiskObjects,
                  StorageSettled, DataFileDrained, GrowTablespace, ChangeMembers, ChangeTable, RenameTables, LockTables,
-                 UnlockTables, ExchangeTable, ChangeSqlServers>;
+                 UnlockTables, ExchangeTable, ChangeSqlServers, NoteProtection>;
 
 struct Command {
   RequestId request;
@@ -346,6 +357,8 @@ struct Command {
   CommandBody body;
   Provenance provenance{};  // from kLevelWithJournal on
   TableLockId lock = 0;     // refused unless this lock holds; it may then change the tables that its owner has locked
+  Holder holder{};          // of the job or the table that it makes (Hold). It does nothing that would need neither
+  Weights room{};           // for the tables that it creates, if the usual weights leave them no room
 };
 
 void encode(Writer& w, const Command& c);

@@ -81,6 +81,13 @@ inline constexpr std::uint8_t kLevelWithSizes = 11;        // wire::Inspection::
 inline constexpr std::uint8_t kLevelWithStopWords = 11;    // a full-text index has its own list
 inline constexpr std::uint8_t kLevelWithEarlyLocks = 11;   // on a table that the owner is about to create and fill
 
-inline constexpr std::uint8_t kNewestLevel = 11;
+inline constexpr std::uint8_t kLevelWithPlacement = 12;  // by bytes and memory; drained groups; shared tablespaces
+inline constexpr std::uint8_t kLevelWithSpares = 12;     // the parameter Spare, Node::failed_s, Node::replaces
+inline constexpr std::uint8_t kLevelWithChosenIds = 12;  // of new groups; an unused node id may change its type
+
+inline constexpr std::uint8_t kLevelWithInstantChanges = 12;  // meta/widening.h, meta/declared.h
+inline constexpr std::uint8_t kLevelWithNumberedKeys = 12;    // meta/joined_columns.h
+
+inline constexpr std::uint8_t kNewestLevel = 12;
 
 }  // namespace ndb::meta

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "meta/features.h"
+#include "meta/joined_columns.h"
 #include "meta/keys.h"
 #include "meta/names.h"
 #include "meta/word_table.h"
@@ -17,13 +19,29 @@ std::vector<std::string> parents_and_children(const Table& t) {
   return names;
 }
 
+std::uint8_t own_level_of(const Table& t) {
+  if (std::ranges::any_of(t.foreign, [&](const ForeignKey& key) { return is_numbered(t, key); }))
+    return kLevelWithNumberedKeys;
+  if (has_latest_format(t)) return kLevelWithManyIndexes;
+  if (has_newest_format(t)) return kLevelWithGlobalIndexes;
+  if (has_details(t) || has_long_keys(t)) return kLevelWithDetails;
+  const bool long_side = t.side != 0 && t.name.size() + kSideSuffix.size() > limits::kNameBytesMax;
+  if (long_side || !too_long_before_databases(t).empty()) return kLevelWithDatabases;
+  return 0;
+}
+
 }  // namespace
 
-bool is_recent(const Table& t) {
-  const bool long_side = t.side != 0 && t.name.size() + kSideSuffix.size() > limits::kNameBytesMax;
-  return has_details(t) || has_long_keys(t) || long_side || !too_long_before_databases(t).empty() ||
-         (t.alteration.target && is_recent(*t.alteration.target)) || (t.former && is_recent(*t.former));
+std::uint8_t level_needed_by(const Table& t) {
+  std::uint8_t level = own_level_of(t);
+  if (t.alteration.target) level = std::max(level, level_needed_by(*t.alteration.target));
+  if (t.former) level = std::max(level, level_needed_by(*t.former));
+  return level;
 }
+
+bool is_recent(const Table& t) { return level_needed_by(t) >= kLevelWithDetails; }
+bool is_newest(const Table& t) { return level_needed_by(t) >= kLevelWithGlobalIndexes; }
+bool is_latest(const Table& t) { return level_needed_by(t) >= kLevelWithManyIndexes; }
 
 bool uses_unicode_14(const Table& t) {
   return follows_unicode_14(t.collation) || std::ranges::any_of(t.columns, follows_unicode_14, &Column::collation);
@@ -39,16 +57,6 @@ bool has_newest_format(const Table& t) {
   if (has_latest_format(t)) return true;
   return uses_unicode_14(t) || !t.fulltext.empty() || t.has_global_index() ||
          std::ranges::any_of(t.foreign, &ForeignKey::to_index);
-}
-
-bool is_newest(const Table& t) {
-  return has_newest_format(t) || (t.alteration.target && is_newest(*t.alteration.target)) ||
-         (t.former && is_newest(*t.former));
-}
-
-bool is_latest(const Table& t) {
-  if (has_latest_format(t)) return true;
-  return (t.alteration.target && is_latest(*t.alteration.target)) || (t.former && is_latest(*t.former));
 }
 
 bool RecentTables::any() const {

@@ -8,9 +8,11 @@
 
 namespace ndb::meta {
 
-bool is_recent(const Table& t);  // its definition, or one within it, uses something of feature level 9
-bool is_newest(const Table& t);  // ... of feature level 10
-bool is_latest(const Table& t);  // ... of feature level 11
+// The highest feature level whose formats or rules the definition uses, or one within it. 0: none from level 9 on.
+std::uint8_t level_needed_by(const Table& t);
+bool is_recent(const Table& t);  // that is at least 9
+bool is_newest(const Table& t);  // ... 10
+bool is_latest(const Table& t);  // ... 11
 bool uses_unicode_14(const Table& t);
 bool has_newest_format(const Table& t);
 bool has_latest_format(const Table& t);

@@ -7,7 +7,8 @@
 namespace ndb::meta {
 namespace {
 
-constexpr std::size_t kServerHostBytesMax = 255, kServerBytesMin = 43;
+constexpr std::size_t kServerHostBytesMax = 255, kServerBytesMin = 43, kHoldBytes = 36;
+constexpr std::uint16_t kHasHolds = 0x8000;  // beside the last number
 
 void put_server(Writer& w, const SqlServer& s) {
   w.u64(s.token);
@@ -34,7 +35,31 @@ bool has_table_lock(const Catalog& c, const std::string& table) {
   });
 }
 
+void put_holds(Writer& w, const std::map<Version, Hold>& holds) {
+  codec::count(w, holds.size());
+  for (const auto& [id, hold] : holds) {
+    w.u64(id);
+    w.put(hold.holder);
+    w.u32(hold.table);
+    w.u64(hold.job);
+  }
+}
+
+void take_holds(Reader& r, std::map<Version, Hold>* holds) {
+  Version last = 0;
+  for (std::uint32_t n = codec::count(r, kHoldsMax, kHoldBytes); n > 0; n--) {
+    const Version id = r.u64();
+    if (id <= std::exchange(last, id)) return r.fail();
+    (*holds)[id] = {{r.u64(), r.u64()}, r.u32(), r.u64()};
+  }
+  if (holds->empty()) r.fail();  // one form only
+}
+
 }  // namespace
+
+bool is_held(const Catalog& c, const Job& job) {
+  return std::ranges::any_of(c.sql_servers.holds, [&](const auto& hold) { return hold.second.job == job.id; });
+}
 
 bool is_switching(const Job& job) {
   if (!job.alters() || job.copies || job.rows_pending) return false;
@@ -44,7 +69,7 @@ bool is_switching(const Job& job) {
 // Statements that wait for a table lock may hold their metadata locks, and the lock's owner may wait for the job.
 bool awaits_sql_servers(const Catalog& c, const Job& job) {
   if (c.sql_servers.members.empty() || c.sql_servers.switching.contains(job.id)) return false;
-  if (!is_switching(job) || job.phase != Phase::deciding) return false;
+  if (!is_switching(job) || job.phase != Phase::deciding || is_held(c, job)) return false;
   return !has_table_lock(c, c.table(job.table)->name);
 }
 
@@ -59,7 +84,7 @@ void encode(Writer& w, const SqlServers& servers) {
   w.u64(servers.term);
   w.u64(servers.restarted);
   w.u64(servers.ended);
-  w.u16(servers.last_number);
+  w.u16(static_cast<std::uint16_t>(servers.last_number | (servers.holds.empty() ? 0 : kHasHolds)));
   codec::count(w, servers.members.size());
   for (const auto& [lease, server] : servers.members) {
     w.u64(lease);
@@ -67,6 +92,7 @@ void encode(Writer& w, const SqlServers& servers) {
   }
   codec::count(w, servers.switching.size());
   for (const std::uint64_t job : servers.switching) w.u64(job);
+  if (!servers.holds.empty()) put_holds(w, servers.holds);
 }
 
 void decode(Reader& r, SqlServers* servers) {
@@ -83,6 +109,9 @@ void decode(Reader& r, SqlServers* servers) {
     if (job <= std::exchange(last_job, job)) return r.fail();
     servers->switching.insert(job);
   }
+  if (servers->last_number < kHasHolds) return;
+  servers->last_number ^= kHasHolds;
+  take_holds(r, &servers->holds);
 }
 
 void encode(Writer& w, const ChangeSqlServers& change) {
@@ -94,7 +123,7 @@ void encode(Writer& w, const ChangeSqlServers& change) {
 
 void decode(Reader& r, ChangeSqlServers* change) {
   using Step = ChangeSqlServers::Step;
-  *change = {codec::number(r, Step::allow_switch, Step::join), r.u64(), r.u64(), take_server(r)};
+  *change = {codec::number(r, Step::release, Step::join), r.u64(), r.u64(), take_server(r)};
 }
 
 }  // namespace ndb::meta

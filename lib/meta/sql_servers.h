@@ -11,7 +11,9 @@
 namespace ndb::meta {
 
 inline constexpr std::uint8_t kLevelWithSqlServers = 11;
+inline constexpr std::uint8_t kLevelWithHolds = 12;
 inline constexpr std::uint16_t kSqlServersMax = 511;
+inline constexpr std::size_t kHoldsMax = 1024;
 
 using LeaseId = Version;  // of the entry that has admitted the server; 0 = none
 
@@ -30,6 +32,25 @@ struct SqlServer {
   friend bool operator==(const SqlServer&, const SqlServer&) = default;
 };
 
+// The statement that a connection of a member runs.
+struct Holder {
+  LeaseId lease = 0;
+  std::uint64_t connection = 0;
+  friend bool operator==(const Holder&, const Holder&) = default;
+};
+
+// Work that counts only if its statement says so: a job, which stops before its commit point, or a new table.
+//
+//   held ──▶ abandoned ──▶ undone     the statement's claims have ended, and the leader cancels or drops the work
+//   ==== released ====                the job commits, or the table stays, whatever becomes of the server
+struct Hold {
+  Holder holder{};  // none: it is abandoned
+  TableId table = 0;
+  std::uint64_t job = 0;  // 0: the table itself is held
+  bool is_abandoned() const { return holder.lease == 0; }
+  friend bool operator==(const Hold&, const Hold&) = default;
+};
+
 struct SqlServers {
   NodeId registrar = 0;   // a data node in sync; it keeps the office for as long as it is in sync
   Version term = 0;       // when it was appointed
@@ -38,6 +59,7 @@ struct SqlServers {
   std::uint16_t last_number = 0;
   std::map<LeaseId, SqlServer> members;
   std::set<std::uint64_t> switching;  // the jobs for whose commit all members have locked the table
+  std::map<Version, Hold> holds{};    // by the entry that began each
 
   bool is_valid(LeaseId lease) const { return lease > restarted && members.contains(lease); }
   friend bool operator==(const SqlServers&, const SqlServers&) = default;
@@ -49,6 +71,8 @@ struct ChangeSqlServers {
     join = 1,      // `server`, whose number and slot are wishes
     leave,         // the lease `id` has certainly expired, or was given back
     allow_switch,  // the job `id`
+    abandon,       // the hold `id`
+    release,       // the hold `id`; from its statement, in any term
   } step = Step::join;
   Version term = 0;
   std::uint64_t id = 0;
@@ -61,6 +85,7 @@ struct Job;
 bool is_switching(const Job& job);
 // ... and must not commit before the members have locked its table.
 bool awaits_sql_servers(const Catalog& c, const Job& job);
+bool is_held(const Catalog& c, const Job& job);
 std::string name_of(const SqlServer& server);  // "SQL server 2 (db1:3306)"
 
 // A malformed input leaves the reader bad().

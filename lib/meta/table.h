@@ -324,7 +324,7 @@ struct Table {
   View rules_view = 0;  // writers must know this view: since then a write has other consequences
   Definition former;    // the version that this one has replaced in a rebuild,
   Epoch since = 0;      // ... after this epoch
-  // Counts new and renamed columns, and rebuilds; 0 = they are not counted. Two clusters that write to each other give
+  // Counts changes of columns, and rebuilds; 0 = they are not counted. Two clusters that write to each other give
   // the same definition the same revision, so each can tell an echo of its own change from a new one.
   std::uint32_t revision = 0;
   std::string database{};  // empty = the default database

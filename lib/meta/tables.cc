@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "meta/features.h"
 #include "meta/listed.h"
 #include "meta/names.h"
 #include "meta/recent.h"
@@ -93,8 +94,16 @@ Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
   const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
-  return {last_groups_, t.purpose, t.balance,   d.phase != Phase::none, t.fully_replicated, is_recent(t),
-          is_newest(t), related,   is_latest(t)};
+  const std::uint8_t level = level_needed_by(t);
+  return {last_groups_,
+          t.purpose,
+          t.balance,
+          d.phase != Phase::none,
+          t.fully_replicated,
+          level >= kLevelWithDetails,
+          level >= kLevelWithGlobalIndexes,
+          related,
+          level >= kLevelWithManyIndexes};
 }
 
 void Tables::set_outline(TableId id, const Table* t) {

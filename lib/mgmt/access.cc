@@ -4,6 +4,7 @@
 #include "mgmt/commands.h"
 #include "text/table.h"
 #include "view/findings.h"
+#include "wire/certificates.h"
 
 namespace ndb::mgmt {
 
@@ -117,14 +118,34 @@ bool Access::audits_refusal(const std::string& name) {
 }
 
 void Access::saw_certificate(const std::string& name, std::int64_t expires_s) {
-  if (expires_.size() < limits::kLinksMax || expires_.contains(name)) expires_[name] = expires_s;
+  const auto known = expires_.find(name);
+  if (known == expires_.end() && expires_.size() >= limits::kLinksMax) return;
+  if (in_use_until_.contains(name) && known != expires_.end() && known->second < expires_s) return;
+  expires_[name] = expires_s;
+}
+
+void Access::on_certificates(NodeId node, Bytes message) {
+  constexpr Time kReportsLast = 3 * limits::kStatisticsEvery;
+  Reader r(message);
+  saw_certificate(fmt::format("node-{}", node), r.get<std::int64_t>());
+  wire::ClientCertificates clients;
+  if (r.left() != 0) wire::get_field(r, clients);
+  if (r.bad()) return;
+  for (const wire::ClientCertificates::Item& client : clients.items) {
+    if (client.is_current || !expires_.contains(client.name)) saw_certificate(client.name, client.expires_s);
+    const auto known = expires_.find(client.name);
+    if (client.is_current && known != expires_.end() && known->second == client.expires_s)
+      in_use_until_[client.name] = context_.now + kReportsLast;
+  }
 }
 
 void Access::step() {
   if (context_.out->certificate_expires_s == 0 || context_.now < next_look_) return;
   next_look_ = context_.now + kSecond;
   const std::int64_t now = context_.now_s();
-  std::erase_if(expires_, [&](const auto& c) { return c.second + env::kDay_s < now; });
+  std::erase_if(in_use_until_, [&](const auto& use) { return use.second < context_.now; });
+  std::erase_if(expires_,
+                [&](const auto& c) { return c.second < now - env::kDay_s && !in_use_until_.contains(c.first); });
   saw_certificate(fmt::format("node-{}", context_.options.node), context_.out->certificate_expires_s);
   for (const auto& [name, end] : expires_) {
     if (end - now > env::kExpiryNotice_s || now - announced_[name] < env::kDay_s) continue;

@@ -21,7 +21,8 @@ class Access {
   void finish(Session& session, std::string_view answer);
 
   void saw_certificate(const std::string& name, std::int64_t expires_s);
-  void step();  // announces expiries, each once a day
+  void on_certificates(NodeId node, Bytes message);  // wire/certificates.h
+  void step();                                       // announces expiries, each once a day
   const std::map<std::string, std::int64_t>& certificates() const { return expires_; }  // the one seen last, by name
 
  private:
@@ -30,6 +31,7 @@ class Access {
 
   const Context& context_;
   std::map<std::string, std::int64_t> expires_, announced_;
+  std::map<std::string, Time> in_use_until_;  // a connected client has this expiry, whatever tools show meanwhile
   Time next_look_ = 0;
   std::map<std::string, std::int64_t> refusals_;  // by certificate, until this time:
   Time forget_refusals_ = 0;

@@ -5,7 +5,7 @@
 namespace ndb::mgmt {
 namespace {
 
-constexpr std::size_t kArchiversMax = 16;
+using meta::kArchiversMax;
 
 struct KeptArchivers {
   std::string cluster;
@@ -35,8 +35,7 @@ Failure ArchiverBoard::post(Time now, view::ArchiverState state) {
 }
 
 Failure ArchiverBoard::forget(const std::string& directory) {
-  reports_.erase(directory);
-  return save();
+  return reports_.erase(directory) == 0 ? Failure{} : save();
 }
 
 // It leaves out what changes with each report, so the file is rarely written.

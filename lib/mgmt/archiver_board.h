@@ -1,5 +1,6 @@
-// The archivers that have reported to this server and were not stopped on purpose. The list outlasts a restart, because
-// an archiver often dies together with the host of a management server.
+// Below feature level 12, the archivers that have reported to this server and were not stopped on purpose. The list
+// outlasts a restart, because an archiver often dies together with the host of a management server. From that level on
+// the catalog has them (meta/protection.h), and the board keeps only those that have not reported since.
 #pragma once
 #include <map>
 

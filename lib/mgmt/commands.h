@@ -112,8 +112,12 @@ void ndb_audit(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
 void ndb_redefine_table(Context&, Session&, const Request&);
 void ndb_rename_tables(Context&, Session&, const Request&);
+meta::Holder holder_in(const Request&);
+void ndb_release_table(Context&, Session&, const Request&);
 void ndb_exchange_table(Context&, Session&, const Request&);
 void finish_redefine(Context&, Session&, Waiting& w);
+void gather_sizes_of(Context&, Session&, const Request&, const meta::Table& t);  // with its long values
+void finish_create_copy(Context&, Session&, Waiting& w);
 // The server's cluster has not had its first start, and would give way to another (ServerOptions::gives_way).
 bool provisional(const Context& context);
 Failure room_for_definitions(const Context& context);
@@ -128,7 +132,7 @@ void ndb_upgrade(Context&, Session&, const Request&);
 void ndb_enable_node(Context&, Session&, const Request&);
 void ndb_disable_node(Context&, Session&, const Request&);
 // Proposes a change, or with dry_run answers at once. `bulk` is JSON for the reply.
-void change(Context&, Session&, const Request&, meta::CommandBody body, std::string bulk = {});
+void change(Context&, Session&, const Request&, meta::CommandBody body, std::string bulk = {}, meta::Weights room = {});
 // True: its request id has an outcome already. That is the answer, whatever has become of the catalog since.
 bool answer_again(Context&, Session&, const Request&);
 void finish_waiting(Context&, Waiting& w, const meta::CommandResult& outcome);
@@ -140,11 +144,15 @@ std::string change_reply(const Context&, const Request&, const meta::RequestId& 
 
 // --- Reorganisations
 void ndb_start_reorg(Context&, Session&, const Request&);
+// Measures the tables, plans, and calls `then`, unless it has to refuse the request.
+class ReorgPlan;
+using WithPlan = std::function<void(Session&, const std::shared_ptr<const ReorgPlan>&, const SizeSurvey&)>;
+void plan_reorg(Context&, Session&, const Request&, const meta::StartReorg& x, WithPlan then);
+void write_forecast(text::Json& j, const ReorgPlan& plan, const Session& asker);  // as members of an object
 void ndb_cancel_reorg(Context&, Session&, const Request&);
 void ndb_set_reorg(Context&, Session&, const Request&);
 Failure read_groups(std::string_view words, std::vector<GroupId>* groups);
 std::map<NodeId, const wire::Heartbeat*> last_reports(const Context&);
-void finish_start_reorg(Context&, Session&, Waiting& w);
 void add_job(const Context&, std::uint64_t id, Reply* reply);
 
 // --- What nodes report when asked
@@ -154,6 +162,9 @@ Waiting& ask_nodes(Context&, Session&, const Request&, const std::vector<NodeId>
                    const std::string& order = "tables");
 void gather(Context&, Session&, const Request&, std::vector<TableId> tables);
 void on_node_report(Context&, env::LinkId link, Bytes body);
+// Between management servers: a `node_report` that nobody has asked for.
+void tell_started_with(Context&, env::LinkId link);
+void on_started_with(Context&, env::LinkId link, Bytes body);
 void finish_gather(Context&, Waiting& w);
 
 // --- Stop, restart, start
@@ -202,6 +213,10 @@ void ndb_remove_backup(Context&, Session&, const Request&);
 std::string backups_json(const Context&, std::size_t most);  // newest first
 void ndb_list_backups(Context&, Session&, const Request&);
 void ndb_report_archiver(Context&, Session&, const Request&);
+void ndb_get_protection(Context&, Session&, const Request&);
+void ndb_note_protection(Context&, Session&, const Request&);
+void ndb_expect_backups(Context&, Session&, const Request&);
+view::Recovery recovery_of(const Context&);
 void ndb_publish_objects(Context&, Session&, const Request&);
 bool waits_for_backup(const Request& r);
 void finish_backup(Context&, Waiting& w);

@@ -97,26 +97,6 @@ void ndb_list_backups(Context& context, Session& s, const Request& r) {
   context.answer(s, Reply(reply_header(r)).ok().done_json(backups_json(context, SIZE_MAX)));
 }
 
-// It takes the right that an archiver needs anyway.
-static Failure take_archiver_report(Context& context, const Session& s, const Request& r) {
-  if (s.identity && !s.identity->has(env::Right::read, ""))
-    return {Error::not_authorised, s.identity->lacks(env::Right::read) + " on all tables"};
-  const auto text = [&](const char* key) { return std::string(r.text(key)); };
-  const auto seconds = [&](const char* key) {
-    return static_cast<std::uint64_t>(std::clamp<std::int64_t>(r.number(key), 0, INT32_MAX));
-  };
-  if (r.number("stopped") != 0) return context.archivers.forget(text("directory"));
-  if (r.text("cluster") != hex(context.seen->cluster_id))
-    return {Error::wrong_cluster, "this is the archiver of another cluster"};
-  return context.archivers.post(context.now, {text("directory"), text("host"), text("remote"), seconds("lag_s"),
-                                              seconds("behind_s"), 0, r.number("gap") != 0, text("trouble")});
-}
-
-void ndb_report_archiver(Context& context, Session& s, const Request& r) {
-  if (Failure f = take_archiver_report(context, s, r)) return context.complain(s, r, f);
-  context.answer(s, Reply(reply_header(r)).ok().done());
-}
-
 // For a restore, which writes the rows of shared objects itself.
 void ndb_publish_objects(Context& context, Session& s, const Request& r) {
   std::string reply = Reply(reply_header(r)).ok().done();

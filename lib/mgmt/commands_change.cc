@@ -77,7 +77,11 @@ void create_nodegroup(Context& context, Session& s, const Request& r) {
   change(context, s, r, meta::CreateGroups{parse_groups(r.text("nodes"), "\n")});
 }
 void ndb_create_nodegroup(Context& context, Session& s, const Request& r) {
-  change(context, s, r, meta::CreateGroups{parse_groups(r.text("nodes"), ",")});
+  const auto lowest_id = static_cast<GroupId>(std::clamp<std::int64_t>(r.number("lowest_id"), 0, kNoGroup));
+  if (lowest_id != 0) {  // older members could not read the entry
+    if (const Failure f = level_needed(*context.seen, meta::kLevelWithChosenIds)) return context.complain(s, r, f);
+  }
+  change(context, s, r, meta::CreateGroups{parse_groups(r.text("nodes"), ","), lowest_id});
 }
 
 void drop_nodegroup(Context& context, Session& s, const Request& r) {
@@ -113,6 +117,8 @@ void ndb_create_table(Context& context, Session& s, const Request& r) {
     context.complain(s, r, table.failure());
     return;
   }
+  const meta::Table* source = r.has("copy_of") ? context.seen->table(r.text("copy_of")) : nullptr;
+  if (source != nullptr) return gather_sizes_of(context, s, r, *source);
   change(context, s, r, std::move(*table));
 }
 void ndb_alter_table(Context& context, Session& s, const Request& r) {
@@ -179,8 +185,10 @@ void ndb_upgrade(Context& context, Session& s, const Request& r) {
 void ndb_enable_node(Context& context, Session& s, const Request& r) { set_enabled(context, s, r, true); }
 void ndb_disable_node(Context& context, Session& s, const Request& r) { set_enabled(context, s, r, false); }
 
-void change(Context& context, Session& s, const Request& r, meta::CommandBody body, std::string bulk) {
+void change(Context& context, Session& s, const Request& r, meta::CommandBody body, std::string bulk,
+            meta::Weights room) {
   meta::Command c;
+  c.room = std::move(room);
   c.body = std::move(body);
   c.expect_version = static_cast<Version>(std::max<std::int64_t>(r.number("expect_version"), 0));
   if (r.has("request") && !parse_request_id(r.text("request"), &c.request)) {
@@ -193,6 +201,10 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
   c.lock = std::strtoull(std::string(r.text("lock")).c_str(), nullptr, 16);
   if (c.lock != 0 && context.seen->feature_level < meta::kLevelWithTableLocks)
     return context.complain(s, r, {Error::not_ready, "this server knows no table locks below feature level 10"});
+  if (r.number("lease") != 0 && !std::holds_alternative<meta::ChangeSqlServers>(c.body)) {
+    if (Failure f = level_needed(*context.seen, meta::kLevelWithHolds)) return context.complain(s, r, f);
+    c.holder = holder_in(r);
+  }
   if (r.number("dry_run") != 0) {
     context.answer(s, change_reply(context, r, c.request, meta::dry_run(*context.catalog(), c), bulk));
     return;

@@ -6,10 +6,13 @@
 #include "config/image.h"
 #include "config/memory.h"
 #include "config/plain_text.h"
+#include "config/roles.h"
 #include "config/settings.h"
 #include "config/stock_binary.h"
+#include "config/undone.h"
 #include "meta/numbering.h"
 #include "mgmt/commands.h"
+#include "mgmt/reload.h"
 
 namespace ndb::mgmt {
 
@@ -39,10 +42,15 @@ void write_problems(Json& j, const std::vector<config::Problem>& problems) {
 }
 
 std::string report_json(bool changes, std::uint64_t generation, const std::vector<config::Problem>& problems,
-                        const std::vector<config::Change>& changed) {
+                        const std::vector<config::Change>& changed, const std::vector<std::string>& undone) {
   Json j;
   j.object().member("format_version", 1).member("changed", changes).member("generation", generation);
   write_problems(j, problems);
+  if (!undone.empty()) {
+    j.name("undone").array();
+    for (const std::string& sentence : undone) j.value(sentence);
+    j.end_array();
+  }
   j.member("diff", config::diff_text(changed)).name("difference").raw(config::diff_json(changed));
   return j.end_object().text();
 }
@@ -120,12 +128,12 @@ std::set<NodeId> nodes_in_reserve(const meta::Catalog& c) {
   return ids;
 }
 
-// NDB's binary form has no place for the parameters that size a node, so a round trip must not remove them.
-void keep_automatic_memory(const config::Config& present, config::Config* next) {
+// NDB's binary form has no place for these, so a round trip must not remove them.
+void keep_own_parameters(const config::Config& present, config::Config* next) {
   for (config::Node& n : next->nodes) {
     const config::Node* before = present.find(n.id);
     if (before == nullptr || n.kind != config::Kind::ndbd) continue;
-    for (const std::string_view name : {config::kTotalMemory, config::kAutomaticMemory}) {
+    for (const std::string_view name : {config::kTotalMemory, config::kAutomaticMemory, std::string_view("Spare")}) {
       std::string value = config::effective(present, *before, name);
       if (value != config::effective(*next, n, name)) n.written[std::string(name)] = std::move(value);
     }
@@ -177,14 +185,18 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   std::vector<config::Change> changes;
   std::vector<config::Problem> of_change;  // only their warnings have to be accepted
   if (parsed.ok()) {
-    changes = config::diff(present, parsed.config);
+    changes = config::diff_in_cluster(present, parsed.config, context.seen->nodes);
     if (!changes.empty()) of_change = check_config_change(context, present, parsed.config, parsed.foreign);
   }
   std::vector<config::Problem> problems = parsed.problems;
   config::drop_warnings_of_enabled(present, nodes_in_reserve(*context.seen), problems);
   problems.insert(problems.end(), of_change.begin(), of_change.end());
   const bool wanted = !changes.empty();
-  const std::string report = report_json(wanted, context.seen->generation + (wanted ? 1 : 0), problems, changes);
+  const bool is_file = !next.source.starts_with("set ") && r.command->name == "ndb apply config";
+  std::vector<std::string> undone;
+  if (is_file) undone = config::undone_changes(*context.seen, changes, next.message);
+  const std::string report =
+      report_json(wanted, context.seen->generation + (wanted ? 1 : 0), problems, changes, undone);
   Failure f = judge(parsed.problems, true);
   if (!f) f = judge(of_change, next.accept_warnings);
   if (f) return refuse(f, report);
@@ -215,7 +227,18 @@ const meta::Catalog& newest_catalog(const Context& context) {
 std::vector<config::Problem> check_config_change(const Context& context, const config::Config& present,
                                                  const config::Config& next, bool foreign) {
   std::vector<config::Problem> problems =
-      config::check_change(present, next, removable_nodes(context), nodes_in_reserve(*context.seen));
+      config::check_change(present, next, removable_nodes(context), nodes_in_reserve(*context.seen),
+                           config::members_of(context.seen->nodes));
+  const auto says_spare = [&](const config::Node& n) { return !config::effective(next, n, "Spare").empty(); };
+  if (const Failure f = level_needed(*context.seen, meta::kLevelWithSpares);
+      f && std::ranges::any_of(next.nodes, says_spare))
+    problems.push_back({0, config::Severity::error, "Spare: " + f.sentence()});
+  for (const config::Node& n : next.nodes) {
+    const meta::Node* slot = n.kind == config::Kind::ndbd ? context.seen->node(n.id) : nullptr;
+    if (slot == nullptr || slot->type != meta::NodeType::api || !connected(context, *slot)) continue;
+    problems.push_back(
+        {0, config::Severity::error, fmt::format("a client uses node id {}; give the data node another one", n.id)});
+  }
   if (const Failure f = level_needed(*context.seen, meta::kLevelWithInactiveNodes); f && foreign) {
     problems.push_back(
         {0, config::Severity::error, "what only RonDB or earlier releases of NDB know: " + f.sentence()});
@@ -310,7 +333,7 @@ void set_config(Context& context, Session& s, const Request& r) {
   }
   (*config).system.erase("ConfigGenerationNumber");
   if (const meta::StoredConfig* image = context.seen->config())
-    keep_automatic_memory(config::from_image(*image).config, &*config);
+    keep_own_parameters(config::from_image(*image).config, &*config);
   NewConfig next;
   next.text = config::print_ini(*config);
   next.source = "set config";
@@ -334,7 +357,7 @@ void reload_config(Context& context, Session& s, const Request& r) {
   NewConfig next;
   text = config::plain_text(*text);
   if (!text) return refuse("'" + name + "': " + text.failure().sentence());
-  next.text = std::move(*text);
+  next.text = context.catalog()->config() == nullptr ? *text : reloaded_text(context, *text);
   next.source = name;
   next.who = s.address;
   next.accept_warnings = true;
@@ -373,6 +396,15 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
          fmt::format(
              "the configuration that adds node {} waits for a leader of the metadata log; start the other data nodes",
              node)});
+  }
+  const bool is_for_start = number == 0 && r.number("node") != 0;
+  if (is_for_start) warn_of_refused_move(context, static_cast<NodeId>(r.number("node")));
+  meta::Generation coming;
+  if (is_for_start && file_moves_nodes(context)) {
+    coming.number = newest_catalog(context).generation + 1;
+    coming.image = std::make_shared<meta::StoredConfig>(
+        config::to_image(*context.file, context.options.config_text, g->image->name));
+    g = &coming;
   }
   Reply reply(reply_header(r));
   reply.ok().key("generation", g->number).key("when_s", g->when_s).key("who", g->who).key("source", g->source);

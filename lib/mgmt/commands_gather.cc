@@ -1,6 +1,5 @@
-// What the nodes hold of some tables' fragments: asked for `ndb describe table`, and before a reorganisation, which
-// begins only when a member of each receiving group has answered. The fragments of a node that does not answer in time
-// are unknown.
+// What the nodes hold of some tables' fragments: asked for `ndb describe table`, and before an alteration. The
+// fragments of a node that does not answer in time are unknown.
 #include <algorithm>
 
 #include "base/text.h"
@@ -77,6 +76,23 @@ void on_node_report(Context& context, env::LinkId link, Bytes body) {
   }
 }
 
+void tell_started_with(Context& context, env::LinkId link) {
+  if (context.options.started_with.empty()) return;
+  Writer body;
+  body.u32(0);
+  body.bytes32(fmt::format("{}\n", fmt::join(context.options.started_with, "\n")));
+  context.send(link, wire::Type::node_report, body.view());
+}
+
+void on_started_with(Context& context, env::LinkId link, Bytes body) {
+  Reader r(body);
+  (void)r.u32();
+  const std::string text = r.text();
+  if (!r.done()) return;
+  const std::vector<std::string_view> lines = split_words(text, "\n");
+  context.orders.started_with[context.peers.node_of(link)] = {lines.begin(), lines.end()};
+}
+
 void finish_gather(Context& context, Waiting& w) {
   w.done = true;
   Session* s = context.sessions.find(w.link, w.session);
@@ -92,10 +108,7 @@ void finish_gather(Context& context, Waiting& w) {
   }
   if (w.request.command->name == "ndb change disk objects") return finish_disk_change(context, *s, w);
   if (w.request.command->name == "ndb redefine table") return finish_redefine(context, *s, w);
-  if (w.request.command->name != "ndb describe table") {
-    finish_start_reorg(context, *s, w);
-    return;
-  }
+  if (w.request.command->name == "ndb create table") return finish_create_copy(context, *s, w);
   const auto& [id, replicas] = *w.gather->tables.begin();
   const meta::Table* table = context.seen->table(id);
   if (table == nullptr) {

@@ -19,7 +19,8 @@ meta::ChangeMembers member_change_in(const Request& r) {
     return n < 0 || n > most ? most : n;
   };
   return {r.command->name == "ndb add member" ? meta::ChangeMembers::Step::add : meta::ChangeMembers::Step::remove,
-          static_cast<GroupId>(within("group", kNoGroup)), static_cast<NodeId>(within("node", UINT16_MAX))};
+          static_cast<GroupId>(within("group", kNoGroup)), static_cast<NodeId>(within("node", UINT16_MAX)), 0,
+          static_cast<NodeId>(within("replaces", UINT16_MAX))};
 }
 
 // What a group's rows take at the member that packs them best.
@@ -104,7 +105,8 @@ Failure check_old_clients(const meta::Catalog& c, const Fresh& fresh) {
 
 void ndb_change_member(Context& context, Session& s, const Request& r) {
   if (answer_again(context, s, r)) return;
-  if (const Failure f = level_needed(*context.seen, meta::kLevelWithMemberChanges)) return context.complain(s, r, f);
+  const std::uint8_t level = r.has("replaces") ? meta::kLevelWithSpares : meta::kLevelWithMemberChanges;
+  if (const Failure f = level_needed(*context.seen, level)) return context.complain(s, r, f);
   ask_nodes(context, s, r, all_nodes(context, meta::NodeType::data), "now").gather->status = true;
 }
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "config/image.h"
 #include "mgmt/commands.h"
+#include "mgmt/reload.h"
 
 namespace ndb::mgmt {
 
@@ -51,6 +52,10 @@ Slots slots_for(const Context& context, std::int64_t type) {
   if (const meta::StoredConfig* image = catalog.config()) {
     for (const auto& [id, n] : catalog.nodes) slots[id] = {n.type, n.host, n.disabled};
     for (const meta::ConfigNode& n : image->nodes) slots[n.id].dedicated = config::value_of(n, "Dedicated") == "1";
+    if (!data || !file_moves_nodes(context)) return slots;
+    for (const config::Node& n : context.file->nodes) {
+      if (slots.contains(n.id)) slots[n.id].host = config::effective(*context.file, n, "HostName");
+    }
   } else if (data && context.options.join && context.file) {
     const config::Config& file = *context.file;
     for (const config::Node& n : file.nodes) {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "mgmt/commands.h"
+#include "mgmt/node_room.h"
 
 namespace ndb::mgmt {
 
@@ -138,6 +139,13 @@ Failure check_order(const Context& context, const Order& order) {
   if (order.kind == wire::OrderKind::start) return {};
   if (order.kind == wire::OrderKind::restart_initial && !data.empty()) {
     if (Failure f = check_room_after_initial(context, data.front())) return f;
+  }
+  if (order.kind == wire::OrderKind::restart) {
+    for (const NodeId id : data) {
+      const view::RoomVerdict verdict = judge_restart(*context.seen, id, last_reports(context));
+      if (verdict.refusal) return verdict.refusal;
+      if (!verdict.warning.empty()) context.log.add(env::Severity::warning, kInfo, id, verdict.warning);
+    }
   }
   return check_survival(context, order, data);
 }

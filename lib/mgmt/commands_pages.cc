@@ -1,9 +1,12 @@
-// What people look at: where the buckets of tables are, the course of a reorganisation, and the status page (Web).
+// What people look at: where the rows of tables are, the course of a reorganisation, and the status page (Web).
 #include <algorithm>
 
 #include "base/text.h"
 #include "meta/names.h"
+#include "meta/weights.h"
 #include "mgmt/commands.h"
+#include "mgmt/reorg_plan.h"
+#include "view/json_records.h"
 #include "view/status_page.h"
 
 namespace ndb::mgmt {
@@ -12,20 +15,37 @@ namespace {
 
 constexpr std::size_t kMappedTables = 50;  // each costs a few passes over its buckets
 
-void write_shares(Json& j, const char* name, const meta::Distribution& d, const std::vector<FragmentId>& map) {
+// `groups`: of the fragments in `map`.
+void write_shares(Json& j, const char* name, const meta::Table& t, const Sizes& sizes,
+                  const std::vector<GroupId>& groups, const meta::BucketMap& map) {
   std::map<GroupId, std::uint64_t> buckets;
-  std::vector<std::uint32_t> owned(d.groups.size());
-  for (const FragmentId f : map) owned[f]++;
+  const std::vector<std::uint32_t> owned = meta::buckets_of_fragments(map, groups.size());
   for (std::size_t f = 0; f < owned.size(); f++) {
-    if (owned[f] != 0) buckets[d.groups[f]] += owned[f];
+    if (owned[f] != 0) buckets[groups[f]] += owned[f];
   }
+  const auto size = sizes.find(t.id);
+  const bool is_known = size != sizes.end() && size->second.is_complete;
+  auto amounts = is_known ? size->second.by_group(t.distribution, groups, map) : std::map<GroupId, Amount>();
   j.name(name).array();
-  for (const auto& [group, n] : buckets) j.object().member("group", group).member("buckets", n).end_object();
+  for (const auto& [group, n] : buckets) {
+    const Amount& held = amounts[group];
+    j.object().member("group", group).member("buckets", n);
+    if (is_known) j.member("rows", whole_number(held.rows)).member("bytes", whole_number(held.bytes + held.disk_bytes));
+    j.end_object();
+  }
   j.end_array();
 }
 
-// `drain` as after a reorganisation with that option; `planned`: as after one without.
-std::string map_json(const meta::Catalog& c, std::string_view table, bool planned, const std::vector<GroupId>& drain) {
+std::vector<TableId> mapped_tables(const meta::Catalog& c, std::string_view table) {
+  std::vector<TableId> ids;
+  for (const auto& [id, t] : c.tables) {
+    if (table.empty() ? t->owner == 0 : is_called(*t, table)) ids.push_back(id);
+  }
+  return ids;
+}
+
+// Without its closing brace. `plan` null: "after" is the end of the running job.
+Json map_json(const meta::Catalog& c, std::string_view table, const Sizes& sizes, const ReorgPlan* plan) {
   Json j;
   j.object().member("format_version", 1).member("changed", false).member("version", c.version).name("groups").array();
   for (const auto& [id, group] : c.groups) {
@@ -34,27 +54,44 @@ std::string map_json(const meta::Catalog& c, std::string_view table, bool planne
     j.end_array().end_object();
   }
   j.end_array().name("tables").array();
-  std::size_t shown = 0, left_out = 0;
-  for (const auto& [id, t] : c.tables) {
-    if (!table.empty() ? !is_called(*t, table) : t->owner != 0) continue;
-    if (shown == kMappedTables) {
-      left_out++;
-      continue;
-    }
-    shown++;
-    const meta::Distribution& now = t->distribution;
-    j.object().member("name", t->name);
-    write_shares(j, "now", now, now.map);
-    if (now.next.empty() && planned) {
-      const Result<meta::Distribution> d = meta::planned_distribution(c, *t, drain);
-      const meta::Distribution& after = d ? *d : now;
-      write_shares(j, "after", after, after.next.empty() ? after.map : after.next);
+  const std::vector<TableId> tables = mapped_tables(c, table);
+  const std::size_t shown = std::min(tables.size(), kMappedTables);
+  for (const TableId id : std::span(tables).first(shown)) {
+    const meta::Table& t = *c.table(id);
+    const meta::Distribution& now = t.distribution;
+    j.object().member("name", t.name);
+    write_shares(j, "now", t, sizes, now.groups, now.map);
+    if (plan != nullptr) {
+      write_shares(j, "after", t, sizes, plan->family_of(id).groups, plan->family_of(id).next);
     } else {
-      write_shares(j, "after", now, now.next.empty() ? now.map : now.next);
+      write_shares(j, "after", t, sizes, now.groups, now.next.empty() ? now.map : now.next);
     }
     j.end_object();
   }
-  return j.end_array().member("left_out", left_out).end_object().text();
+  j.end_array().member("left_out", tables.size() - shown);
+  return j;
+}
+
+// For plans over node groups that do not exist yet. With several lots, the largest has at least the largest table.
+void write_grain(Json& j, const meta::Catalog& c, const Sizes& sizes) {
+  double all = 0, table = 0, bucket = 0;
+  for (const auto& [id, size] : sizes) {
+    all += size.total().bytes;
+    table = std::max(table, size.total().bytes);
+    for (const TableSize::Fragment& fragment : size.fragments) {
+      for (const auto& [number, amount] : fragment.buckets) bucket = std::max(bucket, amount.bytes);
+    }
+  }
+  const double lot = c.tables.size() <= limits::kLotTables ? all : table;
+  j.member("largest_bucket_bytes", whole_number(bucket))
+      .member("largest_lot_percent", whole_number(100 * lot / std::max(all, 1.0)));
+}
+
+void answer_map(Context& context, Session& s, const Request& r, const SizeSurvey& survey, const ReorgPlan* plan) {
+  Json j = map_json(*context.seen, r.text("table"), survey.sizes(), plan);
+  if (plan != nullptr) write_forecast(j, *plan, s);
+  if (plan != nullptr) write_grain(j, *context.seen, survey.sizes());
+  context.answer(s, Reply(reply_header(r)).ok().done_json(j.end_object().text()));
 }
 
 void write_sample(Json& j, const Monitor::Sample& s, Time since) {
@@ -90,8 +127,20 @@ void ndb_map(Context& context, Session& s, const Request& r) {
   if (!f && !drain.empty() && std::ranges::all_of(context.seen->groups, drained))
     f = {Error::illegal_change, "no node group would be left for the rows"};
   if (f) return context.complain(s, r, f);
-  const bool planned = r.number("plan") != 0 || !drain.empty();
-  context.answer(s, Reply(reply_header(r)).ok().done_json(map_json(*context.seen, table, planned, drain)));
+  if (r.number("plan") != 0 || !drain.empty()) {
+    meta::StartReorg x;
+    if (!table.empty()) x.tables.emplace_back(table);
+    x.drain = drain;
+    return plan_reorg(context, s, r, x, [&context, r](Session& asker, const auto& plan, const SizeSurvey& survey) {
+      answer_map(context, asker, r, survey, plan.get());
+    });
+  }
+  std::vector<TableId> tables = mapped_tables(*context.seen, table);
+  tables.resize(std::min(tables.size(), kMappedTables));
+  const bool moves = context.seen->running_job() != nullptr;
+  context.sizes.survey(
+      context, s, r, tables, moves ? SizeSurvey::Depth::buckets : SizeSurvey::Depth::fragments,
+      [&context, r](Session& asker, const auto& survey) { answer_map(context, asker, r, *survey, nullptr); });
 }
 
 void ndb_job_record(Context& context, Session& s, const Request& r) {
@@ -119,6 +168,7 @@ void ndb_job_record(Context& context, Session& s, const Request& r) {
   }
   j.end_array().name("before");
   write_sample(j, record->before, record->before.at);
+  view::write_json(j.name("nodes"), context.sizes.forecast(job.id));
   j.name("samples").array();
   for (const Monitor::Sample& sample : record->samples) write_sample(j, sample, record->began);
   context.answer(s, Reply(reply_header(r)).ok().done_json(j.end_array().end_object().text()));
@@ -138,7 +188,8 @@ std::string status_page(const Context& context, bool shows_keys) {
       activity_with_load(context, context.surveys.latest(), [&](const meta::Table&) { return shows_keys; });
   if (auto jobs = view::parse_jobs(jobs_json(c, job != nullptr ? progress_of(context, *job) : Progress{})))
     p.jobs = std::move(*jobs);
-  if (auto map = view::parse_map(map_json(c, {}, false, {}))) p.map = std::move(*map);
+  if (auto map = view::parse_map(map_json(c, {}, context.sizes.latest(), nullptr).end_object().text()))
+    p.map = std::move(*map);
   for (const Monitor::Sample& s : context.monitor.samples()) {
     p.samples.push_back(
         {static_cast<double>(s.at - context.monitor.samples().front().at) / static_cast<double>(kSecond),

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "client/constraints/checks.h"
 #include "meta/recent.h"
+#include "meta/weights.h"
 #include "mgmt/commands.h"
 #include "mgmt/disk_plans.h"
 #include "mgmt/report.h"
@@ -25,41 +26,42 @@ std::uint64_t typical_row(const meta::Table& t) {
   return bytes;
 }
 
-// What the hidden tables of the alteration will hold.
-Plan plan_alteration(const meta::Catalog& c, const meta::Table& t, const Replicas& replicas) {
-  Plan plan;
-  std::uint64_t bytes = 0, on_disk = 0;
-  for (const auto& [place, replica] : replicas) {
-    if (replica.role != "primary") continue;
-    plan.rows += replica.rows;
-    bytes += replica.bytes;
-    on_disk += replica.disk_bytes;
+// A table that lies like the altered one gets its rows where they are. `amount`: of all its fragments.
+void demand_table(const meta::Table& altered, const TableSize& size, const meta::Table& to, const Amount& amount,
+                  Demand* demand) {
+  const meta::Distribution &from = altered.distribution, &d = to.distribution;
+  const double all = size.total().bytes;
+  const bool lies_alike = has_same_partition_key(altered, to) && d.map == from.map && all > 0;
+  const std::vector<std::uint32_t> buckets = meta::buckets_of_fragments(d.map, d.groups.size());
+  for (std::size_t f = 0; f < buckets.size(); f++) {
+    if (buckets[f] == 0) continue;
+    Amount part;
+    part.add(amount, lies_alike ? size.fragments[f].amount.bytes / all : buckets[f] / double{limits::kBuckets});
+    demand->take(d.groups[f], part, to.disk.tablespace);
   }
-  const std::uint64_t beyond = bytes - std::min(bytes, plan.rows * typical_row(t));
-  const auto add = [&](const meta::Table& to, std::uint64_t needed, std::uint64_t disk) {
-    const std::vector<GroupId>& groups = to.distribution.groups;
-    plan.bytes_moved += needed;
-    for (const GroupId g : groups) {
-      plan.moves.push_back({.from_group = kNoGroup,
-                            .to_group = g,
-                            .bytes = needed / groups.size(),
-                            .disk_bytes = disk / groups.size(),
-                            .tablespace = to.disk.tablespace});
-    }
-  };
+}
+
+// What the hidden tables and the new indexes of the alteration will hold.
+Demand demand_of_alteration(const meta::Catalog& c, const meta::Table& t, const TableSize& size) {
+  const Amount now = size.total();
+  const auto typical = [&](const meta::Table& of) { return now.rows * static_cast<double>(typical_row(of)); };
+  const double beyond = now.bytes - typical(t);  // negative if its rows are shorter than is typical
+  Demand demand;
   for (const TableId id : t.alteration.tables) {
     const meta::Table& hidden = *c.table(id);
-    const bool whole = hidden.purpose == meta::Purpose::next_version || hidden.purpose == meta::Purpose::copy;
-    const std::uint64_t known = plan.rows * typical_row(hidden);
-    if (hidden.disk.any())
-      add(hidden, known + (t.disk.any() ? beyond : 0), t.disk.any() ? on_disk : bytes);
-    else
-      add(hidden, known + (whole ? beyond + on_disk : 0), 0);
+    Amount amount{.bytes = typical(hidden)};
+    if (hidden.disk.any()) {
+      amount.bytes += t.disk.any() ? std::max(beyond, 0.0) : 0;
+      amount.disk_bytes = t.disk.any() ? now.disk_bytes : now.bytes;
+    } else if (hidden.purpose == meta::Purpose::next_version || hidden.purpose == meta::Purpose::copy) {
+      amount.bytes = std::max(amount.bytes + beyond, amount.bytes / 2) + now.disk_bytes;
+    }
+    demand_table(t, size, hidden, amount, &demand);
   }
   for (const meta::OrderedIndex& index : t.ordered) {
-    if (index.created() == c.version) add(t, plan.rows * kIndexEntryBytes, 0);
+    if (index.created() == c.version) demand_table(t, size, t, {.bytes = now.rows * kIndexEntryBytes}, &demand);
   }
-  return plan;
+  return demand;
 }
 
 // The definition may come from a backup of a newer cluster.
@@ -93,6 +95,98 @@ Result<meta::CommandBody> command_in(const Context& context, const Request& r, s
   return meta::CommandBody(meta::ChangeTable{old->name, *change, based_on, context.now_s(), rows});
 }
 
+struct AlterationPlan {
+  const char* method = "instant";
+  std::uint64_t rows = 0, seconds = 0;
+  Amount taken;
+  bool makes_tables = false, is_partitioned = false;  // the latter: one of them
+  meta::Weights weights;                              // meta::Command::room
+  Room room;
+};
+
+// It tries the command on a copy of the catalog.
+AlterationPlan plan_alteration(const Context& context, const Request& r, const meta::CommandBody& x, Gather& gathered,
+                               const meta::Weights& weights) {
+  meta::Catalog after = *context.seen;
+  after.locks.clear();  // the command itself will meet them
+  meta::Command command{{}, 0, x};
+  command.room = weights;
+  const bool job = !apply(&after, after.version + 1, command).ids.empty();
+  const meta::Table* t =
+      after.table(job && r.has("from") ? std::string(r.text("from")) : parse_for_level(context, r)->table.name);
+  AlterationPlan plan;
+  if (t == nullptr) return plan;
+  const TableSize size = size_from_replicas(t->distribution, gathered.tables[t->id]);
+  Demand demand = demand_of_alteration(after, *t, size);
+  const bool moves = last_storage_pass(after, *t) == after.version;
+  if (moves) plan.method = "move";
+  if (job) plan.method = "validate";
+  if (!demand.empty()) plan.method = job ? "fill" : "index";
+  if (job && t->alteration.target->id != t->id) plan.method = "rebuild";
+  for (const auto& [id, replicas] : gathered.tables) {
+    if (moves && context.seen->table(id) != nullptr && after.table(id) != nullptr)
+      plan_storage_pass(*context.seen->table(id), *after.table(id), replicas, &demand);
+  }
+  plan.rows = whole_number(size.total().rows);
+  if (job || moves) plan.seconds = plan.rows / kAlteredRowsPerSecond + 1;
+  plan.taken = demand.taken();
+  plan.makes_tables = job && !t->alteration.tables.empty() && !t->fully_replicated;
+  plan.is_partitioned =
+      std::ranges::any_of(t->alteration.tables, [&](TableId id) { return is_partitioned(*after.table(id)); });
+  plan.weights = weights;
+  // Nodes count whole rows, so nothing tells how much a column that goes has taken.
+  const bool shrinks = job && t->alteration.target->columns.size() < t->columns.size();
+  plan.room = check_room(after, last_reports(context), demand, shrinks ? 0.5 : 0, "the rows to move");
+  return plan;
+}
+
+// If its tables do not fit where they belong, it builds them where there is room (meta::Job::spreads).
+AlterationPlan plan_with_room(const Context& context, const Request& r, const meta::CommandBody& x, Gather& gathered) {
+  AlterationPlan usual = plan_alteration(context, r, x, gathered, {});
+  const bool fits = !usual.room.refusal && usual.room.warnings.empty();
+  if (fits || !usual.makes_tables || context.seen->feature_level < meta::kLevelWithPlacement) return usual;
+  meta::Weights spare = spare_memory(*context.seen, last_reports(context));
+  if (usual.is_partitioned)  // any of its buckets may get all rows
+    std::erase_if(spare, [&](const auto& group) { return group.second < whole_number(usual.taken.bytes); });
+  if (spare.empty() || context.seen->groups.size() < 2) return usual;
+  AlterationPlan elsewhere = plan_alteration(context, r, x, gathered, spare);
+  return elsewhere.room.refusal ? usual : elsewhere;
+}
+
+// Nodes count whole rows, so nothing tells how much such a column has taken.
+bool may_lose_values(const meta::Table& from, const meta::Table& to) {
+  return std::ranges::any_of(from.columns, [&](const meta::Column& c) {
+    if (!store::is_variable(c)) return false;
+    const int place = to.column(c.name);
+    if (place < 0) return true;
+    const meta::Column& next = to.columns[static_cast<std::size_t>(place)];
+    return next.type != c.type || next.length < c.length || next.collation != c.collation;
+  });
+}
+
+// For a table that its creator fills with all rows of `source`. The estimate errs on the low side.
+Room room_for_copy(const Context& context, std::string_view source, const meta::CreateTable& x, Gather& gathered) {
+  meta::Catalog after = *context.seen;
+  after.locks.clear();
+  const meta::Table* from = context.seen->table(source);
+  if (from == nullptr || apply(&after, after.version + 1, {{}, 0, x}).error != Error::ok) return {};
+  const meta::Table& to = *after.table(x.table.name);
+  if (from->disk.any() || to.disk.any()) return {};
+  const TableSize size = size_from_replicas(from->distribution, gathered.tables[from->id]);
+  const Amount now = size.total();
+  const double growth = static_cast<double>(typical_row(to)) - static_cast<double>(typical_row(*from));
+  Demand demand;
+  demand_table(*from, size, to, {.bytes = std::max(now.bytes + now.rows * std::min(growth, 0.0), 0.0)}, &demand);
+  if (from->side != 0 && to.side != 0) {
+    const meta::Table& side = *after.table(from->side);
+    const TableSize values = size_from_replicas(side.distribution, gathered.tables[side.id]);
+    demand_table(side, values, *after.table(to.side), {.bytes = values.total().bytes}, &demand);
+  }
+  constexpr double kUsualDoubt = 0.125;
+  const double doubt = may_lose_values(*from, to) ? 1 : kUsualDoubt;
+  return check_room(after, last_reports(context), demand, doubt, "the rows to copy");
+}
+
 }  // namespace
 
 Failure room_for_definitions(const Context& context) {
@@ -108,8 +202,7 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
   const meta::Table& t = parsed->table;
   Failure f = uses_rules(t) ? level_needed(*context.seen, meta::kLevelWithRules) : Failure{};
   if (!f && has_details(t)) f = level_needed(*context.seen, meta::kLevelWithDetails);  // older servers cannot read it
-  if (!f && has_latest_format(t)) f = level_needed(*context.seen, meta::kLevelWithManyIndexes);
-  if (!f && has_newest_format(t)) f = level_needed(*context.seen, meta::kLevelWithGlobalIndexes);
+  if (!f && is_newest(t)) f = level_needed(*context.seen, level_needed_by(t));
   if (!f) f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();
@@ -125,39 +218,38 @@ void ndb_redefine_table(Context& context, Session& s, const Request& r) {
   const std::string name = r.has("from") ? std::string(r.text("from")) : parsed->table.name;
   const meta::Table* t = context.seen->table(name);
   if (t == nullptr) return context.complain(s, r, {Error::no_such_table, "no such table: '" + name + "'"});
-  gather(context, s, r, t->side != 0 ? std::vector{t->id, t->side} : std::vector{t->id});
+  gather_sizes_of(context, s, r, *t);
+}
+
+void gather_sizes_of(Context& context, Session& s, const Request& r, const meta::Table& t) {
+  gather(context, s, r, t.side != 0 ? std::vector{t.id, t.side} : std::vector{t.id});
   context.sessions.waiting().back()->request.bulk = r.bulk;
+}
+
+void finish_create_copy(Context& context, Session& s, Waiting& w) {
+  const Request r = w.request;
+  Result<meta::CreateTable> x = definition_in(context, r);
+  if (!x) return context.complain(s, r, x.failure());
+  const Room room = room_for_copy(context, r.text("copy_of"), *x, *w.gather);
+  if (room.refusal) return context.complain(s, r, room.refusal);
+  for (const std::string& warning : room.warnings) context.log.add(env::Severity::warning, kSchema, 0, warning);
+  s.busy = false;
+  change(context, s, r, std::move(*x));
 }
 
 void finish_redefine(Context& context, Session& s, Waiting& w) {
   const Request r = w.request;
   const Result<meta::CommandBody> x = command_in(context, r, 0);
   if (!x) return context.complain(s, r, x.failure());
-  meta::Catalog after = *context.seen;
-  after.locks.clear();  // the command itself will meet them
-  const bool job = !apply(&after, after.version + 1, {{}, 0, *x}).ids.empty();
-  const meta::Table* t =
-      after.table(job && r.has("from") ? std::string(r.text("from")) : parse_for_level(context, r)->table.name);
-  Plan plan = t != nullptr ? plan_alteration(after, *t, w.gather->tables[t->id]) : Plan{};
-  const bool fills = !plan.moves.empty(), moves = t != nullptr && last_storage_pass(after, *t) == after.version;
-  for (const auto& [id, replicas] : w.gather->tables) {
-    if (moves && context.seen->table(id) != nullptr && after.table(id) != nullptr)
-      plan_storage_pass(*context.seen->table(id), *after.table(id), replicas, &plan);
-  }
-  if (Failure f = check_memory(plan, after, last_reports(context))) return context.complain(s, r, f);
+  const AlterationPlan plan = plan_with_room(context, r, *x, *w.gather);
+  if (plan.room.refusal) return context.complain(s, r, plan.room.refusal);
+  for (const std::string& warning : plan.room.warnings) context.log.add(env::Severity::warning, kSchema, 0, warning);
   Json j;
-  j.object().member("method", !job                                ? (fills   ? "index"
-                                                                     : moves ? "move"
-                                                                             : "instant")
-                              : t->alteration.target->id != t->id ? "rebuild"
-                              : !fills                            ? "validate"
-                                                                  : "fill");
-  j.member("rows", plan.rows)
-      .member("bytes", plan.bytes_moved)
-      .member("seconds", job || moves ? plan.rows / kAlteredRowsPerSecond + 1 : 0);
-  if (plan.disk_bytes_moved() != 0) j.member("disk_bytes", plan.disk_bytes_moved());
+  j.object().member("method", plan.method).member("rows", plan.rows);
+  j.member("bytes", whole_number(plan.taken.bytes)).member("seconds", plan.seconds);
+  if (plan.taken.disk_bytes > 0) j.member("disk_bytes", whole_number(plan.taken.disk_bytes));
   s.busy = false;
-  change(context, s, r, *command_in(context, r, plan.rows), j.end_object().text());
+  change(context, s, r, *command_in(context, r, plan.rows), j.end_object().text(), plan.weights);
 }
 
 }  // namespace ndb::mgmt

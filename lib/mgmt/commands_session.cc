@@ -32,7 +32,11 @@ void set_client_version(Context& context, Session& s, const Request& r) {
 }
 
 void check_connection(Context& context, Session& s, const Request& r) {
-  context.answer(s, Reply(reply_header(r)).ok().done());
+  Reply reply(reply_header(r));
+  reply.ok();
+  const bool knows_catalog = context.core.is_current() && !context.core.has_old_catalog();
+  if (r.command->name.starts_with("ndb ") && knows_catalog) reply.key("single_user", context.seen->single_user);
+  context.answer(s, reply.done());
 }
 
 void get_mgmd_nodeid(Context& context, Session& s, const Request& r) {

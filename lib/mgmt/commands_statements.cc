@@ -1,4 +1,4 @@
-// The requests that rename several tables at once, and that replace a table by its copy.
+// The requests that rename several tables at once, that replace a table by its copy, and that release a hold.
 #include "mgmt/commands.h"
 #include "text/table.h"
 
@@ -16,6 +16,21 @@ void ndb_exchange_table(Context& context, Session& s, const Request& r) {
   if (Failure f = result ? level_needed(*context.seen, meta::kLevelWithTableLocks) : result.failure())
     return context.complain(s, r, f);
   change(context, s, r, meta::ExchangeTable{std::string(r.text("from")), std::move(result->table)});
+}
+
+meta::Holder holder_in(const Request& r) {
+  return {static_cast<meta::LeaseId>(r.number("lease")), static_cast<std::uint64_t>(r.number("connection"))};
+}
+
+// The log also decides about an unknown hold, since the request may repeat one that has succeeded.
+void ndb_release_table(Context& context, Session& s, const Request& r) {
+  if (Failure f = level_needed(*context.seen, meta::kLevelWithHolds)) return context.complain(s, r, f);
+  const meta::Table* t = context.seen->table(r.text("name"));
+  meta::ChangeSqlServers release{meta::ChangeSqlServers::Step::release};
+  for (const auto& [id, hold] : context.seen->sql_servers.holds) {
+    if (t != nullptr && hold.table == t->id && hold.holder == holder_in(r)) release.id = id;
+  }
+  change(context, s, r, release);
 }
 
 }  // namespace ndb::mgmt

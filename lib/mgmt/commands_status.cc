@@ -111,6 +111,28 @@ std::map<NodeId, meta::Node> nodes_of_file(const Context& context) {
   return nodes;
 }
 
+// A restarted server may have no catalog until the log has a leader, but probes must see which nodes are missing.
+std::map<NodeId, meta::Node> listed_nodes(const Context& context) {
+  std::map<NodeId, meta::Node> nodes = context.seen->nodes;
+  if (!context.core.has_old_catalog()) return nodes;
+  std::erase_if(nodes, [&](const auto& old) {  // they have left since the last snapshot
+    const meta::Node* stored = newest_catalog(context).node(old.first);
+    return stored == nullptr || stored->type != old.second.type;
+  });
+  for (const auto& [id, stored] : newest_catalog(context).nodes) {
+    meta::Node& node = nodes[id];
+    node.id = id;
+    node.type = stored.type;
+    node.host = stored.host;
+    node.disabled = stored.disabled;
+  }
+  if (!context.core.file_is_pending()) return nodes;
+  for (const auto& [id, written] : nodes_of_file(context)) {
+    if (nodes.contains(id)) nodes[id].host = written.host;
+  }
+  return nodes;
+}
+
 }  // namespace
 
 NodeId leader_node(const Context& context) { return node_of_raft(context, context.member.leader_raft_id()); }
@@ -144,7 +166,8 @@ void get_status(Context& context, Session& s, const Request& r) {
   Reply body("");
   std::size_t count = 0;
   int dynamic_id = 0;
-  const std::map<NodeId, meta::Node> nodes = context.seen->nodes.empty() ? nodes_of_file(context) : context.seen->nodes;
+  std::map<NodeId, meta::Node> nodes = listed_nodes(context);
+  if (nodes.empty()) nodes = nodes_of_file(context);
   for (meta::NodeType type : order) {
     for (const auto& [id, node] : nodes) {
       if (node.type != type) continue;
@@ -210,7 +233,10 @@ void ndb_status(Context& context, Session& s, const Request& r) {
 
 Seen what_is_seen(const Context& context) {
   Seen seen;
+  seen.now_s = context.now_s();
   seen.ended = context.orders.ended;
+  seen.started_with = context.orders.started_with;
+  seen.started_with[context.options.node] = context.options.started_with;
   seen.leader = leader_node(context);
   seen.answering = context.options.node;
   seen.disk_full = context.log.has_disk_trouble(seen.answering);
@@ -218,7 +244,7 @@ Seen what_is_seen(const Context& context) {
   for (const auto& [name, end] : context.access.certificates())
     seen.certificates[name] = std::max<std::int64_t>(0, end - context.now_s());
   if (seen.leader == 0) seen.no_quorum = context.core.no_quorum();
-  for (const auto& [id, node] : context.seen->nodes) {
+  for (const auto& [id, node] : listed_nodes(context)) {
     seen.connected[id] = in_contact(context, node);
     if (!seen.connected[id] && connected(context, node)) seen.silent[id] = silence_of(context, id);
     if (const std::uint64_t raft = context.peers.raft_of(context.peers.link_of(id))) seen.raft_ids[id] = raft;
@@ -238,7 +264,7 @@ Seen what_is_seen(const Context& context) {
       seen.longest_steps[id] = {report->last.longest_step_us, report->last.longest_step};
     }
   }
-  seen.recovery = {context.archivers.states(context.now), context.backups.backup(), context.backups.missing_parts()};
+  seen.recovery = recovery_of(context);
   seen.sql_servers = context.load.sql_servers(*context.seen);
   seen.server_notes = context.load.server_notes(*context.seen);
   for (std::string& note : context.drain_board.sentences(context.now))
@@ -265,7 +291,13 @@ void answer_status(Context& context, Session& s, const Request& r, const Fresh* 
       .key("generation", context.seen->generation);
   reply.key("leader", seen.leader).key("node", context.options.node).key("cluster", context.seen->name);
   reply.key("started", context.seen->started ? 1 : 0);
-  context.answer(s, reply.done_json(status_json(*context.seen, seen)));
+  if (!context.core.has_old_catalog()) return context.answer(s, reply.done_json(status_json(*context.seen, seen)));
+  meta::Catalog listed = *context.seen;
+  listed.nodes = listed_nodes(context);
+  const auto has_left = [&](NodeId id) { return listed.node(id) == nullptr || listed.node(id)->group == kNoGroup; };
+  for (auto& [id, group] : listed.groups) std::erase_if(group.members, has_left);
+  std::erase_if(listed.groups, [](const auto& group) { return group.second.members.empty(); });
+  context.answer(s, reply.done_json(status_json(listed, seen)));
 }
 
 void answer_in_pieces(Context& context, Session& s, const Request& r, std::function<bool(Session&)> piece) {
@@ -362,7 +394,8 @@ void ndb_show_job(Context& context, Session& s, const Request& r) {
   const auto job = find_job(*context.seen, static_cast<std::uint64_t>(r.number("job")));
   if (!job) return context.complain(s, r, job.failure());
   const std::string json = job_json(**job, progress_of(context, **job));
-  context.answer(s, Reply(reply_header(r)).ok().key("job", (*job)->id).done_json(json));
+  Reply reply(reply_header(r));
+  context.answer(s, reply.ok().key("job", (*job)->id).key("version", context.seen->version).done_json(json));
 }
 
 void finish_version(Context& context, Waiting& w, bool over) {

@@ -37,13 +37,11 @@ std::uint64_t weight_of(const meta::Table& t, const std::vector<std::uint16_t>& 
 
 }  // namespace
 
-Failure check_disk_space(const Plan& plan, const meta::Catalog& catalog,
+Failure check_disk_space(const Demand& demand, const meta::Catalog& catalog,
                          const std::map<NodeId, const wire::Heartbeat*>& reports) {
-  std::map<std::pair<GroupId, meta::TablespaceId>, std::uint64_t> needed;
-  for (const Plan::Move& m : plan.moves) {
-    if (m.from_group != m.to_group && m.disk_bytes != 0) needed[{m.to_group, m.tablespace}] += m.disk_bytes;
-  }
-  for (const auto& [place, bytes] : needed) {
+  for (const auto& [place, course] : demand.on_disk()) {
+    const std::uint64_t bytes = whole_number(course.peak);
+    if (bytes == 0) continue;
     const meta::Group* group = catalog.group(place.first);
     const meta::Tablespace* space = catalog.disk.space(place.second);
     for (std::size_t i = 0; group != nullptr && space != nullptr && i < group->members.size(); i++) {
@@ -75,20 +73,18 @@ Failure check_room_without_file(const meta::Catalog& after, const meta::Tablespa
   return {};
 }
 
-void plan_storage_pass(const meta::Table& before, const meta::Table& after, const Replicas& replicas, Plan* plan) {
+void plan_storage_pass(const meta::Table& before, const meta::Table& after, const Replicas& replicas, Demand* demand) {
   if (after.disk.pass == 0 || after.disk.pass == before.disk.pass) return;
   const std::uint64_t leaving = weight_of(after, after.disk.leaving);
   const std::uint64_t all = std::max<std::uint64_t>(leaving + weight_of(after, after.disk.columns), 1);
   for (const auto& [place, replica] : replicas) {
     if (replica.role != "primary" || place.first >= after.distribution.groups.size()) continue;
-    Plan::Move& m = plan->moves.emplace_back();
-    m.from_group = kNoGroup;
-    m.to_group = after.distribution.groups[place.first];
-    m.bytes = replica.disk_bytes / all * leaving + replica.disk_bytes % all * leaving / all;
-    m.tablespace = after.disk.tablespace;
-    if (m.tablespace != 0 && m.tablespace != before.disk.tablespace)  // data files hold whole rows
-      m.disk_bytes = before.disk.any() ? replica.disk_bytes : replica.bytes;
-    plan->bytes_moved += m.bytes;
+    Amount more{.bytes =
+                    static_cast<double>(replica.disk_bytes) * static_cast<double>(leaving) / static_cast<double>(all)};
+    const meta::TablespaceId space = after.disk.tablespace;
+    if (space != 0 && space != before.disk.tablespace)  // data files hold whole rows
+      more.disk_bytes = static_cast<double>(before.disk.any() ? replica.disk_bytes : replica.bytes);
+    demand->take(after.distribution.groups[place.first], more, space);
   }
 }
 

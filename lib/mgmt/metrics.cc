@@ -8,6 +8,7 @@
 
 #include "meta/backup_order.h"
 #include "meta/layout.h"
+#include "wire/trouble.h"
 
 namespace ndb::mgmt {
 
@@ -29,6 +30,7 @@ struct MetricInfo {
 constexpr MetricInfo kMetrics[] = {
 #define NDB_METRIC(id, name, type, unit, labels, help) {name, MetricType::type, unit, help},
 #include "mgmt/metrics.def"
+#include "mgmt/table_names.h"
 #undef NDB_METRIC
 };
 
@@ -135,6 +137,13 @@ void cluster_metrics(MetricsPage& page, const MetricsInput& in) {
   page.add({{"cluster", c.name}, {"version", in.version}}, 1);
   page.begin(Metric::serving);
   page.add({}, all ? 1 : 0);
+  const bool refuses = std::ranges::any_of(in.seen.reports, [&](const auto& report) {
+    const meta::Node* node = c.node(report.first);
+    const std::string& doing = report.second->doing;
+    return node != nullptr && is_serving(in, *node) && (wire::stops_writes(doing) || wire::tells_of_hung_disk(doing));
+  });
+  page.begin(Metric::writable);
+  page.add({}, all && !refuses ? 1 : 0);
   page.begin(Metric::has_leader);
   page.add({}, in.seen.leader != 0 ? 1 : 0);
   page.begin(Metric::configuration_generation);
@@ -280,6 +289,31 @@ void load_metrics(MetricsPage& page, const MetricsInput& in, const std::vector<D
   each(Metric::table_lock_waits, Metric::fragment_lock_waits, &wire::Traffic::lock_waits);
 }
 
+void size_metrics(MetricsPage& page, const meta::Catalog& c, const Sizes& sizes) {
+  constexpr std::size_t kLargestTables = 50;
+  std::map<TableId, double> totals;
+  std::map<TableId, std::map<GroupId, Amount>> shares;
+  for (const auto& [id, size] : sizes) {
+    const meta::Table* user = size.is_complete && size.total().rows > 0 ? users_table(c, id) : nullptr;
+    if (user == nullptr) continue;
+    for (const auto& [group, held] : size.by_group(c.table(id)->distribution)) {
+      shares[user->id][group].add({id == user->id ? held.rows : 0, held.bytes + held.disk_bytes});
+      totals[user->id] += held.bytes + held.disk_bytes;
+    }
+  }
+  std::vector<std::pair<TableId, double>> largest(totals.begin(), totals.end());
+  std::ranges::stable_sort(largest, std::greater(), &std::pair<TableId, double>::second);
+  largest.resize(std::min(largest.size(), kLargestTables));
+  for (const auto& [metric, figure] :
+       {std::pair{Metric::table_rows, &Amount::rows}, {Metric::table_bytes, &Amount::bytes}}) {
+    page.begin(metric);
+    for (const auto& [id, total] : largest) {
+      for (const auto& [group, held] : shares[id])
+        page.add({{"table", users_table_name(c, id)}, {"group", std::to_string(group)}}, whole_number(held.*figure));
+    }
+  }
+}
+
 void tablespace_metrics(MetricsPage& page, const meta::Catalog& c, const std::vector<DataNode>& nodes) {
   page.begin(Metric::tablespace_size);
   for (const meta::Tablespace& s : c.disk.spaces()) page.add({{"tablespace", s.name}}, s.open_bytes());
@@ -342,12 +376,12 @@ void job_metrics(MetricsPage& page, const MetricsInput& in) {
   if (job != nullptr) page.add({{"job_id", id}}, job->pace.paused ? 1 : 0);
 }
 
-void backup_metrics(MetricsPage& page, const meta::Catalog& c) {
+void backup_metrics(MetricsPage& page, const meta::Catalog& c, const view::Recovery& recovery) {
   std::map<std::string_view, std::uint64_t> in_state;
   meta::Backup newest;
   for (const meta::Backup* b : meta::backups_by_age(c)) {
     in_state[b->running() ? "running" : name_of(b->state)]++;
-    if (b->state == meta::BackupState::done) newest = *b;
+    if (b->id == recovery.good_backup) newest = *b;
   }
   page.begin(Metric::backups);
   for (const char* state : {"running", "done", "failed"}) page.add({{"state", state}}, in_state[state]);
@@ -360,10 +394,32 @@ void backup_metrics(MetricsPage& page, const meta::Catalog& c) {
 void recovery_metrics(MetricsPage& page, const view::Recovery& recovery) {
   page.begin(Metric::backup_missing);
   page.add({}, recovery.missing_parts.size());
+  page.begin(Metric::backup_verified_age);
+  if (recovery.verified_backup != 0) page.add({}, recovery.verified_age_s);
+  const bool lacks_backup = recovery.expectation.is_stated && recovery.expected_point() == nullptr;
+  page.begin(Metric::backup_overdue);
+  page.add({}, lacks_backup || recovery.is_overdue() ? 1 : 0);
+  std::set<std::string_view> places;  // a directory may also serve as a remote
+  page.begin(Metric::backup_bad);
+  for (const view::BadCopy& copy : recovery.bad_copies) {
+    if (places.insert(copy.place).second) page.add({{"place", copy.place}}, 1);
+  }
+  places.clear();
+  page.begin(Metric::restore_reach);
+  for (const view::RestorePoint& point : recovery.points) {
+    if (places.insert(point.place).second) page.add({{"place", point.place}}, point.time_s);
+  }
+  page.begin(Metric::archive_accounts);
+  page.add({}, !recovery.points.empty() && recovery.points.front().omits_accounts ? 1 : 0);
+  page.begin(Metric::archiver_missing);
+  page.add({}, recovery.lacks_expected_archiver() ? 1 : 0);
   const auto of_each = [&](Metric metric, auto value) {
     page.begin(metric);
-    for (const view::ArchiverState& a : recovery.archivers)
-      page.add({{"directory", a.directory}}, std::uint64_t{std::invoke(value, a)});
+    for (const view::ArchiverState& a : recovery.archivers) {
+      const bool is_shared = std::ranges::count(recovery.archivers, a.directory, &view::ArchiverState::directory) > 1;
+      const std::string name = is_shared ? a.host + ":" + a.directory : a.directory;
+      page.add({{"directory", name}}, std::uint64_t{std::invoke(value, a)});
+    }
   };
   of_each(Metric::archiver_up, std::not_fn(&view::ArchiverState::is_dead));
   of_each(Metric::archive_lag, &view::ArchiverState::behind_s);
@@ -380,10 +436,11 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   state_metrics(page, in, nodes);
   work_metrics(page, in, nodes);
   if (in.load != nullptr) load_metrics(page, in, nodes);
+  if (in.sizes != nullptr) size_metrics(page, in.catalog, *in.sizes);
   tablespace_metrics(page, in.catalog, nodes);
   data_file_metrics(page, nodes);
   job_metrics(page, in);
-  if (!in.old_catalog) backup_metrics(page, in.catalog);
+  if (!in.old_catalog) backup_metrics(page, in.catalog, in.seen.recovery);
   if (!in.old_catalog) recovery_metrics(page, in.seen.recovery);
   page.begin(Metric::sessions);
   page.add({}, in.sessions);

@@ -7,6 +7,7 @@
 #include "mgmt/load_monitor.h"
 #include "mgmt/monitor.h"
 #include "mgmt/report.h"
+#include "mgmt/sizes.h"
 
 namespace ndb::mgmt {
 
@@ -25,6 +26,7 @@ struct MetricsInput {
   std::size_t sessions = 0;
   bool old_catalog = false;  // the server has not heard from a leader since its start
   const LoadMonitor* load = nullptr;
+  const Sizes* sizes = nullptr;
 };
 
 std::string metrics_text(const MetricsInput& in, Exposition exposition);

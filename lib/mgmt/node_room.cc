@@ -8,6 +8,7 @@
 #include "meta/worker_spread.h"
 #include "mgmt/disk_plans.h"
 #include "view/numbers.h"
+#include "view/room.h"
 
 namespace ndb::mgmt {
 
@@ -33,21 +34,29 @@ Failure check_tablespaces(const meta::Catalog& c, GroupId group, const NodeSize&
   for (const wire::DiskReport::Space& told : report.spaces) {
     const meta::Tablespace* space = c.disk.space(told.id);
     if (space == nullptr || size.workers == 1) continue;
+    if (c.feature_level >= meta::kLevelWithPlacement && !space->can_grow()) continue;  // its workers share it
     const std::uint64_t fullest = at_fullest_worker(c, group, size.workers, told.live_bytes, told.id);
     if (Failure f = check_worker_room(c, *space, size.node, size.workers, fullest)) return f;
   }
   return {};
 }
 
+view::RoomVerdict judge_rows_of(GroupId group, const NodeSize& size, std::uint64_t bytes, std::uint64_t doubt) {
+  return view::judge_room({.node = size.node, .memory = size.memory, .more = bytes, .doubt = doubt, .loads = true},
+                          fmt::format("the rows of node group {}", group));
+}
+
+NodeSize size_at_next_start(const meta::Catalog& c, NodeId node) {
+  constexpr std::uint64_t kAnyHost = UINT64_MAX;
+  const control::LiveValues none;  // they end with the process
+  return {node, none.data_memory(c, node, kAnyHost), none.settings(c, node).workers()};
+}
+
 }  // namespace
 
 Failure check_memory_of(const meta::Catalog& c, const meta::Group& group, const NodeSize& size,
                         std::uint64_t rows_bytes) {
-  if (rows_bytes > size.memory) {
-    return {Error::not_enough_memory,
-            fmt::format("the rows of node group {} need {}, but node {} has {} of DataMemory; raise its DataMemory",
-                        group.id, view::show_bytes(rows_bytes), size.node, view::show_bytes(size.memory))};
-  }
+  if (Failure f = judge_rows_of(group.id, size, rows_bytes, 0).refusal) return f;
   const meta::Node* node = c.node(size.node);
   const bool fits_today =
       node->state == meta::NodeState::in_sync && node->group == group.id && node->workers == size.workers;
@@ -65,9 +74,7 @@ Failure check_room_for_rows(const meta::Catalog& c, const meta::Group& group, No
                             const std::map<NodeId, const wire::Heartbeat*>& reports) {
   const wire::Heartbeat* best = nullptr;  // of the member that packs the rows best
   bool has_its_workers = false;
-  constexpr std::uint64_t kAnyHost = UINT64_MAX;
-  const control::LiveValues none;  // they end with the process
-  const NodeSize size{node, none.data_memory(c, node, kAnyHost), none.settings(c, node).workers()};
+  const NodeSize size = size_at_next_start(c, node);
   for (const NodeId id : group.members) {
     const auto report = reports.find(id);
     if (report == reports.end() || c.node(id)->state != meta::NodeState::in_sync) continue;
@@ -77,6 +84,17 @@ Failure check_room_for_rows(const meta::Catalog& c, const meta::Group& group, No
   if (best == nullptr) return {};
   if (Failure f = check_memory_of(c, group, size, best->memory_used)) return f;
   return has_its_workers ? Failure{} : check_tablespaces(c, group.id, size, best->disk);
+}
+
+// A start packs the rows a little better than a node that has removed some.
+view::RoomVerdict judge_restart(const meta::Catalog& c, NodeId node,
+                                const std::map<NodeId, const wire::Heartbeat*>& reports) {
+  const auto report = reports.find(node);
+  if (report == reports.end() || c.node(node)->group == kNoGroup) return {};
+  const NodeSize size = size_at_next_start(c, node);
+  if (size.memory >= report->second->memory_total) return {};
+  const std::uint64_t used = report->second->memory_used;
+  return judge_rows_of(c.node(node)->group, size, used, used / 32);
 }
 
 }  // namespace ndb::mgmt

@@ -1,8 +1,9 @@
-// Whether a data node that starts without rows has room for those of its node group. Pure.
+// Whether a data node that starts has room for the rows of its node group. Pure.
 #pragma once
 #include <map>
 
 #include "meta/catalog.h"
+#include "view/room.h"
 #include "wire/messages.h"
 
 namespace ndb::mgmt {
@@ -21,5 +22,9 @@ Failure check_memory_of(const meta::Catalog& c, const meta::Group& group, const 
 // not_enough_disk_space, if a worker's share of a tablespace is too small.
 Failure check_room_for_rows(const meta::Catalog& c, const meta::Group& group, NodeId node,
                             const std::map<NodeId, const wire::Heartbeat*>& reports);
+
+// For a node that keeps its files, but may have less DataMemory afterwards.
+view::RoomVerdict judge_restart(const meta::Catalog& c, NodeId node,
+                                const std::map<NodeId, const wire::Heartbeat*>& reports);
 
 }  // namespace ndb::mgmt

@@ -68,6 +68,7 @@ struct ServerOptions {
   std::string config_source;                    // its name
   std::string who;                              // user@host
   std::string version;                          // of the program
+  std::vector<std::string> started_with;        // "name=value", of the parameters that it reads only at its start
   bool reload = false;                          // propose the file when it differs from the present generation
   std::vector<NodeId> nowait;                   // management servers that the first start does not wait for
   std::vector<control::Peers::Server> connect;  // of the connect string

@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 
@@ -19,10 +20,11 @@ struct Orders {
   std::map<NodeId, Time> told_to_start;
   std::map<NodeId, std::string> ended;  // why they ended, from the node's last message
   std::map<NodeId, Time> too_old;       // when they were last refused for their program's feature level
-  Time system_stop = 0;                 // the whole cluster was ordered to stop; 0 = no
-  Time leave_behind_nodes = kNever;     // a shutdown of everything: this server ends last
-  Time leave_behind_ordered = kNever;   // a stop of this server alone: those that were told before it go first
-  std::uint32_t next_request = 1;       // numbers of node_order messages
+  std::map<NodeId, std::vector<std::string>> started_with;  // ServerOptions::started_with of the other servers
+  Time system_stop = 0;                                     // the whole cluster was ordered to stop; 0 = no
+  Time leave_behind_nodes = kNever;                         // a shutdown of everything: this server ends last
+  Time leave_behind_ordered = kNever;  // a stop of this server alone: those that were told before it go first
+  std::uint32_t next_request = 1;      // numbers of node_order messages
 };
 
 }  // namespace ndb::mgmt

@@ -5,7 +5,9 @@ namespace ndb::mgmt {
 void PassTally::take(wire::PassReport report) {
   wire::PassReport& known = reports_[report.fragment];
   const bool same_pass = known.view == report.view && known.placement == report.placement;
-  if (report.view < known.view || (same_pass && known.ended)) return;
+  if (report.view < known.view) return;
+  // Any worker that runs short of memory says so, also in the name of a fragment that has ended.
+  if (same_pass && known.ended && report.result.obstacle != Error::memory_full) return;
   known = std::move(report);
   changed_ = true;
 }

@@ -6,8 +6,10 @@
 
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/declared.h"
 #include "meta/layout.h"
 #include "meta/members.h"
+#include "meta/spares.h"
 #include "mgmt/disk_plans.h"
 #include "text/json.h"
 #include "text/table.h"
@@ -148,7 +150,7 @@ void write_seals(Json& j, const meta::Catalog& c) {
   j.member("truncates", seal.truncates).end_object();
 }
 
-void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen& seen) {
+void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen& seen, bool is_spare) {
   const bool data = n.type == meta::NodeType::data;
   auto connected = seen.connected.find(n.id);
   auto address = seen.addresses.find(n.id);
@@ -163,6 +165,9 @@ void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen
   group_member(j, n.group);
   j.member("disabled", n.disabled).member("no_group_wish", n.no_group_wish);
   if (data) write_departure(j, c, n);
+  if (is_spare) j.member("spare", true);
+  if (n.replaces != 0) j.member(n.group == kNoGroup ? "replaced_by" : "replaces", n.replaces);
+  if (n.failed_s != 0) j.member("failed_for_s", std::max<std::int64_t>(seen.now_s - n.failed_s, 0));
   j.member("address", address != seen.addresses.end() ? address->second : n.address).member("port", n.port);
   j.member("incarnation", n.incarnation).member("generation", n.generation).member("workers", n.workers);
   const bool waiting = seen.waiting.count(n.id) != 0;
@@ -175,6 +180,8 @@ void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen
   write_heartbeat(j, now != nullptr ? &newer : reported ? report->second : nullptr, waiting);
   if (now != nullptr) write_list(j, "kept", now->kept);
   if (now != nullptr && !now->live.empty()) write_list(j, "live", now->live);
+  if (const auto values = seen.started_with.find(n.id); values != seen.started_with.end())
+    write_list(j, "started_with", values->second);
   const auto ended = seen.ended.find(n.id);
   j.member("ended", ended != seen.ended.end() ? ended->second : "");
   if (auto longest = seen.longest_steps.find(n.id); longest != seen.longest_steps.end())
@@ -192,14 +199,6 @@ std::vector<GroupId> groups_of(const meta::Distribution& d) {
   return {groups.begin(), groups.end()};
 }
 
-// Groups that hold buckets of this map.
-std::vector<GroupId> groups_of(const meta::Distribution& d, const std::vector<FragmentId>& map) {
-  std::set<GroupId> groups;
-  for (FragmentId f : map) groups.insert(d.groups[f]);
-  groups.erase(kNoGroup);
-  return {groups.begin(), groups.end()};
-}
-
 std::size_t fragments_in(const std::vector<FragmentId>& map) {
   return std::set<FragmentId>(map.begin(), map.end()).size();
 }
@@ -207,13 +206,6 @@ std::size_t fragments_in(const std::vector<FragmentId>& map) {
 const Replica* find_replica(const Replicas& replicas, FragmentId f, NodeId node) {
   auto i = replicas.find({f, node});
   return i == replicas.end() ? nullptr : &i->second;
-}
-// The serving replica, whichever node has it.
-const Replica* find_primary(const Replicas& replicas, FragmentId f) {
-  for (auto r = replicas.lower_bound({f, 0}); r != replicas.end() && r->first.first == f; ++r) {
-    if (r->second.role == "primary") return &r->second;
-  }
-  return nullptr;
 }
 
 Json& number_or_null(Json& j, const char* name, bool known, std::uint64_t v) {
@@ -239,6 +231,7 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
   j.member("rows_moved", moved).member("rows_per_s", progress.rows_per_s).name("seconds_left");
   progress.seconds_left != 0 ? j.value(progress.seconds_left) : j.null();
   j.member("rate", job.pace.rows_per_s).member("max_p99_us", job.pace.max_p99_us).member("paused", job.pace.paused);
+  if (is_switching(job)) j.member("verified", true);
   j.member("error", static_cast<unsigned>(job.error)).member("detail", job.detail);
   j.end_object();
 }
@@ -285,13 +278,15 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   view::write_json(j.name("recovery"), seen.recovery);
   if (!seen.page.empty()) j.member("page", seen.page);
   j.name("nodes").array();
-  for (const auto& [id, node] : c.nodes) write_node(j, c, node, seen);
+  const std::set<NodeId> spares = spares_of(c);
+  for (const auto& [id, node] : c.nodes) write_node(j, c, node, seen, spares.contains(id));
   j.end_array().name("groups").array();
   const std::map<GroupId, std::string> uncopied = first_missing_copies(c);
   for (const auto& [id, group] : c.groups) {
     j.object().member("id", id);
     write_list(j, "members", group.members);
     write_passages(j, group);
+    if (group.leaving) j.member("drained", true);
     if (!c.tables.empty() && !holds_rows_that_count(c, id)) j.member("spare", true);
     if (const auto table = uncopied.find(id); table != uncopied.end()) j.member("lacks_copy_of", table->second);
     j.end_object();
@@ -306,7 +301,7 @@ bool write_some_tables(Json& j, const meta::Catalog& c, TableId* next) {
     if (*next == end) return false;
     const meta::Table* t = c.table(*next);
     if (t == nullptr) continue;
-    j.object().member("id", t->id).member("name", t->name).member("columns", t->columns.size());
+    j.object().member("id", t->id).member("name", t->name).member("columns", declared_columns(*t).size());
     if (!t->database.empty()) j.member("database", t->database);
     if (!t->local_name.empty()) j.member("local_name", t->local_name);
     std::size_t& count = fragments[t->distribution.map.begin()];
@@ -443,6 +438,8 @@ void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replica
                                  {"bytes=", &r.bytes},
                                  {"surplus=", &r.surplus},
                                  {"disk=", &r.disk_bytes},
+                                 {"slots=", &r.slot_bytes},
+                                 {"charged=", &r.charged_bytes},
                                  {"checksum=", &r.checksum}}) {
         if (!words[i].starts_with(key)) continue;
         const std::string_view digits = words[i].substr(key.size());
@@ -450,97 +447,6 @@ void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replica
       }
     }
   }
-}
-
-std::uint64_t Plan::disk_bytes_moved() const {
-  std::uint64_t bytes = 0;
-  for (const Move& m : moves) bytes += m.disk_bytes;
-  return bytes;
-}
-
-Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas& replicas) {
-  const meta::Distribution& d = after.distribution;
-  const std::vector<FragmentId>& old = before.distribution.map;
-  const std::vector<FragmentId>& next = d.next.empty() ? d.map : d.next;
-  Plan plan;
-  std::map<FragmentId, std::uint32_t> owned;
-  std::map<std::pair<FragmentId, FragmentId>, std::uint32_t> moves;
-  for (std::size_t b = 0; b < old.size(); ++b) {
-    ++owned[old[b]];
-    if (next[b] != old[b]) ++moves[{old[b], next[b]}];
-  }
-  for (const auto& [f, buckets] : owned) {
-    const Replica* primary = find_primary(replicas, f);
-    plan.known &= primary != nullptr;
-    if (primary != nullptr) plan.rows += primary->rows;
-  }
-  for (const auto& [way, buckets] : moves) {
-    Plan::Move m{way.first, way.second, before.distribution.groups[way.first], d.groups[way.second], buckets};
-    if (const Replica* primary = find_primary(replicas, way.first)) {
-      m.rows = primary->rows * buckets / owned[way.first];
-      m.bytes = primary->bytes * buckets / owned[way.first];
-      m.disk_bytes = primary->disk_bytes * buckets / owned[way.first];
-    }
-    m.tablespace = before.disk.tablespace;
-    plan.rows_moved += m.rows;
-    plan.bytes_moved += m.bytes;
-    plan.buckets_moved += buckets;
-    plan.moves.push_back(m);
-  }
-  return plan;
-}
-
-std::map<GroupId, std::uint64_t> memory_needed(const Plan& plan) {
-  std::map<GroupId, std::uint64_t> needed;
-  for (const Plan::Move& m : plan.moves) needed[m.to_group] += m.bytes;
-  return needed;
-}
-
-Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
-                     const std::map<NodeId, const wire::Heartbeat*>& reports) {
-  auto kib = [](std::uint64_t bytes) { return fmt::format("{} KiB", (bytes + 1023) / 1024); };
-  for (const auto& [group, bytes] : memory_needed(plan)) {
-    const meta::Group* g = catalog.group(group);
-    if (g == nullptr) continue;
-    for (const NodeId id : g->members) {
-      auto i = reports.find(id);
-      if (i == reports.end() || catalog.node(id)->state == meta::NodeState::down) continue;
-      const std::uint64_t total = i->second->memory_total, usable = limits::bytes_for_rows(total);
-      const std::uint64_t free = usable - std::min(i->second->memory_used, usable);
-      if (total == 0 || bytes <= free) continue;
-      return {Error::not_enough_memory,
-              fmt::format("the rows to move need {} at node {}, which has {} of its {} DataMemory free", kib(bytes), id,
-                          kib(free), kib(total))};
-    }
-  }
-  return check_disk_space(plan, catalog, reports);
-}
-
-std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed,
-                      const std::map<GroupId, std::uint64_t>& memory) {
-  const meta::Distribution& d = after.distribution;
-  const std::vector<FragmentId>& next = d.next.empty() ? d.map : d.next;
-  Json j;
-  j.object().member("format_version", 1).member("changed", false).member("would_change", changed);
-  j.member("table", before.name);
-  write_list(j, "groups_before", groups_of(before.distribution, before.distribution.map));
-  write_list(j, "groups_after", groups_of(d, next));
-  j.member("fragments_before", fragments_in(before.distribution.map)).member("fragments_after", fragments_in(next));
-  j.member("buckets", next.size()).member("buckets_moved", plan.buckets_moved);
-  number_or_null(j, "rows", plan.known, plan.rows);
-  number_or_null(j, "rows_moved", plan.known, plan.rows_moved);
-  if (before.disk.any()) number_or_null(j, "disk_bytes_moved", plan.known, plan.disk_bytes_moved());
-  std::uint64_t most = 0;
-  for (const auto& [group, bytes] : memory) most = std::max(most, bytes);
-  number_or_null(j, "memory_needed", plan.known, most);
-  number_or_null(j, "bytes_moved", plan.known, plan.bytes_moved).name("moves").array();
-  for (const Plan::Move& m : plan.moves) {
-    j.object().member("from", m.from).member("to", m.to).member("from_group", m.from_group);
-    j.member("to_group", m.to_group).member("buckets", m.buckets);
-    number_or_null(j, "rows", plan.known, m.rows);
-    number_or_null(j, "bytes", plan.known, m.bytes).end_object();
-  }
-  return j.end_array().end_object().text();
 }
 
 }  // namespace ndb::mgmt

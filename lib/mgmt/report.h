@@ -39,6 +39,7 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh);
 
 // What is known beyond the catalog.
 struct Seen {
+  std::int64_t now_s = 0;  // since 1970
   const Fresh* fresh = nullptr;
   NodeId leader = 0;        // 0 = unknown
   NodeId answering = 0;     // the server that answers
@@ -56,6 +57,7 @@ struct Seen {
   std::map<NodeId, std::string> ended;               // why the process ended, in its last message, until it is back
   std::map<NodeId, std::pair<std::uint32_t, std::string>> longest_steps;  // microseconds, and in words
   std::map<NodeId, Time> silence;                                         // since the last heartbeat
+  std::map<NodeId, std::vector<std::string>> started_with;                // of management servers
   std::string tls_trouble;
   bool disk_full = false;                            // of the answering server
   std::map<std::string, std::int64_t> certificates;  // seconds until they expire
@@ -75,6 +77,7 @@ struct Replica {
   std::uint64_t rows = 0, bytes = 0, checksum = 0;
   std::uint64_t surplus = 0;     // of `rows`, those that clients read in another fragment while the table moves
   std::uint64_t disk_bytes = 0;  // in data files
+  std::uint64_t slot_bytes = 0, charged_bytes = 0;  // of `bytes`: the rows alone, and all that takes DataMemory
 };
 using Replicas = std::map<std::pair<FragmentId, NodeId>, Replica>;
 // Adds the lines of one node's report about these tables: "fragment.<table>.<fragment>=<role> rows=N bytes=N checksum=N
@@ -101,33 +104,5 @@ struct JobFigures {
 JobFigures figures_of(const meta::Job& job, const Progress& progress);
 std::string job_json(const meta::Job& job, const Progress& progress = {});
 std::string jobs_json(const meta::Catalog& catalog, const Progress& progress);  // of the running one
-
-// What a reorganisation of `before` into `after` moves, by after.distribution.next. Equal: nothing moves.
-struct Plan {
-  bool known = true;       // what the primaries of all old fragments hold is
-  std::uint64_t rows = 0;  // of the table
-  std::uint64_t rows_moved = 0;
-  std::uint64_t bytes_moved = 0;
-  std::uint32_t buckets_moved = 0;
-  struct Move {
-    FragmentId from = 0, to = 0;
-    GroupId from_group = 0, to_group = 0;
-    std::uint32_t buckets = 0;
-    std::uint64_t rows = 0, bytes = 0;
-    std::uint64_t disk_bytes = 0;
-    meta::TablespaceId tablespace = 0;
-  };
-  std::vector<Move> moves;  // by (from, to)
-  std::uint64_t disk_bytes_moved() const;
-};
-Plan plan_of(const meta::Table& before, const meta::Table& after, const Replicas& replicas);
-// At each node of these groups, until the rows have left their old places.
-std::map<GroupId, std::uint64_t> memory_needed(const Plan& plan);
-// not_enough_memory or not_enough_disk_space, with the numbers, when a member of a receiving group has less room than
-// its share of the rows needs. Nodes without a report, and unknown row counts, pass the check.
-Failure check_memory(const Plan& plan, const meta::Catalog& catalog,
-                     const std::map<NodeId, const wire::Heartbeat*>& reports);
-std::string plan_json(const meta::Table& before, const meta::Table& after, const Plan& plan, bool changed,
-                      const std::map<GroupId, std::uint64_t>& memory);
 
 }  // namespace ndb::mgmt

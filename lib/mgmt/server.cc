@@ -127,6 +127,7 @@ void Server::act() {
   if (plane_.started() && runs_passes()) passes_.watch_jobs(now_, *member_.catalog(), plane_.drains());
   surveys_.step(context_);
   archivers_.load(now_, seen_->cluster_id);
+  for (const meta::Archiver& archiver : protection_of(*seen_).archivers) (void)archivers_.forget(archiver.directory);
   backups_.step(context_);
   sessions_.check_waiting();
   claims_.step(now_, plane_, *out_);
@@ -256,10 +257,10 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) passes_.on_report(m.body);
       break;
     case wire::Type::certificate:
-      if (ours)
-        access_.saw_certificate(fmt::format("node-{}", peers_.node_of(link)), Reader(m.body).get<std::int64_t>());
+      if (ours) access_.on_certificates(peers_.node_of(link), m.body);
       break;
     case wire::Type::node_report:
+      if (ours && peers_.kind_of(link) == wire::PeerKind::mgm) return on_started_with(context_, link, m.body);
       if (ours) on_node_report(context_, link, m.body);
       break;
     case wire::Type::node_order:
@@ -279,6 +280,8 @@ void Server::on_peer_change(const control::Peers::Change& c) {
   if (c.kind == What::up && c.peer != wire::PeerKind::api && peers_.known(c.link)) on_hello(*peers_.hello_of(c.link));
   if (c.kind == What::down) forget_orders(context_, c.node);
   if (c.kind == What::down) load_.forget(c.node);
+  if (c.kind == What::down) orders_.started_with.erase(c.node);
+  if (c.kind == What::up && c.peer == wire::PeerKind::mgm) tell_started_with(context_, c.link);
   if (c.kind == What::up) node_ids_.release(c.node);  // it is used
   if (c.kind == What::up) orders_.ended.erase(c.node);
   if (c.kind == What::up) orders_.too_old.erase(c.node);

@@ -4,8 +4,10 @@
 #include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
+#include "config/roles.h"
 #include "log/stored.h"
 #include "mgmt/commands.h"
+#include "mgmt/reload.h"
 #include "mgmt/server.h"
 
 namespace ndb::mgmt {
@@ -225,9 +227,10 @@ void Server::propose_file() {
   if (now_is->generation == 0 && options_.default_logic) name = config::default_cluster_name(now_s());
   auto image = std::make_shared<meta::StoredConfig>(config::to_image(*file_, options_.config_text, name));
   if (now_is->generation != 0) {
-    file_checked_ = true;
     config::ParseResult present = config::from_image(*now_is->config());
-    const std::vector<config::Change> changes = config::diff(present.config, *file_);
+    const std::vector<config::Change> changes = config::diff_in_cluster(present.config, *file_, now_is->nodes);
+    if (!is_current() && std::ranges::any_of(changes, lowers_memory)) return;  // the nodes have yet to report
+    file_checked_ = true;
     if (changes.empty()) return;
     for (const config::Problem& problem : check_config_change(context_, present.config, *file_, file_is_foreign_)) {
       if (problem.severity != config::Severity::error) continue;
@@ -235,6 +238,10 @@ void Server::propose_file() {
                               options_.config_source, now_is->generation, problem.text));
       return;
     }
+    const std::string text = reloaded_text(context_, options_.config_text);
+    const config::Config next = config::parse_running(text).config;
+    if (config::diff(present.config, next).empty()) return;
+    *image = config::to_image(next, text, name);
   }
   change.generation = {0, now_s(), options_.who, options_.config_source, {}, std::move(image)};
   meta::Command command;
@@ -247,10 +254,11 @@ void Server::check_file_against_catalog() {
   const auto now_is = catalog();
   if (!file_ || file_checked_ || options_.reload || now_is->generation == 0) return;
   if (was_empty_ && !knows_newest_config()) return;
+  if (applies_file()) return;  // propose_file() judges it
   file_checked_ = true;
   if (!was_empty_) return;
   config::ParseResult present = config::from_image(*now_is->config());
-  const std::vector<config::Change> changes = config::diff(present.config, *file_);
+  const std::vector<config::Change> changes = config::diff_in_cluster(present.config, *file_, now_is->nodes);
   if (changes.empty()) return;
   if (options_.join) {
     return out_->log(env::Severity::warning, fmt::format("the cluster's configuration holds, not the file '{}':\n{}",
@@ -273,13 +281,14 @@ std::vector<control::Peers::Server> Server::servers() const {
   if (image != nullptr) {
     found = control::Peers::servers_of(*image);
     std::erase_if(found, [&](const control::Peers::Server& s) { return s.node == options_.node; });
-    return found;
+    if (!file_is_pending()) return found;  // else they may have moved while the cluster was down
   }
   if (!file_) return options_.connect;
   for (const config::Node& n : file_->nodes) {
     if (n.kind != config::Kind::ndb_mgmd || n.id == options_.node || config::is_inactive(*file_, n)) continue;
-    found.push_back({n.id, config::effective(*file_, n, "HostName"),
-                     static_cast<std::uint16_t>(config::effective_number(*file_, n, "PortNumber"))});
+    const control::Peers::Server server{n.id, config::effective(*file_, n, "HostName"),
+                                        static_cast<std::uint16_t>(config::effective_number(*file_, n, "PortNumber"))};
+    if (std::ranges::count(found, server) == 0) found.push_back(server);
   }
   return found;
 }

@@ -44,7 +44,7 @@ bool may_be_costly(const Request& r) { return asks_catalog(r) || r.command->name
 // The state of the cluster says that there is no leader. These answers would pass an old catalog off as the truth.
 void dispatch(Context& context, Session& s, const Request& r) {
   static const std::set<std::string_view> lists = {"ndb list tables", "ndb describe table", "ndb list jobs",
-                                                   "ndb show job", "ndb list backups"};
+                                                   "ndb show job",    "ndb list backups",   "ndb get protection"};
   if (context.core.has_old_catalog() && (lists.contains(r.command->name) || r.number("dry_run") != 0))
     return context.complain(s, r, {Error::not_leader, "this server has not heard from a leader since its start"});
   if (!answer_again(context, s, r)) handlers().at(r.command->name)(context, s, r);

@@ -22,7 +22,6 @@ struct Gather {
   std::map<TableId, Replicas> tables;
   std::set<NodeId> missing;  // have not answered yet
   std::set<NodeId> heard;    // have
-  meta::StartReorg reorg;    // the request that follows
   bool status = false;       // `ndb status` with fresh: 1
   Fresh fresh;
   std::string live;      // `ndb set live`: what a node that was told so before has in its report

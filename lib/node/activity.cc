@@ -1,6 +1,7 @@
 #include "node/activity.h"
 
 #include "node/link_tally.h"
+#include "wire/certificates.h"
 
 namespace ndb::node {
 namespace {
@@ -29,6 +30,7 @@ void Activity::on_peer_change(const control::Peers::Change& c) {
   if (c.kind != Kind::down || !clients_.contains(c.link)) return;
   sql_servers_changed_ |= sql_servers_.erase(c.link) != 0;
   old_sql_servers_.erase(c.link);
+  expiries_.erase(c.link);
   departed_.emplace_back(std::move(clients_.extract(c.link).mapped())).connected = false;
   if (departed_.size() > kDepartedClientsKept) departed_.pop_front();
 }
@@ -36,8 +38,11 @@ void Activity::on_peer_change(const control::Peers::Change& c) {
 void Activity::on_message(const wire::Message& m, env::LinkId link) {
   const auto type = static_cast<wire::Type>(m.type);
   if (type == wire::Type::client_name) {
-    const auto name = wire::read_record<wire::ClientName>(m.body);
-    if (!name || !clients_.contains(link) || sql_servers_.contains(link)) return;
+    const auto introduction = wire::read_record<wire::Introduction>(m.body);
+    if (!introduction || !clients_.contains(link)) return;
+    if (introduction->certificate_expires_s > 0) expiries_[link] = introduction->certificate_expires_s;
+    if (sql_servers_.contains(link)) return;
+    const wire::ClientName* const name = &introduction->name;
     clients_[link].name = *name;
     if (name->sql_server) sql_servers_changed_ |= sql_servers_.insert(link).second;
     if (name->sql_server && level_of_client(peers_, link) < meta::kLevelWithSqlServers) old_sql_servers_.insert(link);
@@ -58,6 +63,7 @@ void Activity::report(const ServerDesk& desk) {
   const bool is_due = context_.now >= next_report_;
   next_report_ = context_.now - context_.now % limits::kStatisticsEvery + limits::kStatisticsEvery;
   sql_servers_changed_ = false;
+  if (is_due) report_certificates();
   if (!context_.catalog || context_.catalog->feature_level < wire::kLevelWithActivity) return;
   wire::SqlServers list{{}, desk.notes()};
   std::set<std::tuple<std::string_view, std::uint32_t, std::uint16_t>> processes;  // each has several connections
@@ -70,6 +76,31 @@ void Activity::report(const ServerDesk& desk) {
     wire::write_record(context_.out->link(link), list);
     if (is_due) wire::write_record(context_.out->link(link), wire::LoadReport{meters(), 0, {}, {}});
   }
+}
+
+void Activity::report_certificates() const {
+  if (context_.out->certificate_expires_s == 0 || !context_.admitted()) return;
+  using Item = wire::ClientCertificates::Item;
+  std::map<std::string, Item> by_name;
+  for (const auto& [link, client] : clients_) {
+    const auto who = context_.out->identity(link);
+    if (!who || who->role == env::Role::node) continue;
+    const auto told = expiries_.find(link);
+    const Item item =
+        told == expiries_.end() ? Item{who->name, who->expires_s, false} : Item{who->name, told->second, true};
+    Item& first = by_name.try_emplace(who->name, item).first->second;
+    if (std::pair(!item.is_current, item.expires_s) < std::pair(!first.is_current, first.expires_s)) first = item;
+  }
+  work::add(clients_.size() / 4);
+  wire::ClientCertificates certificates;
+  for (auto& [name, item] : by_name) certificates.items.push_back(std::move(item));
+  std::ranges::stable_sort(certificates.items, {}, &Item::expires_s);
+  certificates.items.resize(std::min(certificates.items.size(), wire::ClientCertificates::kMax));
+  Writer body;
+  body.put(context_.out->certificate_expires_s);
+  wire::put_field(body, certificates);
+  for (const env::LinkId link : peers_.links(wire::PeerKind::mgm))
+    context_.plane.send(link, wire::Type::certificate, body.view());
 }
 
 void Activity::answer(const wire::Survey& survey, env::LinkId link) {

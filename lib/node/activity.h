@@ -26,13 +26,15 @@ class Activity {
   void report(const ServerDesk& desk);
   void answer(const wire::Survey& survey, env::LinkId link);
   void kill(const wire::Kill& order, env::LinkId link);
+  void report_certificates() const;
   wire::Meters meters() const;
 
   const Context& context_;
   const StartProgress& start_;
   const control::Peers& peers_ = context_.plane.peers();
   std::map<env::LinkId, wire::ClientInfo> clients_;
-  std::deque<wire::ClientInfo> departed_;  // the last ones, since past deadlocks name them
+  std::map<env::LinkId, std::int64_t> expiries_;  // of the clients that have told them
+  std::deque<wire::ClientInfo> departed_;         // the last ones, since past deadlocks name them
   std::set<env::LinkId> sql_servers_, old_sql_servers_;
   std::map<NodeId, std::uint64_t> connects_;
   bool sql_servers_changed_ = false;

@@ -77,9 +77,32 @@ std::uint64_t FragmentPasses::served() const {
   return c.read_time.total() + c.transaction_time.total() + c.scans;
 }
 
+// A node that only receives the new rows does not see the clients whose writes it gets.
+bool FragmentPasses::crowds_clients(std::uint64_t id, const Job& job) {
+  txn::Replicas& replicas = worker_.replicas();
+  if (!replicas.claim().is_short(replicas.memory_used())) return false;
+  const meta::Catalog& c = worker_.catalog();
+  const meta::Table& altered = *c.table(job.table);
+  if (altered.alteration.phase != meta::Phase::copying) return false;
+  const bool sees_clients = std::ranges::count(altered.distribution.groups, c.node(options_.node)->group) != 0;
+  if (sees_clients && !paces_.at(id).has_met_clients()) return false;
+  std::uint64_t taken = 0;
+  for (const TableId hidden : altered.alteration.tables) {
+    const txn::TableState* table = replicas.table(hidden);
+    if (table == nullptr) continue;
+    for (const auto& r : table->replicas) taken += r ? r->rows.bytes() : 0;
+  }
+  return taken != 0 && replicas.is_crowded_by(taken, 0) && !replicas.is_freeing();
+}
+
 void FragmentPasses::pump_jobs(Time now) {
   now_ = now;
   for (auto& [id, pace] : paces_) pace.look(now, *this, true);
+  for (auto& [id, job] : jobs_) {
+    if (job.crowds || !crowds_clients(id, job)) continue;
+    job.crowds = true;
+    report();
+  }
   if (now < wake_) return;
   const work::Doing doing("altering a table");
   wake_ = kNever;
@@ -97,6 +120,7 @@ void FragmentPasses::pump_jobs(Time now) {
 
 // False: it has nothing to do before an answer, a catalog or wake_.
 bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
+  if (job.crowds) return false;
   reorg::Pace& pace = paces_.at(id);
   const std::size_t alone = std::max(kPassBatchesAlone / (job.workers * jobs_.size()), kPassBatchesAloneMin);
   if (job.under_way >= (pace.beside_clients() ? 1 : alone)) return false;
@@ -152,6 +176,8 @@ std::unique_ptr<client::PassBatch> FragmentPasses::next_batch(const Job& job, Fr
   }
   images_.clear();
   for (const store::RowRef ref : found_) images_.push_back(r.rows.image(ref));
+  std::vector<Writer> rooms(r.table.shape.has_dropped() ? images_.size() : 0);  // their copies are read with blanks
+  for (std::size_t i = 0; i < rooms.size(); i++) images_[i] = r.table.shape.blanked(images_[i], rooms[i]);
   return task.pass.begin(rules_, images_);
 }
 
@@ -165,13 +191,18 @@ void FragmentPasses::on_reply(Time now, Bytes body) {
 void FragmentPasses::report() {
   next_report_ = now_ + kPassReportEvery;
   reports_.clear();
+  const auto add = [&](const wire::PassReport& part) {
+    const std::size_t at = wire::begin_message(reports_, wire::Type::pass_report, kControl, kControl);
+    encode(reports_, part);
+    wire::end_message(reports_, at);
+  };
   for (const auto& [id, job] : jobs_) {
+    const std::uint64_t placement = job.placement.id();
     for (const auto& [fragment, task] : job.tasks) {
-      const std::size_t at = wire::begin_message(reports_, wire::Type::pass_report, kControl, kControl);
-      encode(reports_,
-             wire::PassReport{id, job.view, job.placement.id(), fragment, task->pass.ended(), task->pass.result()});
-      wire::end_message(reports_, at);
+      const wire::PassResult result = job.crowds ? wire::PassResult{0, Error::memory_full} : task->pass.result();
+      add({id, job.view, placement, fragment, task->pass.ended(), result});
     }
+    if (job.crowds) add({id, job.view, placement, job.placement.fragments().front(), true, {0, Error::memory_full}});
   }
 }
 

@@ -41,6 +41,7 @@ class FragmentPasses : private reorg::ClientLoad {
     std::uint32_t workers = 1;  // that take part
     std::size_t under_way = 0;  // batches
     Time retry = 0;
+    bool crowds = false;  // its tables are about to take the memory that clients need
   };
 
   void watch_clients(Time now, const meta::Catalog& c);
@@ -48,6 +49,7 @@ class FragmentPasses : private reorg::ClientLoad {
   void pump_jobs(Time now);
   bool pump_job(std::uint64_t id, Job& job);
   std::unique_ptr<client::PassBatch> next_batch(const Job& job, FragmentId fragment, Task& task, std::size_t rows);
+  bool crowds_clients(std::uint64_t id, const Job& job);
   void report();
   // reorg::ClientLoad: requests, because the counts of operations include those of passes.
   std::uint64_t served() const override;

@@ -50,6 +50,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
       start_ == StartStage::asking ? context_.catalog->outcome_of(join_request_) : nullptr;
   if (self != nullptr && joined != nullptr && joined->error == Error::ok && self->raft_id == options_.raft_id &&
       self->port == options_.port && self->state != NodeState::down) {
+    apply_memory();  // it keeps what it has from now on, and that must not be the value of an older catalog
     start_ = StartStage::joined;
     context_.incarnation = self->incarnation;
     peers_.set_incarnation(context_.incarnation);
@@ -163,6 +164,10 @@ void Node::join() {
     j.initial = options_.disks.empty();
     j.empty_disk = !options_.disks.empty() && !options_.has_rows;
     j.backup = options_.last_backup;
+    if (options_.host_memory && context_.catalog->feature_level >= meta::kLevelWithPlacement) {
+      const std::uint64_t memory = plane_.live().data_memory(*context_.catalog, j.node, options_.host_memory());
+      if (memory != plane_.live().settings(*context_.catalog, j.node).data_memory) j.host_memory = memory;
+    }
     c.body = j;
     start_ = StartStage::asking;
     join_request_ = member_.draw_request_id();

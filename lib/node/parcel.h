@@ -53,7 +53,7 @@ struct Directive {
     epoch_step,   // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
     no_new,       // if a is 1, no new transactions: the node is about to stop
     stored,       // an order to its disk has ended: tag a, status
-    report_on,    // table a: its fragments are in the reports that follow
+    report_on,    // table a: its fragments are in the reports that follow; b: so are its buckets
     report,       // report your counters, and those fragments; the reports before number a are answered
     survey,       // wire::Survey with the request `number` from `link`, for a items
     kill,         // wire::Kill likewise, of the id a; b: it is a dry run

@@ -11,7 +11,7 @@
 namespace ndb::node {
 
 namespace {
-// "tables 5 7"
+// "tables 5 7", "buckets 5 7"
 std::vector<TableId> tables_named(std::string_view text) {
   std::vector<TableId> ids;
   while (!text.empty()) {
@@ -54,7 +54,9 @@ void Reports::on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from
       text += fmt::format("free_bytes={}\n", free());
     return answer({link, from, o.request, 0, false}, text);
   }
-  for (TableId t : tables_named(o.text)) context_.workers.tell_all({.kind = Directive::Kind::report_on, .a = t});
+  const std::uint64_t with_buckets = o.text.starts_with("buckets ") ? 1 : 0;
+  for (TableId t : tables_named(o.text))
+    context_.workers.tell_all({.kind = Directive::Kind::report_on, .a = t, .b = with_buckets});
   asked_.push_back({link, from, o.request, ++reports_asked_, o.text != "now"});
   context_.workers.tell_all({.kind = Directive::Kind::report, .a = asked_.front().number});
 }
@@ -94,10 +96,6 @@ void Reports::send_statistics(const ServerDesk& desk) {
   next_statistics_ = context_.now - context_.now % every + every;
   const std::vector<env::LinkId> servers = peers_.links(wire::PeerKind::mgm);
   if (servers.empty() || !context_.admitted()) return;
-  if (Writer expires; context_.out->certificate_expires_s != 0) {
-    expires.put(context_.out->certificate_expires_s);
-    context_.plane.tell_servers(wire::Type::certificate, expires.view());
-  }
   wire::Statistics s;
   s.incarnation = context_.incarnation;
   s.sent_ns = static_cast<std::uint64_t>(context_.now);

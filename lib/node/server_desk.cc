@@ -28,6 +28,8 @@ bool may_lock(const env::Identity& who, const servers::Resource& resource, const
     return who.has(env::Right::write);
   if (resource.space == servers::Space::objects) return who.has(env::Right::write, "mysql", "ndb_objects");
   if (resource.space != servers::Space::table) return who.has(env::Right::write, {});
+  if (const meta::Table* parent = resource.is_gate() ? catalog.table(resource.name) : nullptr)
+    return has_right(who, env::Right::schema, *parent);
   meta::Table future;
   place(&future, resource.database, resource.name);
   const meta::Table* present = catalog.table(future.name);

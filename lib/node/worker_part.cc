@@ -122,10 +122,12 @@ void WorkerPart::obey(const Directive& w) {
       break;
     case Kind::report_on:
       reported_[static_cast<TableId>(w.a)] = reports_ + 1;
+      if (w.b != 0) census_.request(static_cast<TableId>(w.a), reports_ + 1);
       break;
     case Kind::report:  // workers answer at different times, and each answer serves all who still wait
       reports_++;
       std::erase_if(reported_, [&](const auto& table) { return table.second < w.a; });
+      census_.forget_before(w.a);
       break;
   }
 }
@@ -154,6 +156,8 @@ void WorkerPart::run() {
   if (!deferred_ && now_ >= worker_.wake()) worker_.on_time();
   if (!deferred_) mover_.pump(now_);
   if (!deferred_) passes_.pump(now_);
+  if (census_.is_busy()) [[unlikely]]
+    census_.step(worker_.replicas());
   worker_.end();
   run_loopback();
   epoch_ = std::max(epoch_, worker_.epoch());  // a keeper's round may have ended it
@@ -211,7 +215,7 @@ void WorkerPart::epoch_progress() {
 }
 
 Time WorkerPart::wake() const {
-  if (deferred_) return now_;
+  if (deferred_ || census_.is_busy()) return now_;
   const bool recovers = worker_.persistence().has_disk() && !worker_.persistence().recovered() &&
                         !worker_.persistence().files_damaged() && !worker_.persistence().disk_failed() &&
                         !worker_.out_of_memory() && (state_ & (kJoined | kDamaged)) == kJoined;
@@ -308,6 +312,7 @@ std::string WorkerPart::fragments_text() const {
       t += fmt::format("fragment.{}.{}={} rows={} checksum={} appended={} committed={} bytes={}", id, f,
                        roles[static_cast<int>(r->role)], r->rows.rows(), r->rows.checksum(), r->appended, r->committed,
                        r->rows.bytes());
+      if (r->rows.rows() != 0) t += fmt::format(" slots={} charged={}", r->rows.row_bytes(), r->rows.charged_bytes());
       if (r->rows.disk_bytes() != 0) t += fmt::format(" disk={}", r->rows.disk_bytes());
       const std::uint64_t surplus = r->rows.rows() - txn::owned_rows(*r, table->distribution);
       t += surplus == 0 ? "\n" : fmt::format(" surplus={}\n", surplus);
@@ -321,7 +326,7 @@ void WorkerPart::tell(FromWorker* r, bool details) {
   tell_job(r);
   passes_.tell(r->passes);
   worker_.surveyor().tell(r->passes);
-  const bool asked = reports_ != reports_told_;
+  const bool asked = reports_ != reports_told_ && !census_.is_busy();
   r->has_details = asked || (details && now_ >= next_details_);
   if (r->has_details) {
     next_details_ = limits::next_beat(now_);
@@ -330,7 +335,7 @@ void WorkerPart::tell(FromWorker* r, bool details) {
   tell_backup(r);
   if (asked) {
     reports_told_ = reports_;
-    r->fragments = fragments_text();
+    r->fragments = fragments_text() + census_.text();
   }
   r->reports = reports_told_;
 }

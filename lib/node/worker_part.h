@@ -14,6 +14,7 @@
 #include "node/parcel.h"
 #include "node/routes.h"
 #include "reorg/mover.h"
+#include "txn/monitoring/bucket_census.h"
 #include "txn/worker.h"
 
 namespace ndb::node {
@@ -74,7 +75,8 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   void forget_output(env::LinkId link);
   // reorg::RowAccess
   bool is_primary(FragmentRef f) const override { return worker_.moves().is_primary(f); }
-  reorg::Taken take(FragmentRef from, FragmentId to, std::uint64_t cursor, std::size_t rows_max, Writer& w) override {
+  reorg::Taken take(FragmentRef from, std::span<const FragmentId> to, std::uint64_t cursor, std::size_t rows_max,
+                    Writer& w) override {
     const txn::RowMoves::Taken t = worker_.moves().take(from, to, cursor, rows_max, w);
     return {t.branch, t.next, t.rows, t.waiting, t.again};
   }
@@ -85,6 +87,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
     return worker_.moves().lock(from, key, hash);
   }
   Error put(FragmentRef to, Bytes changes, std::uint64_t tag) override { return worker_.moves().put(to, changes, tag); }
+  Error check_headroom(FragmentRef to, std::size_t bytes) override { return worker_.moves().check_headroom(to, bytes); }
   std::uint64_t outcomes(FragmentRef from, std::uint64_t cursor, Writer& w) const override {
     return worker_.moves().outcomes(from, cursor, w);
   }
@@ -137,6 +140,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   Version settled_version_ = 0;
   std::uint64_t reports_ = 0, reports_told_ = 0;
   std::map<TableId, std::uint64_t> reported_;  // tables that were asked about, and for which report last
+  txn::BucketCensus census_;                   // of those whose buckets were asked about; the report waits for it
   Time next_details_ = 0;
   reorg::JobReport job_;
   wire::BackupProgress backup_;  // as told last

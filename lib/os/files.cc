@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <climits>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -80,6 +81,8 @@ Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
 
 Failure write_file_atomically(const std::string& path, Bytes content, unsigned mode) {
   std::string temporary = fmt::format("{}.new.{}", path, ::getpid());
+  if (temporary.size() - (temporary.rfind('/') + 1) > NAME_MAX)
+    temporary = fmt::format("{}/{:x}.new.{}", parent_of(path), std::hash<std::string>()(path), ::getpid());
   Fd fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   if (!fd) return os_failure("create", temporary, errno);
   int e = write_fully(fd.get(), content);

@@ -12,8 +12,9 @@ namespace ndb::reorg {
 namespace {
 constexpr std::uint64_t kPumpUnits = 4096;      // of work in a step
 constexpr Time kRetryFull = 20 * kMillisecond;  // a checkpoint has to make room first
-constexpr std::size_t kCopyBeside = 256;        // the same while clients are active; only some of them move
-constexpr std::size_t kBatchesBeside = 1;       // of all fragments here, in flight while clients are active
+constexpr std::size_t kCopyBeside = 256;        // rows examined at once beside many clients; only some of them move
+constexpr std::size_t kBatchesBeside = 1;       // ranges of all fragments here, in flight beside many clients
+constexpr std::size_t kBatchesInIdleTime = 2;   // the same beside few
 }  // namespace
 
 void encode(Writer& w, const JobReport& r) {
@@ -109,7 +110,7 @@ std::uint32_t Mover::movers() const {
 void Mover::stop_tasks() {
   for (Task& t : tasks_) {
     if (t.frozen) rows_.freeze(t.from, 0, 0);
-    for (auto& [number, b] : t.batches) rows_.release(b.hold);
+    end_batches(t);
   }
   tasks_.clear();
   changed_ = true;
@@ -120,7 +121,7 @@ void Mover::start_tasks(Time now) {
   if (phase_ != Phase::copying && phase_ != Phase::deciding && phase_ != Phase::cleaning) return;
   std::erase_if(tasks_, [&](Task& k) {
     if (ours(k.from)) return false;
-    for (auto& [number, b] : k.batches) rows_.release(b.hold);
+    end_batches(k);
     return true;
   });
   for (const TableId table : tables_) start_tasks(*catalog_->table(table));
@@ -143,6 +144,7 @@ void Mover::start_tasks(const meta::Table& t) {
     Task k;
     k.from = from;
     k.targets.assign(targets.begin(), targets.end());
+    k.cursors.resize(targets.size());
     k.done = targets.empty() && !undoing;
     tasks_.push_back(std::move(k));
   }
@@ -172,7 +174,8 @@ Mover::Task* Mover::task_of(std::uint64_t job, FragmentRef from) {
 
 // False: the next step is not due yet, and the task is retried then.
 bool Mover::may_take_batch(Task& t) {
-  if (pace_.beside_clients() && under_way() >= kBatchesBeside) return false;  // an answer wakes the mover
+  const std::size_t most = pace_.has_idle_time() ? kBatchesInIdleTime : kBatchesBeside;
+  if (pace_.beside_clients() && under_way() >= most) return false;  // an answer wakes the mover
   const Time due = pace_.due();
   if (due == kNever) return false;  // the catalog that changes the pace wakes it
   if (now_ < due) {
@@ -184,9 +187,20 @@ bool Mover::may_take_batch(Task& t) {
   return true;
 }
 
+// The batches of a range have consecutive numbers.
+std::size_t Mover::Task::ranges() const {
+  std::size_t n = 0;
+  std::uint32_t last = 0;
+  for (const auto& [number, b] : batches) {
+    if (b.hold == 0 || b.hold != last) n++;
+    last = b.hold;
+  }
+  return n;
+}
+
 std::size_t Mover::under_way() const {
   std::size_t n = 0;
-  for (const Task& t : tasks_) n += t.batches.size();
+  for (const Task& t : tasks_) n += t.ranges();
   return n;
 }
 
@@ -268,50 +282,81 @@ bool Mover::settle_doubts(Task& t) {
   return true;
 }
 
+// The rows of a range stay locked until its last batch has ended.
+void Mover::end_batch(Task& t, std::uint64_t number) {
+  const std::uint32_t hold = t.batches.at(number).hold;
+  const auto after = t.batches.erase(t.batches.find(number));
+  if (after != t.batches.end() && after->second.hold == hold) return;
+  if (after != t.batches.begin() && std::prev(after)->second.hold == hold) return;
+  rows_.release(hold);
+}
+
+void Mover::end_batches(Task& t) {
+  while (!t.batches.empty()) end_batch(t, t.batches.begin()->first);
+}
+
+// Its target goes back to where the batch began. Later rows are copied again, which does no harm.
 void Mover::fail_batch(Task& t, std::uint64_t number, Time retry) {
-  auto i = t.batches.find(number);
+  const auto i = t.batches.find(number);
   if (i == t.batches.end()) return;
-  rows_.release(i->second.hold);
-  // Go back to where the batch began. Later rows are copied again, which does no harm.
-  for (std::size_t k = 0; k < t.targets.size(); k++) {
-    if (t.targets[k] != i->second.to || k > t.target) continue;
-    if (k < t.target || i->second.start < t.cursor) t.cursor = i->second.start;
-    t.target = k;
-  }
-  t.batches.erase(i);
+  const auto target = std::ranges::lower_bound(t.targets, i->second.to) - t.targets.begin();
+  std::uint64_t& cursor = t.cursors.at(static_cast<std::size_t>(target));
+  const std::uint64_t start = i->second.start;
+  const bool scans = phase_ == meta::Phase::copying && cursor != store::kScanEnd;
+  // A scan that has begun again may visit the hashes in another order (store/scan_cursor.h).
+  cursor = scans && cursor >> 32 != start >> 32 ? 0 : std::min(cursor, start);
+  end_batch(t, number);
   t.retry = retry;
   wish(retry);
+}
+
+// Gives each of takers_ its rows of the range in scratch_.
+void Mover::send_range(Task& t, const Taken& taken, std::uint64_t start) {
+  if (takers_.size() == 1) return send_batch(t, taken.hold, start, takers_.front(), taken.rows, scratch_.view());
+  const meta::BucketMap& next = catalog_->table(t.from.table)->distribution.next;
+  parts_.resize(std::max(parts_.size(), takers_.size()));
+  std::vector<std::uint32_t> rows(takers_.size());
+  Bytes rest = scratch_.view();
+  for (store::ChangeView c; next_change(rest, &c);) {
+    const auto taker = std::ranges::lower_bound(takers_, next[meta::bucket_of(c.head.hash)]);
+    const auto k = static_cast<std::size_t>(taker - takers_.begin());
+    if (rows.at(k)++ == 0) parts_[k].clear();
+    parts_[k].put(c.head);
+    parts_[k].raw(c.image);
+  }
+  std::vector<std::uint64_t> unsent;  // they end last, or the first one would unlock the rows of the others
+  for (std::size_t k = 0; k < takers_.size(); k++) {
+    if (rows[k] == 0) continue;
+    const std::uint64_t number = next_batch_++;
+    Batch& batch = t.batches[number] = {takers_[k], 0, taken.hold, start, rows[k], t.rows_max};
+    if (!send(t, number, batch, parts_[k].view())) unsent.push_back(number);
+  }
+  for (const std::uint64_t number : unsent) fail_batch(t, number, now_ + kRetry);
 }
 
 void Mover::pump_copy(Time now, Task& t) {
   if (!settle_doubts(t)) return;
   const std::uint64_t begun = work::meter.units;
-  while (t.target < t.targets.size() && t.batches.size() < kBatchesMax && t.waiting < kWaitingRowsMax) {
+  std::uint64_t start = std::ranges::min(t.cursors);
+  while (start != store::kScanEnd && t.ranges() < kBatchesMax && t.waiting < kWaitingRowsMax) {
     if (work::meter.units - begun > kPumpUnits) return wish(now);
-    if (t.cursor == store::kScanEnd) {
-      t.target++;
-      t.cursor = 0;
-      continue;
-    }
     if (!may_take_batch(t)) return;
     scratch_.clear();
-    const FragmentId to = t.targets[t.target];
-    const std::uint64_t start = t.cursor;
-    Taken k = rows_.take(t.from, to, t.cursor, std::min(t.rows_max, pace_.rows(kBatchRows, kCopyBeside)), scratch_);
-    pace_.moved(k.rows);
-    t.waiting += k.waiting;
-    if (k.again) {
-      t.retry = now + kRetry;
-      wish(t.retry);
-      return;
+    takers_.clear();
+    for (std::size_t k = 0; k < t.targets.size(); k++) {
+      if (t.cursors[k] == start) takers_.push_back(t.targets[k]);
     }
-    t.cursor = k.next;
-    if (k.rows > 0) send_batch(t, k.hold, start, to, k.rows, scratch_.view());
+    const std::size_t rows = pace_.rows(kBatchRows, pace_.has_idle_time() ? kBatchRows : kCopyBeside);
+    const Taken taken = rows_.take(t.from, takers_, start, std::min(t.rows_max, rows), scratch_);
+    pace_.moved(taken.rows);
+    t.waiting += taken.waiting;
+    if (taken.again) return wish(t.retry = now + kRetry);
+    std::ranges::replace(t.cursors, start, taken.next);
+    if (taken.rows > 0) send_range(t, taken, start);
     if (t.retry > now) return;
+    start = std::ranges::min(t.cursors);
   }
-  if (t.target >= t.targets.size() && t.batches.empty() && t.waiting == 0) {
-    finish(t);
-  }
+  if (start == store::kScanEnd && t.batches.empty() && t.waiting == 0) finish(t);
 }
 
 // A row that a transaction had held. It may have been changed, moved or removed since.
@@ -327,8 +372,7 @@ void Mover::on_row_locked(FragmentRef from, std::uint32_t hold, bool ok, Bytes i
     t->waiting++;  // before: the answer may come at once
     if (!rows_.is_primary(from) || !rows_.lock_again(from, key, hash)) {
       t->waiting--;
-      t->cursor = 0;
-      t->target = 0;
+      std::ranges::fill(t->cursors, 0);
     }
     return;
   }
@@ -367,11 +411,14 @@ void Mover::on_move_rows(const wire::Message& m, NodeId from) {
     changes.remove_prefix(sizeof sent_in);
   }
   Error e = expects(w, from, sent_in) ? Error::ok : Error::not_ready;
+  if (e == Error::ok && w.content != kMoveOutcomes && pace_.has_met_clients())
+    e = rows_.check_headroom({w.table, w.to}, changes.size());
   const std::uint64_t tag = next_tag_++;
   if (e == Error::ok) {
     incoming_[tag] = {from, m.from, w};
     const FragmentRef to{w.table, w.to};
     e = w.content == kMoveOutcomes ? rows_.put_outcomes(to, changes, tag) : rows_.put(to, changes, tag);
+    if (e == Error::bad_row_image && catalog_->view < sent_in) e = Error::not_ready;  // a column may be wider by now
   }
   if (e == Error::ok) return;
   incoming_.erase(tag);
@@ -407,9 +454,8 @@ void Mover::on_move_ack(Time now, const wire::Message& m) {
   if (i == t->batches.end()) return;
   pace_.receiver_is(w.busy);
   if (w.error == Error::ok && !i->second.in_doubt) {
-    rows_.release(i->second.hold);
     t->rows += i->second.rows;
-    t->batches.erase(i);
+    end_batch(*t, w.batch);
     changed_ = true;
     wish(now);
     return;
@@ -489,11 +535,9 @@ bool Mover::report(JobReport* r) {
     } else if (phase_ == meta::Phase::deciding) {
       f.percent = static_cast<std::uint8_t>(t.lo * 100u / limits::kBuckets);
     } else {
-      const bool copying = phase_ == meta::Phase::copying;  // once for each target
-      const std::uint64_t scans = copying && !t.targets.empty() ? t.targets.size() : 1;
-      const std::uint64_t whole = store::scan_progress(store::kScanEnd);
-      const std::uint64_t done = (copying ? t.target : 0) * whole + store::scan_progress(t.cursor);
-      f.percent = static_cast<std::uint8_t>(std::min<std::uint64_t>(99, done * 100 / (scans * whole)));
+      const std::uint64_t cursor = phase_ == meta::Phase::copying ? std::ranges::min(t.cursors) : t.cursor;
+      const std::uint64_t percent = store::scan_progress(cursor) * 100 / store::scan_progress(store::kScanEnd);
+      f.percent = static_cast<std::uint8_t>(std::min<std::uint64_t>(99, percent));
     }
     r->fragments.push_back(f);
   }

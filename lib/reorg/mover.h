@@ -1,7 +1,7 @@
 // Carries out a reorganisation: one mover beside each worker. It reads the phase of each table from the catalog and
 // does the work of that phase for every fragment whose primary is on its worker (docs/internals/REORG.md):
 //
-//   copying    share-locks moving rows a range at a time, sends them to their new primary, unlocks on its answer
+//   copying    share-locks moving rows a range at a time, sends them to their new primaries, unlocks on the answers
 //   deciding   holds back writes to a few buckets at a time and compares count and checksum with the new primary's
 //   cleaning   sends outcomes of transactions to the new fragments, then removes the rows that have moved
 //
@@ -27,7 +27,7 @@
 namespace ndb::reorg {
 
 // For the mover's own parts only.
-inline constexpr std::size_t kBatchesMax = 4;  // of one fragment, in flight
+inline constexpr std::size_t kBatchesMax = 4;  // ranges of one fragment, in flight
 inline constexpr Time kRetry = 2 * kMillisecond;
 inline constexpr std::size_t kBatchRows = 512;       // rows examined at once
 inline constexpr std::size_t kWaitingRowsMax = 512;  // for their locks: each takes one of the worker's branches
@@ -57,8 +57,8 @@ class Mover {
  private:
   struct Batch {
     FragmentId to = 0;
-    NodeId node = 0;  // where it was sent; 0 = it is in doubt, and the empty one is yet to be sent
-    std::uint32_t hold = 0;
+    NodeId node = 0;          // where it was sent; 0 = it is in doubt, and the empty one is yet to be sent
+    std::uint32_t hold = 0;   // the batches of one range share it
     std::uint64_t start = 0;  // cursor to go back to when it fails
     std::uint32_t rows = 0;
     std::size_t limit = 0;  // its task's rows_max at that time
@@ -67,8 +67,9 @@ class Mover {
   struct Task {  // one fragment whose primary is here, in one phase
     FragmentRef from;
     std::vector<FragmentId> targets;
-    std::size_t target = 0;  // copying: which one is being filled
-    std::uint64_t cursor = 0;
+    // How far each of them has been sent rows or outcomes. One scan serves all that are equally far.
+    std::vector<std::uint64_t> cursors;
+    std::uint64_t cursor = 0;  // cleaning
     std::map<std::uint64_t, Batch> batches;
     std::size_t rows_max = kBatchRows;  // it shrinks until a batch fits the receiver's share of its redo log
     std::uint32_t waiting = 0;          // rows in lock queues
@@ -87,6 +88,8 @@ class Mover {
     Epoch epoch = 0;  // of this node when it was done
     Error error = Error::ok;
     Time retry = 0;
+
+    std::size_t ranges() const;  // in flight
   };
   struct Incoming {  // rows from other workers, until this stream has committed them
     NodeId node = 0;
@@ -103,6 +106,9 @@ class Mover {
   void stop_tasks();
   void finish(Task& t);
   void pump_copy(Time now, Task& t);
+  void send_range(Task& t, const Taken& taken, std::uint64_t start);
+  void end_batch(Task& t, std::uint64_t number);
+  void end_batches(Task& t);
   void send_batch(Task& t, std::uint32_t hold, std::uint64_t start, FragmentId to, std::uint32_t rows, Bytes changes);
   bool send(const Task& t, std::uint64_t number, Batch& b, Bytes changes);
   bool settle_doubts(Task& t);
@@ -142,6 +148,8 @@ class Mover {
   Pace pace_;
   Time wake_ = kNever;
   Writer scratch_;
+  std::vector<FragmentId> takers_;  // of the range in scratch_
+  std::vector<Writer> parts_;       // of that range, for each of them
   bool changed_ = false;
 };
 

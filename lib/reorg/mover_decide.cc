@@ -157,58 +157,44 @@ void Mover::on_sums_reply(Time now, const wire::Message& m) {
 // all of them have the outcomes.
 bool Mover::send_outcomes(Task& t) {
   constexpr std::uint64_t kOnlyEndLeft = UINT64_MAX - 1;  // a cursor: the end follows when all others are there
-  while (t.target < t.targets.size() && t.batches.size() < kBatchesMax && t.retry <= now_) {
-    if (t.cursor == UINT64_MAX) {
-      t.target++;
-      t.cursor = 0;
-      continue;
+  for (std::size_t k = 0; k < t.targets.size(); k++) {
+    while (t.cursors[k] != UINT64_MAX) {
+      if (t.batches.size() >= kBatchesMax || t.retry > now_) return false;
+      scratch_.clear();
+      const std::uint64_t start = t.cursors[k];
+      if (start != kOnlyEndLeft) {
+        t.cursors[k] = std::min(rows_.outcomes(t.from, start, scratch_), kOnlyEndLeft);
+      } else if (t.batches.empty()) {
+        rows_.end_of_outcomes(t.from, t.targets[k], scratch_);
+        t.cursors[k] = UINT64_MAX;
+      } else {
+        return false;
+      }
+      send_batch(t, 0, start, t.targets[k], 0, scratch_.view());
     }
-    scratch_.clear();
-    const std::uint64_t start = t.cursor;
-    if (start != kOnlyEndLeft) {
-      t.cursor = std::min(rows_.outcomes(t.from, start, scratch_), kOnlyEndLeft);
-    } else if (t.batches.empty()) {
-      rows_.end_of_outcomes(t.from, t.targets[t.target], scratch_);
-      t.cursor = UINT64_MAX;
-    } else {
-      break;
-    }
-    send_batch(t, 0, start, t.targets[t.target], 0, scratch_.view());
   }
-  return t.target >= t.targets.size() && t.batches.empty();
+  return t.batches.empty();
 }
 
 void Mover::pump_clean(Time now, Task& t) {
-  if (!t.told) {
-    if (!send_outcomes(t)) return;
-    t.told = true;
-    t.cursor = 0;
-  }
+  if (!t.told && !send_outcomes(t)) return;
+  t.told = true;
   // Rows that are in the stream but not in the index yet would be missed (copies of a job that is rolled back).
   if (t.cursor == 0 && t.mark == 0) t.mark = rows_.appended(t.from);
-  if (!rows_.visible(t.from, t.mark)) {
-    t.retry = now + kRetry / 4;
-    wish(t.retry);
-    return;
-  }
+  if (!rows_.visible(t.from, t.mark)) return wish(now + kRetry);  // the step that brings the answer comes sooner
   for (int i = 0; i < 4 && t.cursor != store::kScanEnd; i++) {
     if (!may_take_batch(t)) return;
     std::uint32_t dropped = 0;
     bool busy = false;
-    t.cursor = rows_.drop(t.from, t.cursor, pace_.rows(kBatchRows, kCleanBeside), &dropped, &busy);
+    const std::size_t rows = pace_.rows(kBatchRows, pace_.has_idle_time() ? kBatchRows : kCleanBeside);
+    t.cursor = rows_.drop(t.from, t.cursor, rows, &dropped, &busy);
     t.rows += dropped;
     pace_.moved(dropped);
-    if (busy) {
-      t.retry = now + kRetry / 4;
-      wish(t.retry);
-      return;
-    }
+    if (busy) return wish(t.retry = now + kRetry / 4);
+    // A client's write would wait behind all removals that the backups have yet to make.
+    if (pace_.beside_clients() && pace_.has_idle_time()) t.mark = rows_.appended(t.from);
   }
-  if (t.cursor != store::kScanEnd) {
-    t.retry = now + kMillisecond / 4;
-    wish(t.retry);
-    return;
-  }
+  if (t.cursor != store::kScanEnd) return wish(t.retry = now + kMillisecond / 4);
   if (!t.cleaned) t.mark = rows_.appended(t.from);
   t.cleaned = true;
   if (!rows_.visible(t.from, t.mark)) {

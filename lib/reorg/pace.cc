@@ -4,6 +4,12 @@
 
 namespace ndb::reorg {
 
+namespace {
+constexpr Time kCountEvery = 20 * kMillisecond;
+// Operations a second at one worker: up to the first it is mostly idle, and from the second on it pauses in full.
+constexpr std::uint64_t kFewOperations = 2500, kManyOperations = 10000;
+}  // namespace
+
 void Pace::set(const meta::Pace& wanted, std::uint32_t movers) {
   if (wanted.rows_per_s != wanted_.rows_per_s) rate_due_ = 0;
   if (wanted.max_p99_us == 0) pause_ = kPause;
@@ -14,12 +20,25 @@ void Pace::set(const meta::Pace& wanted, std::uint32_t movers) {
 void Pace::look(Time now, const ClientLoad& load, bool working) {
   now_ = now;
   if (const std::uint64_t served = load.served(); served != served_) {
+    if (working && judged_at_ == 0) counted_ = served_;
     served_ = served;
     traffic_at_ = now;
   }
   if (!working) {
     judged_at_ = 0;
     return;
+  }
+  if (judged_at_ == 0) {
+    if (traffic_at_ != now) counted_ = served_;
+    counted_at_ = now;
+    counted_per_s_ = 0;
+    has_met_clients_ = false;
+  }
+  if (traffic_at_ == now) has_met_clients_ = true;
+  if (now - counted_at_ >= kCountEvery) {
+    counted_per_s_ = (served_ - counted_) * kSecond / static_cast<std::uint64_t>(now - counted_at_);
+    counted_ = served_;
+    counted_at_ = now;
   }
   if (judged_at_ != 0 && now - judged_at_ < kJudgeEvery) return;
   const Histogram all = load.service_times();
@@ -67,7 +86,19 @@ Time Pace::due() const {
   return std::max(beside_clients() ? step_due_ : 0, wanted_.rows_per_s != 0 ? rate_due_ : 0);
 }
 
-void Pace::began() { step_due_ = now_ + pause_; }
+// A burst counts at once, and a lull only at the end of its period.
+std::uint64_t Pace::operations_per_s() const {
+  return std::max(counted_per_s_, (served_ - counted_) * (kSecond / kCountEvery));
+}
+
+bool Pace::has_idle_time() const { return pause_ <= kPause && operations_per_s() <= kFewOperations; }
+
+void Pace::began() {
+  step_due_ = now_;
+  if (has_idle_time()) return;
+  const std::uint64_t load = pause_ > kPause ? kManyOperations : std::min(operations_per_s(), kManyOperations);
+  step_due_ += pause_ * static_cast<Time>(load) / Time{kManyOperations};
+}
 
 void Pace::moved(std::uint32_t n) {
   if (wanted_.rows_per_s == 0) return;

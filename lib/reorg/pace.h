@@ -1,7 +1,8 @@
 // How fast a mover works, so that clients notice as little as was asked for (meta::Pace):
 //
 //   no client is active    large steps, several batches in flight, no pause
-//   clients are active     small steps, one batch in flight, a pause after each step
+//   clients are few        large steps, each as soon as the last one is answered
+//   clients are many       small steps, one batch in flight, and a pause after each step that grows with their load
 //    .. with a max_p99     the pause doubles as long as the 99th percentile of what clients wait for is above it, and
 //                          shrinks while it is clearly below; it never exceeds kPauseMax, so the job always ends
 //   with a rate            the job's movers share the rows of a second
@@ -19,7 +20,7 @@ namespace ndb::reorg {
 
 class Pace {
  public:
-  static constexpr Time kPause = 350 * kMicrosecond;  // between two steps while clients are active
+  static constexpr Time kPause = 350 * kMicrosecond;  // between two steps while clients keep the worker busy
   static constexpr Time kPauseMin = 50 * kMicrosecond;
   static constexpr Time kPauseMax = 100 * kMillisecond;
 
@@ -34,6 +35,8 @@ class Pace {
   // At the beginning of each pump(): notices clients. `working`: a job moves rows from here or to here.
   void look(Time now, const ClientLoad& load, bool working);
   bool beside_clients() const { return now_ - traffic_at_ < memory_; }
+  bool has_met_clients() const { return has_met_clients_; }  // since it began to work
+  bool has_idle_time() const;  // the clients leave most of the worker's time, and get the latency that was asked for
 
   // How many rows the next step may examine.
   std::size_t rows(std::size_t alone, std::size_t beside) const;
@@ -50,6 +53,7 @@ class Pace {
 
  private:
   void judge(Time p99);
+  std::uint64_t operations_per_s() const;
 
   static constexpr Time kPauseAfterSlowStep = 5 * kMillisecond;
   static constexpr Time kTrafficFresh = 100 * kMillisecond;
@@ -61,6 +65,9 @@ class Pace {
   Time now_ = 0;
   std::uint64_t served_ = 0;          // operations of clients, as of the last look()
   Time traffic_at_ = -kTrafficFresh;  // when that number last grew
+  bool has_met_clients_ = false;
+  Time counted_at_ = 0;
+  std::uint64_t counted_ = 0, counted_per_s_ = 0;  // served_ at that time, and its rate in the period before
   Time pause_ = kPause;
   Time step_due_ = 0, rate_due_ = 0;
   Time judged_at_ = 0;

@@ -1,6 +1,8 @@
 // The mover's access to rows. The worker machine implements it (lib/node connects the two), so lib/reorg and lib/txn do
 // not depend on each other. One virtual call handles some hundred rows.
 #pragma once
+
+#include <span>
 #include "base/bytes.h"
 #include "base/errors.h"
 #include "base/histogram.h"
@@ -30,13 +32,16 @@ class ClientLoad {
 class RowAccess : public ClientLoad {
  public:
   virtual bool is_primary(FragmentRef f) const = 0;
-  // Share-locks committed rows of the next range of `from` whose bucket goes to `to`; appends their change bytes.
-  // Examines about `rows_max` rows.
-  virtual Taken take(FragmentRef from, FragmentId to, std::uint64_t cursor, std::size_t rows_max, Writer& changes) = 0;
+  // Share-locks committed rows of the next range of `from` whose bucket goes to one of `to` (ascending); appends
+  // their change bytes. Examines about `rows_max` rows.
+  virtual Taken take(FragmentRef from, std::span<const FragmentId> to, std::uint64_t cursor, std::size_t rows_max,
+                     Writer& changes) = 0;
   virtual void release(std::uint32_t hold) = 0;
   virtual bool lock_again(FragmentRef from, Bytes key, std::uint64_t hash) = 0;
   // Appends rows to the stream of `to`; Mover::on_row_moved(to, tag, ok) when every replica holds them.
   virtual Error put(FragmentRef to, Bytes changes, std::uint64_t tag) = 0;
+  // Whether so many more bytes leave clients their headroom: ok, memory_full, or not_ready while memory is being freed.
+  virtual Error check_headroom(FragmentRef, std::size_t /*bytes*/) { return Error::ok; }
   // Appends some outcomes of transactions that `from` remembers to `w`. Returns the next cursor, UINT64_MAX at the end.
   // put_outcomes() adds them to those of `to`, in the same way as put().
   virtual std::uint64_t outcomes(FragmentRef from, std::uint64_t cursor, Writer& w) const = 0;

@@ -4,37 +4,41 @@
 #include <forward_list>
 
 #include "base/text.h"
+#include "meta/declared.h"
 #include "store/spilled_row.h"
 #include "store/text.h"
 #include "feed/batch.h"
 #include "archive/archive_position.h"
+#include "archive/download.h"
 #include "client/side_table.h"
 #include "follow/pairs.h"
 #include "meta/names.h"
 #include "os/files.h"
+#include "replay/accounts.h"
 #include "replay/long_value_parts.h"
 #include "replay/object_restorer.h"
 #include "replay/sequences.h"
+#include "view/letters.h"
 
 namespace ndb::restore {
 
 Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t backup) {
   Failure damage;  // of a header, so it may be of any backup
+  archive::drop_stray_copies(&parts);
   for (archive::FilePart& part : parts) {
     const auto name = feed::PartReader(part).identify();
     const bool of_others = name && options_.print && options_.node != 0 && name->node != options_.node;
     if (name && !of_others) files_.push_back(std::move(part));
     if (!name) damage = name.failure();
   }
-  if (damage && backup == 0) return {damage.error, damage.sentence() + "; --backupid can name another backup"};
-  const Result<std::uint64_t> chosen = backup == 0 && options_.until ? newest_before(*options_.until) : backup;
-  if (!chosen) return chosen.failure();
-  for (archive::FilePart& part : files_) reader_.add(part);
-  if (Failure f = reader_.open(*chosen, options_.password, options_.until ? NodeId{0} : options_.node))
+  const bool chooses = backup == 0 && options_.until;
+  if (damage && backup == 0 && (!chooses || files_.empty()))
+    return {damage.error, damage.sentence() + "; --backupid can name another backup"};
+  if (damage && chooses) tool_.note("warning: " + damage.sentence());
+  if (Failure f = chooses ? read_newest_before(*options_.until) : read(backup))
     return damage && f.error == Error::no_such_backup ? damage : f;
-  if (Failure f = reader_.check()) return f;  // before anything is made
-  if (Failure f = reader_.read_changes()) return f;
   epoch_ = reader_.epoch();
+  time_ms_ = reader_.written_ms();
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
@@ -44,6 +48,33 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   disk_objects_ = reader_.disk_objects();
   rows_ = reader_.rows();
   return choose(tables, reader_.databases(), reader_.about().partial);
+}
+
+Failure ClusterBackup::read(std::uint64_t backup) {
+  reader_ = {};
+  for (archive::FilePart& part : files_) reader_.add(part);
+  if (Failure f = reader_.open(backup, options_.password, options_.until ? NodeId{0} : options_.node)) return f;
+  if (Failure f = reader_.check()) return f;  // before anything is made
+  return reader_.read_changes();
+}
+
+Failure ClusterBackup::read_newest_before(const feed::PointInTime& until) {
+  Failure damage;
+  while (true) {
+    const Result<std::uint64_t> chosen = newest_before(until);
+    if (!chosen) return damage ? damage : chosen.failure();
+    const Failure failure = read(*chosen);
+    const bool replaces_all = !failure && !reader_.about().partial;
+    if (damage && !archive::is_damage(failure) && !replaces_all && options_.include.empty()) return damage;
+    if (!archive::is_damage(failure)) return failure;
+    if (!damage) damage = failure;
+    reader_ = {};
+    std::erase_if(files_, [&](archive::FilePart& part) {
+      const auto name = feed::PartReader(part).identify();
+      return !name || name->backup == *chosen;
+    });
+    if (!files_.empty()) tool_.note(fmt::format("warning: backup {} is left out: {}", *chosen, failure.sentence()));
+  }
 }
 
 // Preferably of the archive's cluster, and of all tables. If there is none, the oldest one: replay_archive() then says
@@ -94,8 +125,12 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
   feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until,
                              [&](const feed::EntryHead& head, Bytes body) { return reader_.replay(head, body); });
-  if (Failure f = archive::replay_segments(options_.archive, options_.password, &replay)) return f;
+  if (Failure f = archive::replay_segments(options_.archive, options_.password, &replay)) {
+    if (!archive::is_damage(f) || replay.epoch() == reader_.epoch()) return f;
+    return {f.error, fmt::format("{}; --to-epoch={} stops before that", f.sentence(), replay.epoch())};
+  }
   epoch_ = replay.epoch();
+  if (epoch_ > reader_.epoch()) time_ms_ = std::max(time_ms_, replay.sure_ms());
   const auto when = [](std::uint64_t ms) { return os::utc_text(static_cast<Time>(ms) * kMillisecond).substr(0, 19); };
   const std::string backup =
       fmt::format("backup {} is of epoch {} ({} UTC)", id(), reader_.epoch(), when(reader_.written_ms()));
@@ -133,15 +168,16 @@ Failure ClusterBackup::print_rows() {
     const store::RowShape shape = *store::RowShape::make(t);
     auto parts = long_value_parts(reader_, t);
     if (!parts) return parts.failure();
-    std::vector<loading::TextField> fields(shape.columns());
+    const std::vector<std::uint16_t> columns = declared_columns(t);
+    std::vector<loading::TextField> fields(columns.size());
     const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) {
       std::vector<std::string> texts(fields.size());
       for (std::uint16_t i = 0; i < fields.size(); i++) {
-        const store::Value v = shape.get(image, i);
+        const store::Value v = shape.get(image, columns[i]);
         if (v.reference) {
           for (const auto& [number, part] : (*parts)[store::LongValue::of(v.bytes)->id]) texts[i] += part;
         } else if (!v.is_null()) {
-          store::value_to_text(t.columns[i], v, &texts[i]);
+          store::value_to_text(t.columns[columns[i]], v, &texts[i]);
         }
         fields[i] = {texts[i], v.is_null() ? loading::TextField::Kind::null : loading::TextField::Kind::text};
       }
@@ -186,6 +222,21 @@ void ClusterBackup::publish_objects() {
     tool_.note("warning: the SQL servers may need some seconds to notice the restored objects: " + f.sentence());
 }
 
+// Before they are written, so that a restore that fails halfway has named them, too.
+Failure ClusterBackup::name_accounts(client::Cluster& cluster) {
+  const meta::Table* table = object_table_in(reader_, kAccountsTable);
+  if (table == nullptr || !writes_rows() || !restored_.contains(table->id)) return {};
+  if (restored_.at(table->id).name != kAccountsTable) return {};
+  auto accounts = accounts_to_restore(reader_, cluster, options_.load.replace);
+  if (!accounts) return accounts.failure();
+  accounts_ = std::move(*accounts);
+  for (const RestoredAccount& account : accounts_) {
+    tool_.note(fmt::format("account '{}' {} {}", view::printable(account.name), options_.dry_run ? "would" : "will",
+                           account.exists ? "get the password and the privileges of the backup" : "come back"));
+  }
+  return {};
+}
+
 Failure ClusterBackup::run() {
   if (options_.print) return print_rows();
   if (options_.inspect) return restore_definitions();
@@ -201,6 +252,7 @@ Failure ClusterBackup::run() {
   if (lacks_objects && catalog->table(kObjectsTable) != nullptr)
     tool_.note(
         fmt::format("warning: backup {} has no triggers, because it was made without --table={}", id(), kObjectsTable));
+  if (Failure f = name_accounts(**cluster)) return f;
   if (Failure f = restore_definitions()) return f;
   if (options_.dry_run) return restore_objects(**cluster);
   if (!options_.data && !options_.restore_epoch) {
@@ -219,7 +271,9 @@ Failure ClusterBackup::restore_definitions() {
     (definitions[id] = reader_.tables().at(id)).name = r.name;
     r.provenance.identity = reader_.identity(id);
     if (options_.restore_epoch) r.provenance.origin = {reader_.about().cluster, reader_.last_event()};
-    if (!options_.dry_run || !options_.data) continue;
+  }
+  if (!options_.data || (!options_.dry_run && surely_fits(definitions))) return create_tables(definitions);
+  for (auto& [id, r] : restored_) {
     const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) -> Failure {
       table.rows++;
       table.bytes += image.size();

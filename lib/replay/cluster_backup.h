@@ -13,12 +13,15 @@ namespace ndb::restore {
 class ClusterBackup final : public Restoration {
  public:
   ClusterBackup(admin::Client& tool, Options options) : Restoration(tool, std::move(options)) {}
-  // `backup` 0: the only one or, for a point in time, the newest one before it.
+  // `backup` 0: the only one or, for a point in time, the newest intact one before it.
   Failure open(std::vector<archive::FilePart> parts, std::uint64_t backup);
   std::uint64_t id() const { return reader_.id(); }
+  std::uint64_t cluster() const { return reader_.about().cluster; }
   Failure run() override;
 
  private:
+  Failure read(std::uint64_t backup);  // and tests all of it
+  Failure read_newest_before(const feed::PointInTime& until);
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure print_rows();
@@ -28,6 +31,7 @@ class ClusterBackup final : public Restoration {
   Failure keep_advanced_sequences(client::Cluster& cluster);
   Failure restore_objects(client::Cluster& cluster);
   void publish_objects();
+  Failure name_accounts(client::Cluster& cluster);
   Loading how_to_load() const { return writes_rows() ? Loading::images : Loading::comparison; }
   Failure inherit_positions(TableId table, const std::string& own, follow::Status* status);
   Failure record_position(TableId positions);  // the backup's ndb_apply_status, unless it has been restored; else 0

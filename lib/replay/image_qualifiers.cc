@@ -5,6 +5,8 @@
 
 #include <zlib.h>
 
+#include "meta/declared.h"
+#include "schema/padded_frm.h"
 #include "schema/server_image.h"
 
 namespace ndb::restore {
@@ -39,6 +41,18 @@ Failure rename_in_expressions(Bytes section, const Renaming& renaming, Writer& w
   return r.bad() ? unreadable_frm() : Failure{};
 }
 
+Failure append_frm(schema::ImageEntry entry, Bytes frm, Writer& image) {
+  uLongf size = ::compressBound(frm.size());
+  std::string packed(size, '\0');
+  const auto* plain = reinterpret_cast<const Bytef*>(frm.data());
+  if (::compress(reinterpret_cast<Bytef*>(packed.data()), &size, plain, frm.size()) != Z_OK)
+    return {Error::os_failed, "there is no memory for its definition"};
+  entry.size = static_cast<std::uint32_t>(frm.size());
+  entry.packed = Bytes(packed).substr(0, size);
+  schema::append(image, entry);
+  return {};
+}
+
 }  // namespace
 
 Result<std::string> rename_in_frm(Bytes frm, const Renaming& renaming) {
@@ -68,18 +82,19 @@ Failure rename_in_server_image(meta::Table* table, const Renaming& renaming) {
     return unreadable_frm();
   const auto renamed = rename_in_frm(frm, renaming);
   if (!renamed || *renamed == frm) return renamed.failure();
-  size = ::compressBound(renamed->size());
-  std::string packed(size, '\0');
-  const auto* plain = reinterpret_cast<const Bytef*>(renamed->data());
-  if (::compress(reinterpret_cast<Bytef*>(packed.data()), &size, plain, renamed->size()) != Z_OK)
-    return {Error::os_failed, "there is no memory for its definition"};
-  entry->size = static_cast<std::uint32_t>(renamed->size());
-  entry->packed = Bytes(packed).substr(0, size);
   Writer image;
-  schema::append(image, *entry);
+  if (Failure failure = append_frm(*entry, *renamed, image)) return failure;
+  const auto padded = is_stored_as_declared(*table) ? std::nullopt : schema::padded_frm(*renamed, *table);
+  if (padded) {
+    const std::string signature = schema::stored_signature_of(*table, true);
+    const std::string version = schema::padded_version(entry->version);
+    if (Failure failure = append_frm({entry->short_name, signature, version}, *padded, image)) return failure;
+  }
   if (const auto knowledge = schema::server_knowledge(*table)) schema::append_server_knowledge(image, *knowledge);
   const schema::IndexComments comments = schema::index_comments(*table);
+  const std::vector<std::uint16_t> order = declared_columns(*table);
   table->server_image = image.view();
+  declare_order(order, table);
   schema::store_index_comments(comments, &table->server_image);
   return {};
 }

@@ -107,7 +107,7 @@ Failure Restorer::survey() {
         backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
           if (measured.contains(t.id) && native::split_row(t, bytes, &row)) definitions_.see(t, row);
           rows_ += restored_.count(t.id);
-          if (options_.dry_run && restored_.contains(t.id)) {
+          if ((options_.dry_run || !options_.print) && restored_.contains(t.id)) {
             restored_[t.id].rows++;
             restored_[t.id].bytes += bytes.size();
           }

@@ -3,9 +3,11 @@
 #include "admin/schema.h"
 #include "base/text.h"
 #include "client/retry.h"
+#include "compat/object_state.h"
 #include "meta/names.h"
 #include "os/credentials.h"
 #include "os/files.h"
+#include "schema/mariadb_dialect.h"
 #include "view/letters.h"
 
 namespace ndb::restore {
@@ -18,6 +20,33 @@ bool has_table(const meta::Catalog& catalog, const std::string& database, const 
 
 bool lacks_right(Error e) {
   return e == Error::no_read_right || e == Error::no_write_right || e == Error::not_authorised;
+}
+
+// Each object follows those that it uses: a trigger or an event may run at once, and a replica of the binary log
+// tests the query of a view.
+void sort_by_use(std::vector<SqlObject>* objects) {
+  std::ranges::stable_sort(*objects, {}, [](const SqlObject& o) {
+    return std::pair(o.is_trigger() || o.kind == "EVENT", o.kind == "VIEW" || o.kind == "PACKAGE BODY");
+  });
+  std::map<std::string, SqlObject> views;
+  std::vector<SqlObject*> places;
+  for (SqlObject& o : *objects) {
+    if (o.kind != "VIEW") continue;
+    const std::string name = schema::quoted_name(o.database) + "." + schema::quoted_name(o.name);
+    if (views.emplace(compat::file_escaped(name), o).second) places.push_back(&o);
+  }
+  std::vector<SqlObject> path;
+  for (auto place = places.begin(); place != places.end();) {
+    const auto used = std::ranges::find_if(views, [&](const auto& view) {
+      return path.empty() || path.back().state.find(view.first) != std::string::npos;
+    });
+    if (used != views.end()) {
+      path.push_back(std::move(views.extract(used).mapped()));
+    } else {
+      **place++ = std::move(path.back());
+      path.pop_back();
+    }
+  }
 }
 
 }  // namespace
@@ -101,9 +130,7 @@ Failure ObjectRestorer::restore_chosen() {
   const auto table = open_or_create(kObjectsTable);
   if (!table) return table.failure();
   if (Failure failure = open_marks()) return failure;
-  // A trigger or an event may run at once, so what it calls comes first.
-  std::stable_partition(chosen_.begin(), chosen_.end(),
-                        [](const SqlObject& o) { return !o.is_trigger() && o.kind != "EVENT"; });
+  sort_by_use(&chosen_);
   for (const SqlObject& object : chosen_) {
     Failure failure = client::Retry(cluster_).run([&] {
       const auto outcome = restore(*table, object);
@@ -157,7 +184,7 @@ Result<RestoredObject> ObjectRestorer::restore(const client::Table& table, SqlOb
   return outcome;
 }
 
-// As mariadb/objects/trigger_marks.h says.
+// As objects/marks.h says.
 Failure ObjectRestorer::open_marks() {
   if (options_.dry_run || std::ranges::none_of(chosen_, &SqlObject::is_trigger)) return {};
   if (os::Credentials::of_process() == nullptr || cluster_.catalog()->feature_level < meta::kLevelWithSqlServers)

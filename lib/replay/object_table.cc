@@ -74,6 +74,11 @@ Result<std::optional<SqlObject>> read_object(client::Cluster& cluster, client::T
   return std::optional(std::move(name));
 }
 
+Result<bool> has_object_row(client::Transaction& x, const client::Table& table, const SqlObject& name) {
+  std::string image;
+  return x.read(table, object_key(name), &image, client::Lock::shared);
+}
+
 // Servers notice a change by the sum of the stamps, which therefore have only 32 bits.
 Failure write_object(client::Transaction& x, const client::Table& table, const SqlObject& object) {
   using store::Value;

@@ -1,4 +1,4 @@
-// The tables in which SQL servers share their objects (mariadb/objects/object_store.h), in a backup and in a cluster.
+// The tables in which SQL servers share their objects (objects/store.h), in a backup and in a cluster.
 #pragma once
 #include <optional>
 
@@ -19,6 +19,8 @@ Result<std::vector<SqlObject>> objects_in(feed::BackupReader& backup, std::strin
 // The object of the same name; nothing: there is none.
 Result<std::optional<SqlObject>> read_object(client::Cluster& cluster, client::Transaction& x,
                                              const client::Table& table, SqlObject name, client::Lock lock);
+Result<bool> has_object_row(client::Transaction& x, const client::Table& table,
+                            const SqlObject& name);  // even if dropped
 Failure write_object(client::Transaction& x, const client::Table& table, const SqlObject& object);
 
 }  // namespace ndb::restore

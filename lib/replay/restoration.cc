@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "meta/declared.h"
 #include "view/numbers.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
@@ -46,6 +47,7 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
   if (Failure f = schema::check_digests(then, now))
     return {f.error, f.sentence() + "; --rename restores into a new table"};
   for (const meta::Column& c : then.columns) {
+    if (is_dropped(c)) continue;
     if (const int i = now.column(c.name); i >= 0 && may_round(c, now.columns[static_cast<std::size_t>(i)])) {
       tool_.note(fmt::format(
           "warning: column '{}' of table '{}' keeps fewer digits than the backup's, so values may be rounded", c.name,
@@ -86,23 +88,46 @@ static void warn_of_view(admin::Client& tool, client::Cluster& cluster, const me
     tool.note(fmt::format("warning: a view of the same name hides table '{}' in MariaDB; drop the view", t.name));
 }
 
-Failure Restoration::check_memory(std::uint64_t bytes) {
-  const auto reply = tool_.ask("ndb status");
-  const auto status = reply ? admin::JsonValue::parse(reply->bulk) : reply.failure();
-  if (!status) return status.failure();
-  const std::uint64_t each = bytes / std::max<std::size_t>(1, (*status)["groups"].items.size());
-  for (const admin::JsonValue& node : (*status)["nodes"].items) {
-    const std::uint64_t total = node["memory_total"].number(),
-                        free = total - std::min(total, node["memory_used"].number());
-    if (node["group"].is_null() || total == 0 || each <= free) continue;
-    return {Error::memory_full, fmt::format("the rows need about {} on each data node, and node {} has {} free",
-                                            view::show_bytes(each), node["id"].text, view::show_bytes(free))};
+static std::uint64_t bytes_beside_image(const meta::Table& t) {
+  constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56;
+  return kRowOverhead + t.ordered.size() * kOrderedBytes + (t.unique.size() + t.global_indexes()) * kUniqueBytes;
+}
+
+bool Restoration::surely_fits(const std::map<std::uint32_t, meta::Table>& definitions) {
+  std::uint64_t longest = 0;
+  for (const auto& [id, t] : definitions) {
+    if (t.has_long_values() || !t.fulltext.empty()) return false;
+    std::uint64_t bytes = bytes_beside_image(t);
+    for (const meta::Column& column : t.columns) bytes += bytes_max(column);
+    longest = std::max(longest, bytes);
   }
-  return {};
+  const view::RoomVerdict verdict = room_.judge(0, rows_ * longest);
+  return !verdict.refusal && verdict.warning.empty();
+}
+
+// A table that exists may have the rows already, so only the watch can tell about it.
+Failure Restoration::check_memory(const std::map<std::uint32_t, meta::Table>& definitions,
+                                  const std::deque<std::uint32_t>& missing) {
+  constexpr std::uint64_t kRemnantBytes = 32;
+  std::uint64_t shared = 0, replicated = 0, images = 0;
+  for (const std::uint32_t id : missing) {
+    const meta::Table& t = definitions.at(id);
+    const Restored& r = restored_[id];
+    const std::uint64_t in_memory = wants_disk(t) ? r.rows * kRemnantBytes : r.bytes;
+    (t.fully_replicated ? replicated : shared) += in_memory + r.rows * bytes_beside_image(t);
+  }
+  for (auto& [id, r] : restored_) {
+    images += r.bytes;
+    if (!options_.dry_run) r.rows = 0;  // they are counted again as they are sent
+  }
+  room_.expect(images);
+  if (!options_.data || shared + replicated == 0) return {};
+  const view::RoomVerdict verdict = room_.judge(shared, replicated);
+  if (!verdict.warning.empty()) tool_.note("warning: " + verdict.warning);
+  return verdict.refusal;
 }
 
 Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived) {
-  constexpr std::uint64_t kRowOverhead = 32, kOrderedBytes = 12, kUniqueBytes = 56, kRemnantBytes = 32;
   if (options_.inspect) return options_.inspect(definitions), Failure{};
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
@@ -112,7 +137,6 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
     if (catalog->feature_level < meta::kLevelWithJournal) r.provenance = {};
   }
   if (Failure f = name_tables(*catalog, &definitions)) return f;
-  std::uint64_t bytes = 0;
   std::deque<std::uint32_t> missing;
   std::set<std::string> databases;
   for (const auto& [id, t] : definitions) {
@@ -133,12 +157,10 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
       warn_of_view(tool_, **cluster, t);
       missing.push_back(id);
       databases.insert(t.database);
-      bytes += (wants_disk(t) ? restored_[id].rows * kRemnantBytes : restored_[id].bytes) +
-               restored_[id].rows * (kRowOverhead + t.ordered.size() * kOrderedBytes +
-                                     (t.unique.size() + t.global_indexes()) * kUniqueBytes);
     }
   }
-  if (options_.dry_run) return check_memory(bytes);
+  if (Failure f = check_memory(definitions, missing)) return f;
+  if (options_.dry_run) return {};
   ToolExecutor of_tool(tool_, **cluster, options_.load.patience);
   schema::Executor& executor = of_tool.get();
   if (Failure f = create_databases(executor, *catalog, std::move(databases))) return f;
@@ -218,6 +240,10 @@ Failure Restoration::create_missing(schema::Executor& executor, const meta::Cata
 }
 
 Failure Restoration::load_row(Restored& r, Bytes image, Bytes long_values) {
+  if (room_.add_row(image.size())) {
+    if (Failure f = loader_->finish()) return f;
+    if (Failure f = room_.look()) return f;
+  }
   r.checksums.push_back(block_hash(image));
   return loader_->add({&place_, r.rows, long_values}, image);
 }

@@ -12,6 +12,7 @@
 #include "load/tsv.h"
 #include "feed/archive.h"
 #include "replay/qualifiers.h"
+#include "replay/room_watch.h"
 #include "replay/table_names.h"
 #include "schema/executor.h"
 
@@ -62,7 +63,7 @@ Renaming renaming_of(const Options& options, const meta::Catalog& catalog, const
 struct Restored {  // a table
   std::string from, name;
   std::uint64_t rows = 0, written = 0, there = 0, rejected = 0;
-  std::uint64_t bytes = 0;  // of its rows; known in a dry run
+  std::uint64_t bytes = 0;  // of its rows; known if they were measured beforehand
   bool created = false, verified = false;
   meta::Provenance provenance;
   std::vector<std::uint64_t> checksums;  // of each row that was sent
@@ -73,6 +74,11 @@ struct RestoredObject {  // a view, trigger, routine or event
   std::string title;
   bool is_new = false;
   std::string obstacle;  // empty: it is restored
+};
+
+struct RestoredAccount {  // a shared one, which the restore brings back or changes
+  std::string name;       // "user@host", or a role
+  bool exists = false;
 };
 
 struct Selection {
@@ -89,7 +95,9 @@ class Restoration {
   const std::map<std::uint32_t, Restored>& tables() const { return restored_; }  // by their ids in the backup
   const std::vector<RestoredObject>& objects() const { return objects_; }  // unless their table was restored whole
   std::uint64_t rows_in_backup() const { return rows_; }
-  Epoch epoch() const { return epoch_; }  // that is restored; 0 = unknown
+  Epoch epoch() const { return epoch_; }              // that is restored; 0 = unknown
+  std::uint64_t time_ms() const { return time_ms_; }  // of that epoch; 0 = unknown
+  const std::vector<RestoredAccount>& accounts() const { return accounts_; }
   bool created_databases() const { return created_databases_; }
   std::uint64_t violations() const { return violations_; }
   std::function<void(std::uint64_t done)> progress;
@@ -112,6 +120,8 @@ class Restoration {
   // Checks that all of them fit into the cluster, then creates those that are missing.
   // `derived`: from those of NDB, so they may exceed this cluster's limits.
   Failure create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived = false);
+  // Even if every row of the backup were as long as these tables allow. Then they need not be measured.
+  bool surely_fits(const std::map<std::uint32_t, meta::Table>& definitions);
   void leave_out(std::uint32_t table);  // REQUIRES: before create_tables()
   enum class Loading : std::uint8_t {
     values,      // the loader stores long values itself
@@ -136,6 +146,8 @@ class Restoration {
   std::vector<RestoredObject> objects_;
   std::uint64_t rows_ = 0, done_ = 0;
   Epoch epoch_ = 0;
+  std::uint64_t time_ms_ = 0;
+  std::vector<RestoredAccount> accounts_;
   std::unique_ptr<loading::Loader> loader_;
   meta::DiskObjects disk_objects_;  // of the backup
   std::string place_;               // of the rows, for messages
@@ -149,7 +161,8 @@ class Restoration {
   const meta::Table* existing_parent(const meta::Catalog& catalog, const Restored& child,
                                      const std::string& parent) const;
   bool restores(const std::string& table) const;
-  Failure check_memory(std::uint64_t bytes);
+  Failure check_memory(const std::map<std::uint32_t, meta::Table>& definitions,
+                       const std::deque<std::uint32_t>& missing);
   Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);
   Failure create_databases(schema::Executor& executor, const meta::Catalog& catalog,
@@ -165,6 +178,7 @@ class Restoration {
   bool whole_backup_ = false;              // of all tables, and no option chooses some
   bool created_databases_ = false;
   std::uint64_t violations_ = 0;
+  RoomWatch room_{tool_};
   View restart_ = 0;  // client::last_restart() before the first row
 };
 

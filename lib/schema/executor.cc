@@ -2,6 +2,7 @@
 
 #include "client/side_table.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/widening.h"
 #include "schema/steps.h"
 
 namespace ndb::schema {
@@ -71,7 +72,7 @@ Failure Executor::take_steps(const meta::Table& old, const meta::TableChange& ch
 
 Result<Redefined> Executor::submit(const meta::Table& old, const meta::TableChange& change, Until until) {
   const meta::Table definition = under_old_names(old, change);
-  const std::vector<Step> steps = steps_of(old, change);
+  const std::vector<Step> steps = steps_of(widened(old, definition, cluster_.catalog()->feature_level), change);
   const bool is_one_step = steps.empty() || (steps.size() == 1 && std::holds_alternative<meta::Table>(steps[0]));
   const bool is_plain = as_defined(definition) == as_defined(change.table);  // RedefineTable can say it
   const bool is_whole = !(is_one_step && is_plain) && schema_.takes_whole_statements();

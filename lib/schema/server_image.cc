@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "meta/declared.h"
 #include "meta/origin.h"
 
 namespace ndb::schema {
@@ -11,6 +12,7 @@ namespace {
 constexpr std::size_t kSignatureBytes = 16;
 constexpr std::string_view kNoSignature("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", kSignatureBytes);
 constexpr std::string_view kCommentsSignature("\2\2\2\2\2\2\2\2\2\2\2\2\2\2\2\2", kSignatureBytes);
+constexpr std::string_view kCopySignature("\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3", kSignatureBytes);
 
 std::optional<ImageEntry> entry_with(Bytes stored, Bytes signature) {
   for (Reader r(stored); r.left() > 0;) {
@@ -65,7 +67,22 @@ bool store_index_comments(const IndexComments& comments, std::string* server_ima
   return true;
 }
 
+Bytes copy_note(const meta::Table& t) {
+  return entry_with(t.server_image, kCopySignature).value_or(ImageEntry{}).packed;
+}
+
+void store_copy_note(Bytes note, meta::Table* t) {
+  Writer w;
+  append(w, {false, kCopySignature, kNoSignature, 0, note});
+  if (t->server_image.size() + w.size() <= limits::kMetaTextBytesMax) t->server_image.insert(0, w.view());
+}
+
 std::string signature_of(const meta::Table& t, bool with_all_indexes) {
+  if (is_stored_as_declared(t)) return stored_signature_of(t, with_all_indexes);
+  return stored_signature_of(as_declared(t), with_all_indexes);
+}
+
+std::string stored_signature_of(const meta::Table& t, bool with_all_indexes) {
   meta::Table said;
   said.columns = t.columns;
   for (meta::Column& c : said.columns) c.old_rows.reset();

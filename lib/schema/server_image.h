@@ -8,8 +8,11 @@
 //
 // An entry with the signature 0 holds, as text, the first thing that only the image knows, or nothing.
 //
+// An entry whose signature has bytes of 3 says how the table was copied from another one (binlog/copies.h).
+//
 // A last entry may hold the comments of the indexes, whichever front end has defined them. Its first byte and the bytes
 // of its signature are 2, and it has a text for each name and comment. Programs that do not know it pass over it.
+// The declared order of the columns may precede it, with the first byte 2 and a signature of 4s (meta/declared.h).
 #pragma once
 #include <map>
 
@@ -38,8 +41,13 @@ using IndexComments = std::map<std::string, std::string>;  // by the name in low
 IndexComments index_comments(const meta::Table& t);        // perhaps also those of dropped indexes
 bool store_index_comments(const IndexComments& comments, std::string* server_image);  // false: they do not fit
 
+Bytes copy_note(const meta::Table& t);             // empty: there is none
+void store_copy_note(Bytes note, meta::Table* t);  // unless it does not fit
+
 // Of all that an image repeats. An index that is being built counts only if `with_all_indexes`.
 std::string signature_of(const meta::Table& t, bool with_all_indexes);
+// The same of the stored columns instead of the declared ones. Plugins of release 1.3 look for this (padded_frm.h).
+std::string stored_signature_of(const meta::Table& t, bool with_all_indexes);
 // It points into the table. Nothing: no image belongs to this definition.
 std::optional<ImageEntry> current_image_entry(const meta::Table& t);
 

@@ -58,6 +58,11 @@ void Agent::fulfil(std::uint64_t duty, std::vector<Blocker> blockers) {
   has_news_ = true;
 }
 
+bool Agent::has_fulfilled(std::uint64_t duty) const {
+  const auto round = rounds_.find(duty);
+  return round == rounds_.end() || round->second <= fulfilled_round_;
+}
+
 void Agent::leave() {
   leaves_ = true;
   has_news_ = true;

@@ -43,6 +43,7 @@ class Agent {
   const Round& duty() const { return duty_; }
   // It has applied the changes of that duty, and holds its locks, but for those of the blockers.
   void fulfil(std::uint64_t duty, std::vector<Blocker> blockers);
+  bool has_fulfilled(std::uint64_t duty) const;  // or it no longer has to
 
  private:
   struct Own {

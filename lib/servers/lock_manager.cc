@@ -18,9 +18,13 @@ bool needs_members(const Claim& claim) { return std::ranges::any_of(claim.resour
 
 bool is_named(const Claim& claim) { return !claim.resources.empty() && claim.resources.front().space == Space::name; }
 
+bool closes_gate(const Claim& claim) { return std::ranges::any_of(claim.resources, &Resource::is_gate); }
+
 std::string subject_of(const Claim& claim) {
   const auto lock = std::ranges::find(claim.resources, Space::table, &Resource::space);
   if (lock == claim.resources.end()) return needs_members(claim) ? "the global read lock" : "to change definitions";
+  if (lock->is_gate()) return fmt::format("the children of table '{}' to have no writers", lock->name);
+  if (lock->name.empty()) return fmt::format("a metadata lock on database '{}'", lock->database);
   return fmt::format("a metadata lock on table '{}'", meta::full_name(lock->database, lock->name));
 }
 
@@ -54,7 +58,7 @@ Round LockManager::round_for(LeaseId member) const {
   std::set<Resource> locks;
   for (const Ticket ticket : ordered_) {
     const Entry& entry = entries_.at(ticket);
-    if (entry.owner.claimant == member) continue;
+    if (entry.owner.claimant == member && !closes_gate(entry.claim)) continue;
     std::ranges::copy_if(entry.claim.resources, std::inserter(locks, locks.end()), &Resource::needs_members);
   }
   Round round = round_;
@@ -114,6 +118,10 @@ std::vector<const Claim*> LockManager::named_locks_of(Claimant claimant) const {
 
 void LockManager::revoke(Claimant claimant, ClaimId claim) {
   tell(entries_.at(tickets_.at(claimant).at(claim)), {0, State::refused, Error::fenced});
+}
+
+bool LockManager::is_changing(const Owner& owner) const {
+  return queues_.is_wanted_by(owner, Resource::right_to_change());
 }
 
 std::size_t LockManager::claims_of(Claimant claimant) const {
@@ -183,7 +191,7 @@ void LockManager::gather(Time now, Ticket ticket) {
   Entry& entry = entries_.at(ticket);
   const Member* silent = nullptr;
   for (const auto& [lease, member] : members_) {
-    if (lease == entry.owner.claimant) continue;
+    if (lease == entry.owner.claimant && !closes_gate(entry.claim)) continue;
     if (member.round < entry.round) {
       silent = &member;
       continue;

@@ -27,6 +27,7 @@ class LockManager {
   std::vector<const Claim*> named_locks_of(Claimant claimant) const;  // that are granted
   void revoke(Claimant claimant, ClaimId claim);  // it stays until its claimant has heard that, and releases it
   std::size_t claims_of(Claimant claimant) const;
+  bool is_changing(const Owner& owner) const;  // it claims the right to change definitions
   bool is_granted(Claimant claimant, ClaimId claim) const;
   bool is_wanted(const Resource& resource) const { return queues_.is_wanted(resource); }
 

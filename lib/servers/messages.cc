@@ -1,12 +1,22 @@
 #include "servers/messages.h"
 
+#include "base/text.h"
 #include "meta/names.h"
 
 namespace ndb::servers {
+namespace {
+constexpr std::string_view kDatabaseOfGates = "children of ";  // no database of MariaDB ends with a blank
+}  // namespace
 
 Resource Resource::of(const meta::Table& t, Mode mode) {
   return {Space::table, t.database, std::string(own_name(t)), mode};
 }
+
+Resource Resource::gate_of(std::string_view parent) {
+  return {Space::table, std::string(kDatabaseOfGates), lowered(std::string(parent)), Mode::exclusive};
+}
+
+bool Resource::is_gate() const { return space == Space::table && database == kDatabaseOfGates; }
 
 bool Resource::needs_members() const { return space != Space::name && space != Space::objects && mode >= Mode::shared; }
 

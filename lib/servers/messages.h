@@ -38,6 +38,10 @@ struct Resource {
 
   static Resource of(const meta::Table& t, Mode mode);
   static Resource right_to_change() { return {Space::statements, {}, {}, Mode::intent}; }
+  // The *gate* of a parent: a name that the transactions which write its children lock, as they would a table. A claim
+  // closes it on the claimant's own server, too. `parent` is a full name.
+  static Resource gate_of(std::string_view parent);
+  bool is_gate() const;
   bool needs_members() const;  // each other member must hold it against its own sessions
 };
 

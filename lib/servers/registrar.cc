@@ -10,6 +10,8 @@ using Step = meta::ChangeSqlServers::Step;
 
 constexpr Time kClockStepMax = 2 * limits::kBeat;
 constexpr Time kGuestSilence = 12 * kGuestBeat;
+constexpr ClaimId kGateOfJob = ClaimId{1} << 63;    // plus its id
+constexpr ClaimId kTableOfHold = ClaimId{1} << 62;  // the same
 constexpr std::size_t kUnansweredMax = 16;
 
 NamedLocks::Item item_of(std::uint64_t session, const Claim& claim) {
@@ -51,15 +53,42 @@ void Registrar::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   follow_jobs();
 }
 
+// A rebuild waits for the writers of the table's children, so these must not meet a lock on the table before.
 void Registrar::follow_jobs() {
   jobs_.clear();
   for (const auto& [id, job] : catalog_->jobs) {
-    if (!awaits_sql_servers(*catalog_, job) && !catalog_->sql_servers.switching.contains(id)) continue;
+    const bool is_allowed = catalog_->sql_servers.switching.contains(id);
+    if (!is_allowed && !awaits_sql_servers(*catalog_, job)) continue;
+    const meta::Table& t = *catalog_->table(job.table);
+    if (!t.children.empty() && t.alteration.target->id != t.id && catalog_->feature_level >= meta::kLevelWithHolds) {
+      jobs_.insert(kGateOfJob + id);
+      locks_.claim(clock_, kJobs, {kGateOfJob + id, Claim::Kind::lock, id, {Resource::gate_of(t.name)}});
+      if (!is_allowed && !locks_.is_granted(kJobs, kGateOfJob + id)) continue;
+    }
     jobs_.insert(id);
-    locks_.claim(clock_, kJobs,
-                 {id, Claim::Kind::lock, id, {Resource::of(*catalog_->table(job.table), Mode::exclusive)}});
+    locks_.claim(clock_, kJobs, {id, Claim::Kind::lock, id, {Resource::of(t, Mode::exclusive)}});
   }
-  locks_.keep_only(kJobs, jobs_);
+  std::set<ClaimId> claims = jobs_;
+  // The sessions that have waited for a dead server's new table go on waiting until it is dropped.
+  for (const auto& [id, hold] : catalog_->sql_servers.holds) {
+    const meta::Table* t = hold.job == 0 ? catalog_->table(hold.table) : nullptr;
+    if (t == nullptr || catalog_->sql_servers.members.contains(hold.holder.lease)) continue;
+    claims.insert(kTableOfHold + id);
+    locks_.claim(clock_, kJobs, {kTableOfHold + id, Claim::Kind::lock, 0, {Resource::of(*t, Mode::exclusive)}});
+  }
+  locks_.keep_only(kJobs, claims);
+}
+
+void Registrar::decide() {
+  locks_.decide(clock_, catalog_->version, host_.taken_names());
+  if (!jobs_.empty() && *jobs_.rbegin() > kGateOfJob) {
+    follow_jobs();
+    locks_.decide(clock_, catalog_->version, host_.taken_names());
+  }
+  for (const auto& [id, hold] : catalog_->sql_servers.holds) {
+    if (hold.is_abandoned() || locks_.is_changing({hold.holder.lease, hold.holder.connection})) continue;
+    host_.propose({Step::abandon, term(), id});
+  }
 }
 
 // ---- input
@@ -187,7 +216,7 @@ bool Registrar::is_in_grace() const {
 void Registrar::step(Time now) {
   if (stepped_ != kNever) clock_ += std::min(now - stepped_, kClockStepMax);
   stepped_ = now;
-  if (!is_in_grace()) locks_.decide(clock_, catalog_->version, host_.taken_names());
+  if (!is_in_grace()) decide();
   for (auto& [id, lease] : leases_) {
     if (clock_ >= lease.expires) {
       host_.propose({Step::leave, term(), id});
@@ -196,7 +225,7 @@ void Registrar::step(Time now) {
     }
   }
   for (const ClaimId job : jobs_) {
-    if (locks_.is_granted(kJobs, job) && !catalog_->sql_servers.switching.contains(job))
+    if (job < kGateOfJob && locks_.is_granted(kJobs, job) && !catalog_->sql_servers.switching.contains(job))
       host_.propose({Step::allow_switch, term(), job});
   }
   serve_guests();

@@ -70,6 +70,7 @@ class Registrar {
   void admit(const meta::SqlServer& server);
   void take_claims(LeaseId id, const Caller& caller, const Report& report);
   void follow_jobs();
+  void decide();
   void answer(LeaseId id, Lease& lease);
   void serve_guests();
   Time length_of(LeaseId id) const { return catalog_->sql_servers.members.at(id).lease_ms * kMillisecond; }

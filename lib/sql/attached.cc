@@ -1,5 +1,6 @@
 #include "sql/attached.h"
 
+#include "meta/declared.h"
 #include "meta/names.h"
 #include "sql/ddl/definition.h"
 
@@ -66,7 +67,7 @@ bool AttachedDatabases::keep_only(Session::State& s, const std::set<std::string>
   std::erase_if(aliases_, [&](const auto& alias) {
     const auto& [place, table] = alias;
     const auto now = wanted.find(place);
-    if (now != wanted.end() && same_definition(*now->second, *table) && now->second->children == table->children)
+    if (now != wanted.end() && same_declaration(*now->second, *table) && now->second->children == table->children)
       return false;
     const bool dropped = execute_own(s, "DROP TABLE " + quoted(place.first) + "." + quoted(place.second));
     if (dropped) s.declared.erase(alias_key(place.first, place.second));

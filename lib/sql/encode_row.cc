@@ -46,13 +46,14 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
   scratch.resize(values.size());
   for (std::string& s : scratch) s.clear();
   t.numbered = -1;
-  for (std::size_t i = 0; i < values.size(); i++) {
-    if (!insert && is_plain_integer(definition[i].type) && sqlite3_value_type(columns[i]) == SQLITE_INTEGER) {
-      values[i] = store::Value::of_int(sqlite3_value_int64(columns[i]));  // nothing below concerns it
+  for (const std::size_t i : t.declared) {
+    sqlite3_value* const given = *columns++;
+    if (!insert && is_plain_integer(definition[i].type) && sqlite3_value_type(given) == SQLITE_INTEGER) {
+      values[i] = store::Value::of_int(sqlite3_value_int64(given));  // nothing below concerns it
       continue;
     }
-    if (is_binary(definition[i].type)) warn_of_number(*t.state, definition[i], columns[i]);
-    if (Error e = from_sqlite(definition[i], columns[i], &values[i], &scratch[i]); e != Error::ok) {
+    if (is_binary(definition[i].type)) warn_of_number(*t.state, definition[i], given);
+    if (Error e = from_sqlite(definition[i], given, &values[i], &scratch[i]); e != Error::ok) {
       if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);
       return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};
     }
@@ -68,11 +69,11 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       store::value_from_text(definition[i], store::time_for(definition[i], t.state->time_now()), &values[i],
                              &scratch[i]);
     }
-    if (!insert && sqlite3_value_nochange(columns[i]) != 0 && is_long(definition[i].type)) {
+    if (!insert && sqlite3_value_nochange(given) != 0 && is_long(definition[i].type)) {
       const auto old = t.state->unread.find({t.table.id(), *old_key});
       if (old != t.state->unread.end()) values[i] = t.table.shape().get(old->second, static_cast<std::uint16_t>(i));
     }
-    const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(columns[i]) == SQLITE_NULL);
+    const bool assigned = insert && values[i].is_null() != (sqlite3_value_type(given) == SQLITE_NULL);
     if (insert && values[i].is_null() && definition[i].auto_increment) t.numbered = static_cast<int>(i);
     const bool numbered = t.numbered == static_cast<int>(i) && !definition[i].hidden;
     if (t.state->returning && is_named(t) && (assigned || numbered))

@@ -1,6 +1,9 @@
 #include "sql/maintenance.h"
 
 #include "client/inspection.h"
+#include "meta/declared.h"
+#include "schema/instant.h"
+#include "sql/ddl/alter.h"
 #include "sql/state.h"
 #include "sql/ddl/table_options.h"
 #include "sql/token_reader.h"
@@ -73,12 +76,31 @@ Result<MaybeMaintenance> parse_maintenance(const std::string& statement, const s
   return w.take("OPTIMIZE") ? parse_optimise(w) : parse_reorganise(w);
 }
 
+// Rebuilds a table whose columns were dropped or moved instantly.
+Failure Session::store_as_declared(const std::string& table, Sink& sink) {
+  state_->cluster->refresh();
+  const auto catalog = state_->cluster->catalog();
+  const meta::Table* t = catalog->table(table);
+  if (t == nullptr || is_stored_as_declared(*t)) return {};
+  if (!t->fulltext.empty()) {
+    sink.warning(fmt::format("only MariaDB can rebuild table '{}', because it has a full-text index", t->name));
+    return {};
+  }
+  const Result<meta::TableChange> change = schema::change_to_declared(*t);
+  if (!change) return change.failure();
+  return carry_out({catalog->tables.at(t->id), change->table, std::nullopt, *change}, sink);
+}
+
 Failure Session::maintain(const Maintenance& m, Sink& sink) {
   const bool optimises = m.kind == Maintenance::Kind::optimise;
   const char* verb = optimises ? "optimised" : "reorganised";
   if (dry_run_ && optimises) return {Error::illegal_change, "--dry-run takes only ALTER TABLE and CREATE INDEX"};
   if (dry_run_) return {Error::illegal_change, "'ndb-reorg plan' shows what REORGANIZE PARTITION would move"};
   if (in_transaction()) return {Error::schema_busy, fmt::format("tables cannot be {} between BEGIN and COMMIT", verb)};
+  for (const std::string& name : m.tables) {
+    if (!optimises || state_->is_temporary(name)) break;
+    if (Failure f = in_turn([&] { return store_as_declared(name, sink); })) return f;
+  }
   state_->cluster->refresh();
   const auto catalog = state_->cluster->catalog();
   std::vector<TableId> ids;

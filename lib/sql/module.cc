@@ -5,6 +5,7 @@
 #include <cstring>
 #include <new>
 
+#include "meta/declared.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
 #include "sql/ddl/definition.h"
@@ -64,7 +65,7 @@ int failed(VirtualTable& t, Failure f) {
 // integrity_check then reports as corrupt. A session keeps that pragma away from these tables, but a program does not.
 std::string declaration_of(const meta::Table& t, bool embedded) {
   std::string columns, key;
-  for (std::uint16_t i = 0; i < t.columns.size(); i++) {
+  for (const std::uint16_t i : declared_columns(t)) {
     const meta::Column& c = t.columns[i];
     std::string type = declared_type(c);
     if (c.hidden)
@@ -74,7 +75,7 @@ std::string declaration_of(const meta::Table& t, bool embedded) {
     else if (embedded && is_integer(c.type) && t.primary_key == std::vector{i})
       type = "INTEGER PRIMARY KEY";
     if (c.collation != meta::Collation::none) type += " COLLATE " + std::string(name_of(c.collation));
-    columns += (i == 0 ? "" : ", ") + quoted(c.name) + " " + type + (c.nullable ? "" : " NOT NULL");
+    columns += (columns.empty() ? "" : ", ") + quoted(c.name) + " " + type + (c.nullable ? "" : " NOT NULL");
   }
   for (const std::uint16_t c : t.primary_key) key += (key.empty() ? "" : ", ") + quoted(t.columns[c].name);
   return "CREATE TABLE x(" + columns + (embedded || t.hidden_key() >= 0 ? ")" : ", PRIMARY KEY(" + key + "))");
@@ -100,6 +101,7 @@ int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_v
   v->schema = argv[1];
   v->name = argv[2];
   v->table = state->declared[key] = *t;
+  v->declared = declared_columns(t->definition());
   v->writer.emplace(state->transaction, *t);
   *out = v;
   return SQLITE_OK;
@@ -274,7 +276,7 @@ int eof(sqlite3_vtab_cursor* cursor) { return static_cast<Cursor*>(cursor)->rows
 int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
-  const auto n = static_cast<std::uint16_t>(i);
+  const std::uint16_t n = t.declared[static_cast<std::size_t>(i)];
   t.state->cursors.note_read(&c, n);
   if (const store::ColumnShape& s = t.table.shape().column(n);  // the commonest case, without a store::Value
       s.column.type == meta::Type::integer && s.added == 0 && !c.rows.image().empty()) {

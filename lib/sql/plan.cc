@@ -116,8 +116,11 @@ const char* collation_in_sqlite(const VirtualTable& t, std::size_t column) {
   return t.state->embedded && is_text_in_extension(c) ? kExactCollation : "BINARY";
 }
 
-int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
-  const VirtualTable& t = table_of(v);
+int declared_place(const VirtualTable& t, int column) {
+  return static_cast<int>(std::ranges::find(t.declared, column) - t.declared.begin());
+}
+
+static int choose_plan(const VirtualTable& t, sqlite3_index_info* info) {
   if (!t.state->own_statement) t.state->comparisons.clear();  // this statement may get the address of an old one
   Usable usable = usable_conditions(t, info);
   if (plan_one_row(t, usable, info)) return SQLITE_OK;
@@ -133,6 +136,37 @@ int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
   info->idxStr = sqlite3_mprintf("%s%s", usable.text().c_str(), columns_text(t, *info).c_str());
   info->needToFreeIdxStr = 1;
   return SQLITE_OK;
+}
+
+// The last bit stands for all further columns.
+static std::uint64_t stored_bits(const VirtualTable& t, std::uint64_t used) {
+  if (used == kAllColumns) return used;
+  const auto bit = [](std::size_t column) { return std::uint64_t{1} << std::min<std::size_t>(column, 63); };
+  std::uint64_t bits = 0;
+  for (std::size_t i = 0; i < t.declared.size(); i++) {
+    if ((used & bit(i)) != 0) bits |= bit(t.declared[i]);
+  }
+  return bits;
+}
+
+// Plans use the table's numbers of columns. SQLite's functions take no copy of `info`, and SQLite uses it again.
+int best_index(sqlite3_vtab* v, sqlite3_index_info* info) {
+  const VirtualTable& t = table_of(v);
+  const auto renumber = [&](const auto& place) {
+    for (auto& c : std::span(info->aConstraint, static_cast<std::size_t>(info->nConstraint))) {
+      if (c.iColumn < 0 || c.op == SQLITE_INDEX_CONSTRAINT_LIMIT || c.op == SQLITE_INDEX_CONSTRAINT_OFFSET) continue;
+      c.iColumn = place(c.iColumn);
+    }
+    for (auto& term : std::span(info->aOrderBy, static_cast<std::size_t>(info->nOrderBy))) {
+      if (term.iColumn >= 0) term.iColumn = place(term.iColumn);
+    }
+  };
+  renumber([&](int column) { return t.declared[static_cast<std::size_t>(column)]; });
+  const std::uint64_t used = std::exchange(info->colUsed, stored_bits(t, info->colUsed));
+  const int status = choose_plan(t, info);
+  info->colUsed = used;
+  renumber([&](int column) { return declared_place(t, column); });
+  return status;
 }
 
 // SQLite sets all bits for the table that an UPDATE changes, also those of columns that it does not have.

@@ -16,6 +16,7 @@ struct VirtualTable : sqlite3_vtab {
   Session::State* state = nullptr;
   std::string schema, name;  // as SQLite knows it
   client::Table table;
+  std::vector<std::uint16_t> declared;  // the table's number of each of SQLite's columns (meta/declared.h)
   std::optional<handler::Table> writer;
   bool written = false;            // by the transaction that is open
   bool just_joined = false;        // that transaction, and has heard of no savepoint since
@@ -35,6 +36,7 @@ inline VirtualTable& table_of(sqlite3_vtab* t) { return *static_cast<VirtualTabl
 // (backwards).
 inline constexpr int kScan = 0, kPoint = 1, kCount = 2, kUnique = 3, kRange = 1000;
 
+int declared_place(const VirtualTable& t, int column);  // SQLite's number of one of the table's columns
 int best_index(sqlite3_vtab* v, sqlite3_index_info* info);
 
 const char* collation_in_sqlite(const VirtualTable& t, std::size_t column);  // as the virtual table declares it

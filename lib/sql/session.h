@@ -99,6 +99,7 @@ class Session {
   Failure drop_table(const std::string& statement);
   Failure alter_table(const std::string& statement, Sink& sink);
   Failure maintain(const struct Maintenance& m, Sink& sink);  // maintenance.cc
+  Failure store_as_declared(const std::string& table, Sink& sink);
   Failure carry_out(const struct Alter& alter, Sink& sink);
   Failure in_turn(const std::function<Failure()>& change);
   Failure create_table_as(const struct CreateAs& create, Sink& sink);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/declared.h"
 #include "sql/ddl/definition.h"
 #include "sql/info_tables.h"
 #include "sql/tokens.h"
@@ -46,7 +47,7 @@ std::string key_of(const meta::Table& t, std::uint16_t column) {
 
 void describe(const meta::Table& t, Sink& sink) {
   std::vector<Texts> rows;
-  for (std::uint16_t i = 0; i < t.columns.size(); i++) {
+  for (const std::uint16_t i : declared_columns(t)) {
     const meta::Column& c = t.columns[i];
     if (c.hidden) continue;
     rows.push_back({c.name, full_type(t, c), c.nullable ? "YES" : "NO", key_of(t, i),
@@ -76,7 +77,8 @@ void show_indexes(const meta::Table& t, Sink& sink) {
 void index_info(const meta::Catalog& catalog, const std::string& name, bool more, Sink& sink) {
   std::vector<Texts> rows;
   const auto add = [&](const meta::Table& t, std::uint16_t column, bool descending) {
-    Texts row{std::to_string(rows.size()), std::to_string(column), t.columns[column].name};
+    const int place = as_declared(t).column(t.columns[column].name);
+    Texts row{std::to_string(rows.size()), std::to_string(place), t.columns[column].name};
     if (more) row.insert(row.end(), {descending ? "1" : "0", "BINARY", "1"});
     rows.push_back(std::move(row));
   };

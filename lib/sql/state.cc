@@ -1,6 +1,7 @@
 #include "sql/state.h"
 
 #include "base/hash.h"
+#include "meta/declared.h"
 #include "meta/listed.h"
 #include "sql/ddl/definition.h"
 #include "sql/exact.h"
@@ -56,7 +57,7 @@ void update_registered(Session::State& s, const meta::Catalog& catalog) {
   s.followed.differences(catalog.tables.map(), [&](TableId, const auto* before, const auto* now) {
     const auto i = before == nullptr ? s.registered.end() : s.registered.find((*before)->name);
     if (i == s.registered.end()) return;
-    const bool same = now != nullptr && same_definition(**now, *i->second) && (*now)->children == i->second->children;
+    const bool same = now != nullptr && same_declaration(**now, *i->second) && (*now)->children == i->second->children;
     if (!same) s.outdated.insert(i->first);
   });
   s.followed = catalog.tables.map();
@@ -170,7 +171,7 @@ Failure Session::State::check_name(const client::Table& table) {
   if (now == nullptr || now == &table.definition()) return {};
   const auto& known = table.definition().columns;
   const auto alike = [](const auto& a, const auto& b) {
-    return a.name == b.name && a.auto_increment == b.auto_increment;
+    return a.name == b.name && a.auto_increment == b.auto_increment && same_type(a, b);
   };
   const bool same_columns = !embedded || std::ranges::mismatch(known, now->columns, alike).in1 == known.end();
   return now->name == table.name() && same_columns ? Failure{} : Failure{Error::no_such_table, {}};

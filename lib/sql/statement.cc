@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "meta/declared.h"
 #include "meta/listed.h"
 #include "sql/ddl/definition.h"
 #include "sql/tokens.h"
@@ -158,7 +159,9 @@ TableColumns Statement::table(const std::string& schema, const std::string& name
   const auto* t = temporary ? nullptr : catalog->table(name);
   if (t == nullptr || state_.registered.count(t->name) == 0) return own_table(schema, name);
   TableColumns c{{}, {}, "main"};
-  for (const meta::Column& column : state_.registered.at(t->name)->columns) {  // within BEGIN, it may be older
+  const meta::Table& registered = *state_.registered.at(t->name);  // within BEGIN, it may be older
+  for (const std::uint16_t number : declared_columns(registered)) {
+    const meta::Column& column = registered.columns[number];
     const ValueType type = type_of(column);
     c.fields.push_back({column.name, type, false, type.exact() ? lowered(t->name + "." + column.name) : ""});
   }

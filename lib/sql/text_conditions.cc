@@ -28,7 +28,7 @@ Compared compared(const VirtualTable& t, std::uint16_t column) {
   Compared all;
   for (sqlite3_stmt* s = sqlite3_next_stmt(db, nullptr); s != nullptr; s = sqlite3_next_stmt(db, s)) {
     const bool paused = sqlite3_data_count(s) > 0;
-    if (sqlite3_stmt_busy(s) != 0 && !paused) all |= t.state->comparisons_of(s).of(&t, column);
+    if (sqlite3_stmt_busy(s) != 0 && !paused) all |= t.state->comparisons_of(s).of(&t, declared_place(t, column));
   }
   return all;
 }

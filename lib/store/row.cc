@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "meta/declared.h"
 #include "store/charset.h"
 #include "store/collator.h"
 
@@ -124,6 +125,8 @@ void RowShape::place_columns(const meta::Table& table) {
   key_ = table.primary_key;
   for (ColumnShape& c : columns_) {
     if (c.nullable && c.added == 0) c.null_bit = null_bits_++;
+    c.dropped = is_dropped(c.column) && !c.in_key;
+    if (c.dropped) has_dropped_ = true;
   }
   null_bytes_ = static_cast<std::uint16_t>((null_bits_ + 7) / 8);
   std::uint16_t at = null_bytes_;

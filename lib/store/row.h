@@ -57,6 +57,7 @@ struct ColumnShape {
   bool nullable = false;
   std::uint16_t added = 0;  // its number in the tail, from 1; 0 = an original column, which every row has
   const Collator* collator = nullptr;
+  bool dropped = false;  // its values mean nothing (meta/declared.h)
   static constexpr std::uint16_t kNotNull = 0xffff;
 };
 
@@ -68,6 +69,10 @@ struct AddedValue {
 };
 // REQUIRES: number > 0; a valid tail, or nothing.
 AddedValue added_value(Bytes tail, std::uint16_t number);
+
+// What new rows have in a dropped column: null, zero or an empty text.
+Value blank_value(const meta::Column& c);
+std::string stored_blank(const meta::Column& c);  // as if it were NOT NULL
 
 class RowShape {
  public:
@@ -170,6 +175,11 @@ class RowShape {
   // columns.
   Error apply_update(Bytes old_image, Bytes patch, Writer& new_image) const;
 
+  bool has_dropped() const noexcept { return has_dropped_; }
+  // The image with blanks in its dropped columns: a view of it, or of `room`. A reference to a long value stays,
+  // so that its parts can still be removed.
+  Bytes blanked(Bytes image, Writer& room) const;
+
  private:
   Error check_columns(const meta::Table& table, std::string* why);
   Error check_added(const meta::Table& table, std::string* why);
@@ -224,6 +234,7 @@ class RowShape {
   bool hash_is_plain_ = true;  // of the key as it is
   bool distribution_is_key_ = true;
   bool distribution_is_prefix_ = false;
+  bool has_dropped_ = false;
 };
 
 }  // namespace ndb::store

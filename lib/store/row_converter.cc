@@ -59,7 +59,7 @@ bool RowConverter::copy_stored(Bytes image, Writer& out) const {
   for (std::size_t n = 0; n < sources_.size(); n++) {
     const auto i = static_cast<std::uint16_t>(n);
     const ColumnShape& c = to_.column(i);
-    if (sources_[i] < 0 || c.added != 0 || is_long(c.column.type)) return false;
+    if (sources_[i] < 0 || c.added != 0 || c.dropped || is_long(c.column.type)) return false;
     const meta::Column& old = from_.column(source(i)).column;
     const bool integers = is_integer(old.type) && is_integer(c.column.type);
     if (!integers && !same_type(old, c.column)) return false;
@@ -88,6 +88,11 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
   std::forward_list<std::string> texts;
   for (std::uint16_t i = 0; i < values.size(); i++) {
     const meta::Column& to = to_.column(i).column;
+    if (to_.column(i).dropped) {  // only a reference matters, since its parts have to be removed one day
+      const Value old = sources_[i] < 0 ? Value() : from_.get(image, source(i));
+      values[i] = old.reference && is_long(to.type) ? Value::of_reference(without_head(old.bytes)) : blank_value(to);
+      continue;
+    }
     Bytes text;
     if (sources_[i] >= 0) {
       const auto source = static_cast<std::uint16_t>(sources_[i]);

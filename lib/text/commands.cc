@@ -6,6 +6,7 @@ namespace {
 
 #define NDB_BULK "#Content-Length!,Content-Type,Content-Transfer-Encoding"
 #define NDB_CHANGE "request,#expect_version,#dry_run"
+#define NDB_HOLDER "#lease,#connection"
 #define NDB_DEFINE NDB_CHANGE ",origin,identity,lock,#member"
 
 using enum env::Right;
@@ -86,6 +87,8 @@ constexpr CommandSpec kCommands[] = {
     {"ndb list events", "#after,#limit", observe},
     {"ndb list backups", "", observe},
     {"ndb report archiver", "directory!,cluster,host,remote,trouble,#lag_s,#behind_s,#gap,#stopped", read},
+    {"ndb get protection", "", observe},
+    {"ndb note protection", NDB_BULK "," NDB_CHANGE, read},
     {"ndb publish objects", "", write},
     {"ndb metrics", "#openmetrics", observe},
     {"ndb audit", "", operate},
@@ -96,14 +99,15 @@ constexpr CommandSpec kCommands[] = {
     // --- our own: changing
     {"ndb apply config", NDB_BULK "," NDB_CHANGE ",#expect_generation,message,who,source,#accept_warnings", operate},
     {"ndb rollback config", NDB_CHANGE ",#generation!,#expect_generation,message,who", operate},
-    {"ndb create nodegroup", NDB_CHANGE ",nodes!", operate},
+    {"ndb create nodegroup", NDB_CHANGE ",nodes!,#lowest_id", operate},
     {"ndb drop nodegroup", NDB_CHANGE ",#group!", operate},
-    {"ndb add member", NDB_CHANGE ",#group!,#node!,#force", operate},
+    {"ndb add member", NDB_CHANGE ",#group!,#node!,#force,#replaces", operate},
     {"ndb remove member", NDB_CHANGE ",#group!,#node!,#force", operate},
-    {"ndb create table", NDB_BULK "," NDB_DEFINE, schema},
-    {"ndb redefine table", NDB_BULK "," NDB_DEFINE ",based_on,from,origins", schema},
+    {"ndb create table", NDB_BULK "," NDB_HOLDER "," NDB_DEFINE ",copy_of", schema},
+    {"ndb redefine table", NDB_BULK "," NDB_HOLDER "," NDB_DEFINE ",based_on,from,origins", schema},
     {"ndb rename tables", NDB_BULK "," NDB_DEFINE, schema},
     {"ndb exchange table", NDB_BULK "," NDB_DEFINE ",from!", schema},
+    {"ndb release table", NDB_HOLDER "," NDB_DEFINE ",name!", schema},
     {"ndb alter table", NDB_BULK "," NDB_DEFINE ",name!", schema},
     {"ndb drop table", NDB_DEFINE ",name!,#if_exists,#unchecked", schema},
     {"ndb create database", NDB_DEFINE ",database!,collation,server_collation,comment,#if_not_exists", schema},
@@ -121,6 +125,7 @@ constexpr CommandSpec kCommands[] = {
      operate},
     {"ndb abort backup", NDB_CHANGE ",#backup", operate},
     {"ndb remove backup", NDB_CHANGE ",#backup!", operate},
+    {"ndb expect backups", NDB_BULK "," NDB_CHANGE, operate},
     {"ndb upgrade", NDB_CHANGE, operate},
     {"ndb enable node", NDB_CHANGE ",#node!", operate},
     {"ndb disable node", NDB_CHANGE ",#node!", operate},
@@ -136,6 +141,7 @@ constexpr CommandSpec kCommands[] = {
 #undef NDB_BULK
 #undef NDB_CHANGE
 #undef NDB_DEFINE
+#undef NDB_HOLDER
 
 }  // namespace
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "meta/declared.h"
 #include "meta/listed.h"
 #include "meta/word_table.h"
 
@@ -333,6 +334,7 @@ void write_details(Json& json, const meta::Column& c) {
   if (!c.members.empty()) write_names(json, "members", c.members);
   if (c.now_on_update) json.member("now_on_update", true);
   if (c.hidden) json.member("hidden", true);
+  if (is_dropped(c)) json.member("dropped", true);
   if (!c.comment.empty()) json.member("comment", c.comment);
   if (c.storage != meta::Storage::as_table) json.member("storage", kStorages[static_cast<int>(c.storage)]);
 }

@@ -1,11 +1,14 @@
 // The workers of a data node take their pages from one DataMemory, so a table can fill it whichever workers hold it.
 //
-// Each worker claims a little more than it uses, a batch at a time, and adds its claim to one counter. That counter is
-// all that workers share. Between two claims, a worker compares its use with limits of its own.
+// Each worker claims a little more than it uses, a batch at a time, and adds its claim to one counter. Between
+// two claims, a worker compares its use with limits of its own.
 #pragma once
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
+
+#include "meta/tablespaces.h"
 
 namespace ndb::txn {
 
@@ -14,6 +17,8 @@ struct NodeMemory {
   const std::uint32_t workers;
   std::atomic<std::uint64_t> claimed = 0;
   std::atomic<std::uint64_t> needed = 0;  // by the workers that have fetched their rows
+  // They share their tablespaces, too. The bytes of live rows in each, in the order of the catalog.
+  std::array<std::atomic<std::uint64_t>, meta::kTablespacesMax + 1> on_disk{};
 };
 
 // One worker's part in it. All numbers are bytes, and `used` is what this worker uses or has promised.
@@ -25,6 +30,7 @@ class MemoryClaim {
   std::uint64_t share() const { return share_; }
   std::uint64_t total() const { return total_; }
   bool is_shared() const { return node_ != nullptr; }
+  NodeMemory* shared() const { return node_.get(); }
 
   // Adjusts the claim to `used`, and learns what the others have claimed.
   void renew(std::uint64_t used);

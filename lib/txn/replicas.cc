@@ -62,6 +62,18 @@ bool Replicas::room_in_slots(Bytes image) const {
   return wanted() < claim_.for_rows() + slab_.reusable(sizeof(store::Row) + image.size()) && room_for_indexes();
 }
 
+// Small work goes on beside a nearly full node, since it is not what fills it.
+bool Replicas::is_crowded_by(std::uint64_t own_bytes, std::uint64_t more_bytes) {
+  renew_claim();
+  const std::uint64_t headroom = std::min(own_bytes, limits::headroom_bytes(claim_.total()));
+  return wanted() + more_bytes + headroom > claim_.for_rows();
+}
+
+bool Replicas::is_freeing() const {
+  if (!dropped_tables_.empty() || !dropped_replicas_.empty() || !dropped_rows_.empty()) return true;
+  return slab_.reclaimable_bytes() > std::max(memory_.used_bytes() / 64, 8 * limits::kPageBytes);
+}
+
 bool Replicas::overdrawn() {
   const auto needed = [&] { return memory_.used_bytes() - std::min(memory_.used_bytes(), slab_.reclaimable_bytes()); };
   renew_claim();
@@ -85,7 +97,7 @@ TableState& Replicas::open_table(const std::shared_ptr<const meta::Table>& table
   if (id >= tables_.size()) tables_.resize(id + 1);
   if (!tables_[id]) tables_[id] = std::make_unique<TableState>();
   TableState& t = *tables_[id];
-  if (t.table == nullptr || t.table->columns.size() != table->columns.size()) {
+  if (t.table == nullptr || (t.table != table && t.table->columns != table->columns)) {
     auto shape = store::RowShape::make(*table);
     NDB_CHECK(shape.ok());
     t.shape = std::move(*shape);

@@ -110,6 +110,9 @@ class Replicas {
   bool room_for_row(Bytes image) { return room_for_writes() || room_in_slots(image); }
   // Indexes may need new pages for rows that need none. They get a part of the reserve.
   bool room_for_indexes() const { return wanted() < claim_.for_indexes(); }
+  // Background work that has taken `own_bytes` here must not take `more_bytes`, or inserts would soon be refused.
+  bool is_crowded_by(std::uint64_t own_bytes, std::uint64_t more_bytes);
+  bool is_freeing() const;  // dropped or deleted rows still take memory
   // Memory that open transactions will need when they commit.
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }

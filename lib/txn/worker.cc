@@ -258,6 +258,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   persistence_.catalog_changed();
   backup_.catalog_changed();
   snapshots_.catalog_changed();
+  compactor_.catalog_changed();
   if (context_.catalog->view == before->view) return;
   disk_data_.catalog_changed();
   snapshots_.view_changed();

@@ -10,7 +10,9 @@
 #include "view/figures.h"
 #include "view/layout_findings.h"
 #include "view/numbers.h"
+#include "view/placement.h"
 #include "view/replicas.h"
+#include "view/spares.h"
 #include "wire/trouble.h"
 
 namespace ndb::view {
@@ -73,6 +75,11 @@ class Collector {
     }
     for (const ClusterStatus::Group& g : status_.groups) {
       members(g);
+      full_disks(g);
+      if (g.drained && status_.job == 0) {
+        add(Severity::info, 0, fmt::format("node group {} is drained, and gets no new tables", g.id),
+            fmt::format("'ndb-nodegroup drop {}' removes it, 'ndb-reorg start --all' uses it again", g.id));
+      }
       if (g.lacks_copy_of.empty()) continue;
       add(Severity::info, 0,
           fmt::format("node group {} has no copy of the fully replicated table '{}'", g.id, g.lacks_copy_of),
@@ -117,7 +124,9 @@ class Collector {
                             "on {1} starts it",
                             n.id, n.host.empty() ? "its host" : n.host));
     }
-    if (n.state == "in_sync" && n.removed) {
+    if (is_ready_spare(n)) {
+      add(Severity::info, n.id, who + " is a spare", "'ndb-converge --repair=10m' lets it replace a failed member");
+    } else if (n.state == "in_sync" && n.removed) {
       add(Severity::info, n.id, departure_sentence(n));
     } else if (n.state == "in_sync" && !n.group && !status_.stock) {
       add(Severity::info, n.id, who + " is in no node group and holds no rows", use_of_spare(n));
@@ -158,6 +167,13 @@ class Collector {
     }
   }
 
+  // The leader gives up a node whose redo log runs out only while another member has room.
+  void full_disks(const ClusterStatus::Group& g) {
+    if (!status_.refuses_writes(g)) return;
+    add(Severity::critical, 0, fmt::format("node group {} cannot take writes, because its disks are full", g.id),
+        "make room on the disks of " + node_list(g.members));
+  }
+
   // ": fetching rows from node 4, 61 %, 12 s left"
   static std::string progress(const NodeStatus& n) {
     std::string s;
@@ -188,7 +204,7 @@ class Collector {
 
   void trouble(const NodeStatus& n) {
     if (n.doing.empty()) return;
-    const char* advice = n.doing == wire::kDiskTimedOut ? "check that disk"
+    const char* advice = wire::tells_of_hung_disk(n.doing) ? "check that disk"
                          : n.doing == wire::kEpochTimedOut
                              ? "check the disks of all servers, and the network between node groups"
                              : "";
@@ -224,7 +240,15 @@ class Collector {
     if (percent < std::min(limits_.memory_warning, limits_.memory_critical)) return;
     add(percent < limits_.memory_critical ? Severity::warning : Severity::critical, n.id,
         fmt::format("node {} uses {} % of its DataMemory ({})", n.id, percent, show_bytes(n.memory_total.value_or(0))),
-        "raise DataMemory, or add a node group and spread the tables");
+        advice_on_memory(n.group.value_or(kNoGroup)));
+  }
+
+  std::string advice_on_memory(GroupId group) const {
+    const auto cause = std::ranges::find(status_.imbalances, group, &ClusterStatus::Imbalance::group);
+    if (cause != status_.imbalances.end()) return cause->advice;
+    if (std::ranges::count(fuller_groups(status_), group) != 0)
+      return "raise DataMemory, or see in 'ndb-reorg plan --all' why other node groups are emptier";
+    return "raise DataMemory, or add a node group and spread the tables";
   }
 
   const ClusterStatus& status_;
@@ -249,7 +273,9 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
     else if (n.type == "mgm" && !status.stock)
       c.management_server(n);
   }
+  for (const ClusterStatus::Imbalance& i : status.imbalances) c.add(Severity::info, 0, i.sentence, i.advice);
   add_layout_findings(status, &c.found);
+  add_spare_findings(status, &c.found);
   c.seals();
   add_disk_findings(status.disk, &c.found);
   add_activity_findings(status, &c.found);

@@ -25,6 +25,7 @@ Job read_job(const JsonValue& v) {
   j.resume_on_failure = v["resume_on_failure"].boolean();
   j.copies = v["copies"].boolean();
   for (const JsonValue& group : v["drain"].items) j.drain.push_back(group.number());
+  j.verified = v["verified"].boolean();
   j.paused = v["paused"].boolean();
   j.rows_per_s = v["rows_per_s"].number();
   j.seconds_left = v["seconds_left"].number();

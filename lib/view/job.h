@@ -21,6 +21,7 @@ struct Job {
   std::vector<std::uint64_t> drain;
   std::uint64_t rows_per_s = 0, seconds_left = 0;  // 0 = not known
   std::string json;                                // the server's own words
+  bool verified = false;                           // an alteration has passed over all rows, and is about to commit
 
   bool running() const { return state == "running" || state == "rolling_back" || state == "waiting"; }
   std::string what() const;  // "table 'ips'", "150 tables"

@@ -22,6 +22,8 @@ template <class T>
 void write_json(text::Json& j, const T& value) {
   if constexpr (std::is_integral_v<T> || std::is_same_v<T, std::string>) {
     j.value(value);
+  } else if constexpr (std::is_enum_v<T>) {
+    j.value(static_cast<std::uint64_t>(value));
   } else if constexpr (HasFields<T>) {
     j.object();
     each_field(value, [&](std::string_view name, const auto& member) { write_json(j.name(name), member); });
@@ -38,7 +40,7 @@ template <class T>
 void read_json(const JsonValue& json, T& value) {
   if constexpr (std::is_same_v<T, bool>) {
     value = json.boolean();
-  } else if constexpr (std::is_integral_v<T>) {
+  } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
     value = static_cast<T>(json.number());
   } else if constexpr (std::is_same_v<T, std::string>) {
     value = printable(json.text);

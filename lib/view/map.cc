@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "env/limits.h"
 #include "view/json_value.h"
 #include "view/letters.h"
 #include "view/svg.h"
@@ -11,10 +12,22 @@ namespace ndb::view {
 
 namespace {
 
+// In buckets of average size. Those that the table really has stand for shares that differ only by chance, so that
+// tables with even rows share a line.
 std::map<GroupId, std::uint64_t> read_shares(const JsonValue& v) {
-  std::map<GroupId, std::uint64_t> shares;
-  for (const JsonValue& s : v.items) shares[static_cast<GroupId>(s["group"].number())] = s["buckets"].number();
-  return shares;
+  constexpr std::uint64_t kChanceBuckets = limits::kBuckets / 64;
+  std::uint64_t rows = 0;
+  for (const JsonValue& s : v.items) rows += s["rows"].number();
+  std::map<GroupId, std::uint64_t> nominal, real;
+  bool differs = false;
+  for (const JsonValue& s : v.items) {
+    const auto group = static_cast<GroupId>(s["group"].number());
+    nominal[group] = s["buckets"].number();
+    if (rows == 0) continue;
+    real[group] = (s["rows"].number() * limits::kBuckets + rows - 1) / rows;
+    differs |= std::max(real[group], nominal[group]) - std::min(real[group], nominal[group]) > kChanceBuckets;
+  }
+  return differs ? real : nominal;
 }
 
 std::uint64_t share_of(const std::map<GroupId, std::uint64_t>& all, GroupId group) {

@@ -1,4 +1,4 @@
-// Where the buckets of tables are: a row for each distribution, a column for each node group; and where they will be
+// Where the rows of tables are: a line for each distribution, a column for each node group; and where they will be
 // after a planned reorganisation, or the one that runs.
 #pragma once
 #include <map>
@@ -16,8 +16,8 @@ struct ClusterMap {
     std::vector<NodeId> members;
   };
   struct Row {
-    std::vector<std::string> tables;              // whose buckets are in the same places
-    std::map<GroupId, std::uint64_t> now, after;  // buckets
+    std::vector<std::string> tables;              // with the same shares
+    std::map<GroupId, std::uint64_t> now, after;  // of limits::kBuckets
     bool moves() const { return now != after; }
   };
   std::vector<Group> groups;

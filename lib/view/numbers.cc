@@ -1,5 +1,8 @@
 #include "view/numbers.h"
 
+#include <fmt/chrono.h>
+
+#include <algorithm>
 #include <array>
 #include <cstdio>
 
@@ -35,6 +38,11 @@ std::string show_seconds(double s) {
       std::snprintf(out, sizeof out, "%lld h %lld min", whole / 3600, whole % 3600 / 60);
   }
   return out;
+}
+
+std::string show_when(std::int64_t seconds) {
+  constexpr std::int64_t kLast = 253'402'300'799;  // of the year 9999
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(std::clamp<std::int64_t>(seconds, 0, kLast)));
 }
 
 std::string show_us(std::uint64_t us) {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "view/html.h"
+#include "view/json_records.h"
 #include "view/json_value.h"
 #include "view/load_charts.h"
 #include "view/numbers.h"
@@ -45,6 +46,7 @@ Result<JobRecord> parse_job_record(std::string_view json) {
     names.push_back(phase["name"].text);
     r.phases.emplace_back(phase["name"].text, static_cast<double>(phase["ms"].number()) / 1000);
   }
+  read_json((*v)["nodes"], r.nodes);
   r.before = read_sample((*v)["before"], names);
   for (const JsonValue& s : (*v)["samples"].items) r.samples.push_back(read_sample(s, names));
   return r;
@@ -81,6 +83,7 @@ std::vector<std::string> job_summary(const JobRecord& r) {
 std::string job_page(const JobRecord& r) {
   Html page(fmt::format("Reorganisation {} of {}", r.job.id, r.job.what()), false);
   for (const std::string& line : job_summary(r)) page.add("p", line);
+  if (!r.nodes.empty()) page.add("h2", "DataMemory, as planned").picture(forecast_svg(r.nodes));
   std::vector<Band> bands;
   for (const LoadSample& s : r.samples) {
     if (bands.empty() || bands.back().name != s.phase) bands.push_back({s.phase, s.at_s, s.at_s});

@@ -5,6 +5,7 @@
 
 #include "view/findings.h"
 #include "view/map.h"
+#include "view/placement.h"
 
 namespace ndb::view {
 
@@ -22,6 +23,7 @@ struct JobRecord {
   std::vector<std::pair<std::string, double>> phases;  // seconds in each
   LoadSample before;                                   // what was usual before the job; at_s 0: not known
   std::vector<LoadSample> samples;
+  std::vector<NodeForecast> nodes{};  // as planned; empty: not known
 };
 Result<JobRecord> parse_job_record(std::string_view json);  // of `ndb job record`
 std::string job_page(const JobRecord& record);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "view/json_records.h"
 #include "env/identity.h"
+#include "wire/trouble.h"
 
 namespace ndb::view {
 
@@ -33,6 +34,9 @@ NodeStatus read_node(const JsonValue& v) {
   n.stopping = v["stopping"].boolean();
   n.restarting = v["restarting"].boolean();
   if (auto g = optional_number(v["group"])) n.group = static_cast<GroupId>(*g);
+  n.spare = v["spare"].boolean();
+  n.replaces = static_cast<NodeId>(v[n.group ? "replaces" : "replaced_by"].number());
+  n.failed_for_s = optional_number(v["failed_for_s"]);
   n.incarnation = v["incarnation"].number();
   n.generation = v["generation"].number();
   n.version = v["version"].number();
@@ -140,6 +144,13 @@ std::vector<NodeId> ClusterStatus::restart_order() const {
   return order;
 }
 
+bool ClusterStatus::refuses_writes(const Group& g) const {
+  return std::ranges::any_of(g.members, [&](NodeId id) {
+    const NodeStatus* member = node(id);
+    return member != nullptr && member->serves() && member->doing == wire::kRedoRunsOut;
+  });
+}
+
 std::string ClusterStatus::leaderless() const {
   return std::string(error_info(Error::not_leader).sentence) + (no_quorum.empty() ? "" : " (" + no_quorum + ")");
 }
@@ -189,6 +200,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   for (const JsonValue& g : o["groups"].items) {
     auto& group = s.groups.emplace_back();
     group.id = static_cast<GroupId>(g["id"].number());
+    group.drained = g["drained"].boolean();
     group.spare = g["spare"].boolean();
     group.lacks_copy_of = g["lacks_copy_of"].text;
     for (const JsonValue& m : g["members"].items) group.members.push_back(static_cast<NodeId>(m.number()));

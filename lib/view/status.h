@@ -53,6 +53,10 @@ struct NodeStatus {
   std::uint32_t zone = 0;                  // LocationDomainId
   std::optional<std::uint64_t> disk_free;  // bytes, where its checkpoints are
 
+  bool spare = false;                         // meta::spares_of()
+  NodeId replaces = 0;                        // meta::Node::replaces
+  std::optional<std::uint64_t> failed_for_s;  // nothing: it runs, or may have been stopped
+
   bool data() const { return type == "data"; }
   bool serves() const { return state == "in_sync" && connected; }  // without a leader, the dead stay "in_sync"
   bool linked() const { return connected || silent_s != 0; }       // its process exists, as far as is known
@@ -77,6 +81,7 @@ struct ClusterStatus {
     bool spare = false;                         // other groups hold all rows: the cluster serves without it
     std::string lacks_copy_of{};                // a fully replicated table
     std::vector<NodeId> entering{}, leaving{};  // of the members
+    bool drained = false;                       // it gets no new fragment
   };
   std::vector<Group> groups;
   struct Client {
@@ -90,6 +95,11 @@ struct ClusterStatus {
   std::string page;   // the address of the answering server's status page; empty: it has none
   Activity activity;  // empty unless it was added (admin/activity.h)
   std::vector<wire::ServerNote> server_notes;
+  struct Imbalance {  // why a group is fuller than others
+    GroupId group = 0;
+    std::string sentence, advice;
+  };
+  std::vector<Imbalance> imbalances;  // empty unless they were added (admin/placement.h)
   DiskData disk;
   Recovery recovery;
   struct Sealed {  // tables that are about to be dropped or truncated
@@ -103,6 +113,7 @@ struct ClusterStatus {
   bool has_jobs() const { return !stock && leader != 0; }      // they can be listed, and are not stale
   std::string leaderless() const;                              // "no leader of the metadata log is known", and why
   bool grants_leases() const { return stock || leader != 0; }  // else no data node can serve, whatever its state
+  bool refuses_writes(const Group& g) const;                   // a member that serves has nearly no redo log left
   // A member that serves besides `but` and `others`. True for nodes outside groups.
   bool group_survives(NodeId but, const std::vector<NodeId>& others = {}) const;
   // "node group 0 has no running member: nodes 1, 2 are down"; empty when every group has one. It is about the

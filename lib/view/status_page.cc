@@ -140,6 +140,7 @@ void add_backups(Html& page, const StatusPage& p) {
                     failed ? "warning" : ""});
   }
   page.add("h2", "Backups");
+  for (const RestorePoint& point : p.status.recovery.points) page.add("p", "A" + point.sentence().substr(1) + ".");
   if (rows.empty())
     page.add("p", "There is no backup; 'ndb-mgm backup start' makes one.", "soft");
   else

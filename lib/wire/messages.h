@@ -34,7 +34,7 @@ enum class Type : std::uint16_t {
   epoch_report = 18,  // data node -> leader: EpochReport
   relay = 19,  // data node -> mgmd -> data node without a link: u64 to, u64 from (raft ids), bytes of control::Member
   statistics = 20,   // data node -> management servers: Statistics (wire/statistics.h)
-  certificate = 21,  // data node -> management servers: i64, when its certificate expires
+  certificate = 21,  // data node -> management servers: wire/certificates.h
   alive = 22,        // between data nodes, every second; empty
   // --- links between the workers of two data nodes: wire/worker_links.h
   worker_link_offer = 23,

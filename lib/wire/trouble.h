@@ -13,6 +13,7 @@ inline constexpr const char* kRedoRunsOut =
     "its disk is full: checkpoints wait for room, and its redo log is nearly used up";
 
 inline bool asks_to_leave(std::string_view doing) { return doing == kDiskTimedOut || doing == kRedoRunsOut; }
+inline bool stops_writes(std::string_view doing) { return asks_to_leave(doing) || doing == kEpochTimedOut; }
 inline bool tells_of_hung_disk(std::string_view doing) { return doing == kDiskHangs || doing == kDiskTimedOut; }
 
 }  // namespace ndb::wire

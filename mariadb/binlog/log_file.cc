@@ -1,10 +1,18 @@
 #include "log_file.h"
 
 #include <log_event.h>
+#include <set_var.h>
 #include <transaction.h>
+
+#include "os/files.h"
+#include "server_dialect.h"
+#include "servers/messages.h"
 
 namespace ndb::mariadb {
 namespace {
+
+constexpr std::string_view kBookmarkFile = "ndb_binlog";
+constexpr std::size_t kBookmarkBytesMax = 1024;
 
 // From 2^30 to 2^31: far from the numbers that people choose, and positive for readers with signed integers.
 uint32 as_gtid_part(std::uint64_t random) {
@@ -12,17 +20,28 @@ uint32 as_gtid_part(std::uint64_t random) {
   return kLeast + static_cast<uint32>(random % kLeast);
 }
 
-std::uint64_t sequence_in_server(uint32 domain) {
-  rpl_gtid last{};
-  return mysql_bin_log.lookup_domain_in_binlog_state(domain, &last) ? last.seq_no : 0;
+std::uint64_t sequence_in_server(std::uint64_t cluster) { return last_gtid_of(cluster).value_or(rpl_gtid{}).seq_no; }
+
+sql_mode_t sql_mode_named(const std::string& list) {
+  sql_mode_t mode = 0;
+  const auto names = split_words(list, ",");
+  for (uint bit = 0; const char* name = sql_mode_string_representation(bit); bit++) {
+    if (std::ranges::count(names, std::string_view(name)) != 0) mode |= sql_mode_t{1} << bit;
+  }
+  return mode;
 }
 
 }  // namespace
 
-LogFile::LogFile(THD* thd, std::uint64_t cluster)
-    : thd_(thd), domain_(as_gtid_part(cluster)), sequence_(sequence_in_server(domain_)) {
+std::optional<rpl_gtid> last_gtid_of(std::uint64_t cluster) {
+  rpl_gtid last{};
+  return mysql_bin_log.lookup_domain_in_binlog_state(as_gtid_part(cluster), &last) ? std::optional(last) : std::nullopt;
+}
+
+LogFile::LogFile(THD* thd, std::uint64_t cluster, binlog::LongValues& values, feed::SpillSpace& space)
+    : thd_(thd), cluster_(cluster), sequence_(sequence_in_server(cluster)), rows_(thd, *this, values, space) {
   system_variables& own = thd->variables;
-  own.gtid_domain_id = domain_;
+  own.gtid_domain_id = as_gtid_part(cluster);
   own.server_id = as_gtid_part(cluster >> 32);
   own.sql_log_bin = 1;
   own.binlog_format = BINLOG_FORMAT_ROW;
@@ -39,7 +58,7 @@ Failure LogFile::keep_position() {
     LOG_INFO file;
     mysql_bin_log.get_current_log(&file);
     const ulong number = std::strtoul(fn_ext2(file.log_file_name) + 1, nullptr, 10);
-    rpl_gtid last{domain_, static_cast<uint32>(thd_->variables.server_id), sequence_};
+    rpl_gtid last{as_gtid_part(cluster_), static_cast<uint32>(thd_->variables.server_id), sequence_};
     if (!mysql_bin_log.is_open() || mysql_bin_log.reset_logs(thd_, true, &last, 1, number)) return write_failure();
   }
   return {};
@@ -50,15 +69,23 @@ bool LogFile::has_other_domains() const {
   uint32 size = 0;
   if (mysql_bin_log.get_most_recent_gtid_list(&list, &size) != 0) return false;
   SCOPE_EXIT([&] { my_free(list); });
-  return std::any_of(list, list + size, [this](const rpl_gtid& gtid) { return gtid.domain_id != domain_; });
+  return std::any_of(list, list + size,
+                     [this](const rpl_gtid& gtid) { return gtid.domain_id != as_gtid_part(cluster_); });
 }
 
-void LogFile::begin_epoch(Epoch epoch, std::uint64_t time_ms) {
-  NDB_CHECK(!has_rows_);
-  epoch_ = epoch;
-  place_ = 0;
-  omits_rows_ = false;
-  thd_->set_time(my_hrtime_t{std::min<ulonglong>(time_ms * 1000, my_hrtime().val)});
+binlog::Bookmark LogFile::read_bookmark() {
+  const Result<std::string> bytes = os::read_file(in_data_directory(kBookmarkFile), kBookmarkBytesMax);
+  return wire::read_record<binlog::Bookmark>(bytes ? *bytes : "").value_or(binlog::Bookmark{});
+}
+
+Failure LogFile::write_bookmark(const binlog::Bookmark& bookmark) {
+  return os::write_file_atomically(in_data_directory(kBookmarkFile), servers::bytes_of(bookmark), 0660);
+}
+
+void LogFile::begin(const binlog::Group& group) {
+  NDB_CHECK(group.sequence > sequence_);
+  const my_hrtime_t now = my_hrtime();
+  thd_->set_time(group.time_ms == 0 ? now : my_hrtime_t{std::min<ulonglong>(group.time_ms * 1000, now.val)});
   thd_->set_current_stmt_binlog_format_row();
 }
 
@@ -68,16 +95,14 @@ Failure LogFile::write_failure() const {
 
 // MariaDB notes a GTID before it writes the group, and only its recovery from a crash takes one back.
 Failure LogFile::append_failure() const {
-  if (sequence_in_server(domain_) <= sequence_) return write_failure();
+  if (sequence_in_server(cluster_) <= sequence_) return write_failure();
   sql_print_error("NDB: the server stops, and will repair its binary log when it starts: %s",
                   write_failure().sentence().c_str());
   std::_Exit(EXIT_FAILURE);
 }
 
 // As MYSQL_BIN_LOG::write(), but the next transaction rotates the file.
-Failure LogFile::write_alone(Log_event& event, std::uint64_t place) {
-  const std::uint64_t sequence = epoch_ * kPlaces + place;
-  if (sequence <= sequence_) return {};
+Failure LogFile::write_alone(Log_event& event, binlog::Sequence sequence) {
   if (Failure failure = keep_position()) return failure;
   thd_->variables.gtid_seq_no = sequence;
   SCOPE_VALUE(thd_->transaction->stmt.m_unsafe_rollback_flags, uint{THD_TRANS::DID_DDL});
@@ -94,28 +119,37 @@ Failure LogFile::write_alone(Log_event& event, std::uint64_t place) {
   return {};
 }
 
-Failure LogFile::write(const LoggedStatement& statement) {
+Failure LogFile::write(const binlog::Group& group, const binlog::Statement& statement) {
   NDB_CHECK(!has_rows_);
-  if (place_ == kPlaces - 1) return {Error::feed_gap, "one epoch has more than 65,535 changes of definitions"};
-  SCOPE_VALUE(thd_->variables.sql_mode, statement.sql_mode);
-  SCOPE_VALUE(thd_->variables.character_set_client, statement.charset);
-  SCOPE_VALUE(thd_->variables.collation_connection, statement.collation);
-  SCOPE_VALUE(thd_->variables.time_zone, statement.zone != nullptr ? statement.zone : my_tz_OFFSET0);
+  begin(group);
+  CHARSET_INFO* charset = charset_for_log(statement.charset);
+  CHARSET_INFO* collation = get_charset_by_name(statement.collation.c_str(), MYF(0));
+  SCOPE_VALUE(thd_->variables.sql_mode, sql_mode_named(statement.sql_mode));
+  SCOPE_VALUE(thd_->variables.character_set_client, charset);
+  SCOPE_VALUE(thd_->variables.collation_connection, collation != nullptr ? collation : charset);
+  SCOPE_VALUE(thd_->variables.time_zone, time_zone_of(statement.zone));
   thd_->used = 0;
-  if (statement.zone != nullptr) thd_->used = THD::TIME_ZONE_USED;
+  if (statement.zone != binlog::Zone::any) thd_->used = THD::TIME_ZONE_USED;
   Query_log_event event(thd_, statement.text.data(), statement.text.size(), false, true, !statement.uses_database, 0);
   event.db = statement.database.c_str();
   event.db_len = static_cast<uint32>(statement.database.size());
-  return write_alone(event, place_++);
+  return write_alone(event, group.sequence);
 }
 
-// It has a GTID, so a replica that has these changes from another server passes it.
-Failure LogFile::write_incident(const std::string& reason) {
+Failure LogFile::write_incident(const binlog::Group& group, const std::string& reason) {
+  if (std::exchange(last_incident_, reason) != reason)
+    sql_print_warning("NDB: the binary log gets an incident, at which replicas stop: %s", reason.c_str());
   roll_back();
+  begin(group);
   const std::string text = ("NDB: " + reason).substr(0, UINT8_MAX);
   const LEX_CSTRING message = lex_string(text);
   Incident_log_event event(thd_, INCIDENT_LOST_EVENTS, &message);
-  return write_alone(event, kPlaces - 1);
+  return write_alone(event, group.sequence);
+}
+
+Failure LogFile::add_rows(const binlog::Group& group, const meta::Tables::Pointer& table, feed::NetChanges& changes) {
+  begin(group);
+  return rows_.write_table(table, changes);
 }
 
 // All rows of an event have the same columns, so one that lacks a value gets an event of its own.
@@ -143,22 +177,18 @@ Failure LogFile::end_table() {
 void LogFile::mark_as_definition() { thd_->transaction->all.mark_trans_did_ddl(); }
 
 // Only log_and_order() ends the group with an Xid event.
-Failure LogFile::commit() {
+Failure LogFile::commit(const binlog::Group& group) {
   NDB_CHECK(!has_table_);
-  if (!has_rows_ && !omits_rows_) return {};
-  if (!has_rows_) {
-    thd_->used = 0;
-    Query_log_event nothing(thd_, STRING_WITH_LEN("# NDB: rows of a table that is gone"), false, true, true, 0);
-    return write_alone(nothing, kPlaces - 1);
-  }
+  if (std::exchange(omits_rows_, false) && !has_rows_)
+    return write(group, {.database = {}, .text = "# NDB: rows of a table that is gone", .uses_database = false});
+  if (!has_rows_) return {};
   if (Failure failure = keep_position()) return failure;
   if (!mysql_bin_log.is_open() || trans_commit_stmt(thd_)) return write_failure();
-  const std::uint64_t sequence = epoch_ * kPlaces + kPlaces - 1;
-  thd_->variables.gtid_seq_no = sequence;
+  thd_->variables.gtid_seq_no = group.sequence;
   const auto xid = static_cast<my_xid>(next_query_id());
   const int cookie = mysql_bin_log.log_and_order(thd_, xid, true, false, false);
   if (cookie == 0) return append_failure();
-  sequence_ = sequence;
+  sequence_ = group.sequence;
   if (mysql_bin_log.unlog(static_cast<ulong>(cookie), xid) != 0) return write_failure();
   if (ha_commit_one_phase(thd_, true) != 0 || trans_commit(thd_)) return write_failure();
   has_rows_ = false;
@@ -166,7 +196,7 @@ Failure LogFile::commit() {
 }
 
 void LogFile::roll_back() {
-  has_table_ = false;
+  has_table_ = omits_rows_ = false;
   if (std::exchange(has_rows_, false)) {
     trans_rollback_stmt(thd_);
     trans_rollback(thd_);

@@ -1,14 +1,12 @@
-// Where sessions meet the thread that writes the cluster's log. The log trails the cluster, so a session that needs the
-// position of an epoch stops the thread there.
+// Shares the log's gate (binlog/gate.h) between the sessions and the thread that writes the log.
 #pragma once
 #include "server.h"
 
 #include <atomic>
 #include <condition_variable>
-#include <list>
 #include <mutex>
 
-#include "meta/tables.h"
+#include "binlog/gate.h"
 
 namespace ndb::mariadb {
 
@@ -16,20 +14,6 @@ class LogGate {
  public:
   static constexpr Time kBeat = 20 * kMillisecond;
 
-  // The log writes no further epoch, until await() lets it go on to one.
-  class Hold {
-   public:
-    Hold();
-    ~Hold();
-    Hold(const Hold&) = delete;
-    Hold& operator=(const Hold&) = delete;
-    Result<meta::Tables> await(THD* thd, Epoch epoch, Time deadline);  // gives the tables that the log has then
-
-   private:
-    std::list<Epoch>::iterator limit_;
-  };
-
-  // The log goes on only as far as a Hold asks.
   class Freeze {
    public:
     Freeze();
@@ -38,24 +22,23 @@ class LogGate {
     Freeze& operator=(const Freeze&) = delete;
   };
 
-  // For the thread:
-  void reach(Epoch epoch, const meta::Tables& tables);  // the log is complete up to there
-  bool enter(Epoch epoch);                              // waits until it may write that one; false: the gate is closed
-  Epoch awaited() const;                                // 0 = none
-  bool rest(Time time);                                 // false: the gate is closed
+  using Condition = std::function<bool(const binlog::Gate&)>;
+  template <class Work>
+  auto with(const Work& work) {
+    const std::lock_guard lock(mutex_);
+    changed_.notify_all();
+    return work(gate_);
+  }
+  bool await(const Condition& condition, Time patience);  // false: the time is over, or the gate is closed
+  bool rest(Time time);                                   // false: the gate is closed
 
   void set_closed(bool is_closed);  // the server stops
   bool is_closed() const { return is_closed_; }
 
  private:
-  void change(const std::function<void()>& work);
-
-  mutable std::mutex mutex_;
+  std::mutex mutex_;
   std::condition_variable changed_;
-  std::list<Epoch> limits_;
-  std::size_t freezes_ = 0;
-  Epoch reached_ = 0;
-  meta::Tables tables_;
+  binlog::Gate gate_;
   std::atomic<bool> is_closed_{true};
 };
 

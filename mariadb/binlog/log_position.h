@@ -2,6 +2,7 @@
 #pragma once
 #include "server.h"
 
+#include "binlog/sql_text.h"
 #include "meta/tables.h"
 
 namespace ndb::mariadb {
@@ -13,27 +14,32 @@ class LogPosition {
   LogPosition(const LogPosition&) = delete;
   LogPosition& operator=(const LogPosition&) = delete;
 
-  // For START TRANSACTION WITH CONSISTENT SNAPSHOT, under LOCK_commit_ordered. `take` may be called again.
+  // For START TRANSACTION WITH CONSISTENT SNAPSHOT, under LOCK_commit_ordered.
   using TakeSnapshot = std::function<Result<Epoch>()>;
   Failure begin_snapshot(const TakeSnapshot& take);
-  // A dump must not have a definition that the log brings later.
+  // A dump with a position must not have a definition that the log brings later.
   Failure check_definition(const meta::Table& t) const;
 
   void note_logged();  // the server's own log has the transaction, and the cluster is about to commit it
   void end_transaction();
 
+  // With ndb_log_bin, a statement that uses a position waits until the log has the earlier commits.
+  void note_commit() { has_unlogged_commit_ = true; }
+  void begin_query(std::string_view text);
+  void continue_query();  // with its next statement
+  void end_statement();
+
  private:
-  Failure meet_cluster_log(const TakeSnapshot& take);
+  void catch_up(Time patience);
 
   THD* thd_;
   std::optional<meta::Tables> tables_;  // at the snapshot's position
-  bool is_logged_ = false;
+  bool has_read_position_ = false;      // since then
+  binlog::PositionUse use_in_query_ = binlog::PositionUse::none;
+  bool is_logged_ = false, has_unlogged_commit_ = false, is_behind_ = false;
 };
 
-Failure await_cluster_log(THD* thd, Time patience);  // until it has all earlier commits
-// A replica that comes from another server may be ahead, and MariaDB would refuse it.
-void catch_up_with_replica(THD* thd);
-void await_reset_log(THD* thd);  // after a statement; RESET MASTER returns when the log has its position again
+Failure await_cluster_log(THD* thd, Time patience);  // until it has all earlier commits, even if it is frozen
 // Before the engine joins an XA transaction. The log cannot take back an XA PREPARE that the engine then refuses.
 void let_log_prepare_last(THD* thd);
 

@@ -1,11 +1,15 @@
 #include "log_thread.h"
 
-#include "cluster_log.h"
+#include "binlog/cluster_log.h"
 #include "connections.h"
 #include "guard.h"
+#include "log_file.h"
 #include "log_gate.h"
+#include "log_input.h"
 #include "log_settings.h"
 #include "missed_writes.h"
+#include "os/spill_file.h"
+#include "server_dialect.h"
 #include "torn_log.h"
 
 namespace ndb::mariadb {
@@ -23,6 +27,13 @@ Failure check_can_log() {
   return catalog && connections().in_contact() ? check_cluster_can_log(**catalog) : Failure{};
 }
 
+// Virtual columns may need time zones, which a starting server loads later. init_file may wait for the log, though.
+void await_started_server() {
+  const auto is_wanted = [](const binlog::Gate& gate) { return gate.awaited() != 0 || gate.open_question() != 0; };
+  while (mysqld_server_started == 0 && !log_gate().with(is_wanted) && log_gate().rest(LogGate::kBeat)) {
+  }
+}
+
 }  // namespace
 
 LogThread& log_thread() {
@@ -38,6 +49,7 @@ void LogThread::start() {
       sql_print_error("NDB: %s", refusal.sentence().c_str());
       unireg_abort(1);
     }
+    log_ignored_settings();
   }
   time_ms_ = unix_now_ms();
   log_gate().set_closed(false);
@@ -88,7 +100,7 @@ void LogThread::run() {
     if (!failure) return;
     if (!logs_cluster()) {
       pause = kWatchRetry;
-    } else if (failure.error != Error::cancelled && failure.error != Error::feed_gap) {
+    } else if (failure.error != Error::cancelled) {
       contain([&] { note_trouble("cannot write its binary log, and keeps trying: " + failure.sentence()); });
     }
   }
@@ -97,23 +109,32 @@ void LogThread::run() {
 Failure LogThread::write_log(BackgroundSession& session, client::Cluster& cluster) {
   const std::uint64_t generation = connections().generation();
   if (Failure refusal = check_can_log()) return refusal;
-  ClusterLog log(session.thd(), cluster);
-  const auto as_statement = [&](Failure (ClusterLog::*work)()) {
+  const std::uint64_t id = cluster.catalog()->cluster_id;
+  os::SpillFile space(mysql_tmpdir);
+  binlog::LongValues values(
+      cluster, space, [] { return private_connection(); }, [] { return log_gate().is_closed(); });
+  LogInput input(cluster, values);
+  LogFile file(session.thd(), id, values, space);
+  ServerDialect dialect(session.thd(), cluster);
+  const auto with_gate = [](const auto& work) { log_gate().with(work); };
+  binlog::ClusterLog log({id, input, file, dialect, space, values.parts(), with_gate}, cluster.catalog()->tables);
+  if (log.epoch() == 0 && file.has_other_domains())
+    sql_print_warning("NDB: the binary log has older GTIDs, which other servers lack; RESET MASTER removes them");
+  while (true) {
+    if (log.epoch() != 0 && !has_begun_.exchange(true)) await_started_server();
     Failure failure{Error::internal, {}};
     session.run(0, [&] {
-      contain([&] { failure = (log.*work)(); });
-      if (log_gate().is_closed() || generation != connections().generation()) failure = {Error::cancelled, {}};
-      if (failure) log.close();
+      contain([&] { failure = log.step(cluster.now()); });
+      if (failure) file.roll_back();
+      if (Failure lost = file.keep_position()) failure = std::move(lost);
     });
-    return failure;
-  };
-  if (Failure failure = as_statement(&ClusterLog::open)) return failure;
-  has_begun_ = true;
-  // Virtual columns may need time zones, which a starting server loads later. init_file may wait for the log, though.
-  while (mysqld_server_started == 0 && log_gate().awaited() == 0 && log_gate().rest(LogGate::kBeat)) {
-  }
-  while (true) {
-    if (Failure failure = as_statement(&ClusterLog::step)) return failure;
+    if (log_gate().is_closed() || generation != connections().generation()) failure = {Error::cancelled, {}};
+    if (failure) {
+      (void)log.save_bookmark();
+      return failure;
+    }
+    if (const Epoch next = log.held_before(); next != 0)
+      log_gate().await([&](const binlog::Gate& gate) { return gate.is_open_for(next); }, LogGate::kBeat);
     epoch_ = log.epoch();
     if (log.time_ms() != 0) time_ms_ = log.time_ms();
     if (lag_ms() >= kLagIsTrouble_ms && !log.why_it_waits().empty()) {

@@ -1,8 +1,8 @@
 #include "logged_rows.h"
 
 #include "feed/apply_order.h"
+#include "log_file.h"
 #include "log_gate.h"
-#include "long_values.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -27,25 +27,26 @@ bool has_unique_values(const TABLE* row) {
 
 }  // namespace
 
-Result<LoggedRows::Forms*> LoggedRows::forms_of(const meta::Table& t) {
+Result<LoggedRows::Forms*> LoggedRows::forms_of(const meta::Tables::Pointer& t) {
   constexpr std::size_t kOpenTablesMax = 256;
-  if (const auto known = forms_.find(t.id); known != forms_.end()) return &known->second;
+  const auto known = forms_.find(t->id);
+  if (known != forms_.end() && known->second.definition == t) return &known->second;
   if (forms_.size() == kOpenTablesMax) forms_.erase(forms_.begin());
-  auto before = LoggedTable::open(thd_, t), after = LoggedTable::open(thd_, t);
+  auto before = LoggedTable::open(thd_, *t), after = LoggedTable::open(thd_, *t);
   if (!before) return before.failure();
   if (!after) return after.failure();
-  return &(forms_[t.id] = {std::move(*before), std::move(*after)});
+  return &(forms_[t->id] = {t, std::move(*before), std::move(*after)});
 }
 
-Failure LoggedRows::write_table(feed::NetChanges& changes) {
-  const feed::Table& table = *changes.front()->table;
-  const Result<Forms*> found = forms_of(*table.definition);
+Failure LoggedRows::write_table(const meta::Tables::Pointer& table, feed::NetChanges& changes) {
+  const store::RowShape& shape = changes.front()->table->shape;
+  const Result<Forms*> found = forms_of(table);
   if (!found) return found.failure();
   const Forms& forms = **found;
   const Failure failure = feed::apply_in_order(changes, &space_, [&](Bytes before, Bytes after) {
     if (log_gate().is_closed()) return Failure{Error::cancelled, {}};
-    if (forms.after->form().s->sequence != nullptr) return write_sequence(forms, table.shape, before, after);
-    return write_row(forms, table.shape, before, after);
+    if (forms.after->form().s->sequence != nullptr) return write_sequence(forms, shape, before, after);
+    return write_row(forms, shape, before, after);
   });
   forms.before->free_long_values();
   forms.after->free_long_values();

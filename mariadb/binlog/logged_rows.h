@@ -3,31 +3,32 @@
 #include "server.h"
 
 #include "feed/net_changes.h"
-#include "log_file.h"
 #include "logged_table.h"
 
 namespace ndb::mariadb {
 
+class LogFile;
+
 class LoggedRows {
  public:
-  LoggedRows(THD* thd, LogFile& log, LongValues& values, feed::SpillSpace& space)
+  LoggedRows(THD* thd, LogFile& log, binlog::LongValues& values, feed::SpillSpace& space)
       : thd_(thd), log_(log), values_(values), space_(space) {}
 
-  Failure write_table(feed::NetChanges& changes);  // those with the table and the epoch of the first one
-  void forget(TableId table) { forms_.erase(table); }
+  Failure write_table(const meta::Tables::Pointer& table, feed::NetChanges& changes);
 
  private:
   // A virtual BLOB has one buffer in each form.
   struct Forms {
+    meta::Tables::Pointer definition;
     std::unique_ptr<LoggedTable> before, after;
   };
-  Result<Forms*> forms_of(const meta::Table& t);
+  Result<Forms*> forms_of(const meta::Tables::Pointer& t);
   Failure write_row(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after);
   Failure write_sequence(const Forms& forms, const store::RowShape& shape, Bytes before, Bytes after);
 
   THD* thd_;
   LogFile& log_;
-  LongValues& values_;
+  binlog::LongValues& values_;
   feed::SpillSpace& space_;
   std::map<TableId, Forms> forms_;
   // By side table. A later event drops or empties these tables, and their further rows could clash with omitted ones.

@@ -3,26 +3,14 @@
 #include "base/hash.h"
 #include "discovery.h"
 #include "local_objects.h"
-#include "long_values.h"
-#include "meta/names.h"
 #include "row_conversion.h"
 #include "server_image.h"
 
 namespace ndb::mariadb {
 
-bool is_logged(const meta::Table& t) { return t.owner == 0 && t.database != "mysql" && t.name != meta::kApplyStatus; }
-
-bool is_interim(const meta::Table& t) { return is_copy(t) || own_name(t).starts_with(MYSQL50_TABLE_NAME_PREFIX); }
-
-TableName logged_name(const meta::Table& t) {
-  TableName name = TableName::of(t);
-  if (is_interim(t)) name.table = "_ndb_copy_" + hex(block_hash(t.name));
-  return name;
-}
-
 // The feed has no event for an index that becomes ready.
 LoggedTable::LoggedTable(THD* thd, const meta::Table& t)
-    : definition_(t), name_(logged_name(t)), path_(path_of(name_.database, name_.table, "")) {
+    : definition_(t), name_(TableName::of(t)), path_(path_of(name_.database, name_.table, "")) {
   for (meta::OrderedIndex& index : definition_.ordered) index.ready = true;
   name_share(thd, &share_, name_.database.c_str(), name_.table.c_str(), path_.c_str());
 }
@@ -41,8 +29,14 @@ Result<std::unique_ptr<LoggedTable>> LoggedTable::open(THD* thd, const meta::Tab
 
 bool LoggedTable::open_form(THD* thd) {
   const ServerImage image = current_image(definition_);
-  share_.db_plugin = ha_lock_engine(nullptr, image.short_name ? ndb_hton : ndbcluster_hton);
-  if (define_share(thd, &share_, definition_, image.frm) != 0) return false;
+  // As in a discovery, the share takes a reference of its own if it succeeds.
+  plugin_ref engine = ha_lock_engine(nullptr, image.short_name ? ndb_hton : ndbcluster_hton);
+  SCOPE_EXIT([&] { plugin_unlock(nullptr, engine); });
+  share_.db_plugin = engine;
+  if (define_share(thd, &share_, definition_, image.frm) != 0) {
+    share_.db_plugin = nullptr;
+    return false;
+  }
   is_open_ = open_table_from_share(thd, &share_, &share_.table_name, 0, EXTRA_RECORD, 0, &form_, false) == OPEN_FRM_OK;
   if (!is_open_) return false;
   // Readers cache a table's columns under this number.
@@ -60,7 +54,7 @@ bool LoggedTable::open_form(THD* thd) {
   return true;
 }
 
-Failure LoggedTable::decode(const store::RowShape& shape, Bytes image, LongValues& values) {
+Failure LoggedTable::decode(const store::RowShape& shape, Bytes image, binlog::LongValues& values) {
   restore_record(&form_, s->default_values);
   bitmap_set_all(form_.read_set);
   for (StoredField& f : fields_) {

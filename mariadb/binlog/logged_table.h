@@ -2,16 +2,11 @@
 #pragma once
 #include "server.h"
 
+#include "binlog/long_values.h"
 #include "dictionary.h"
 #include "field_codec.h"
 
 namespace ndb::mariadb {
-
-class LongValues;
-
-bool is_logged(const meta::Table& t);   // hidden tables and the database `mysql` are not
-bool is_interim(const meta::Table& t);  // ALTER TABLE fills it, or is about to drop it
-TableName logged_name(const meta::Table& t);
 
 class LoggedTable {
  public:
@@ -24,7 +19,7 @@ class LoggedTable {
   TABLE& form() { return form_; }
   const meta::Table& definition() const { return definition_; }
   // Fills record[0], whose BLOBs may point into the image. read_set lacks the long values that no longer exist.
-  Failure decode(const store::RowShape& shape, Bytes image, LongValues& values);
+  Failure decode(const store::RowShape& shape, Bytes image, binlog::LongValues& values);
   void free_long_values();
 
  private:

@@ -1,9 +1,10 @@
 #include "missed_writes.h"
 
+#include "binlog/copies.h"
 #include "client/feed_reader.h"
 #include "connections.h"
 #include "log_gate.h"
-#include "logged_table.h"
+#include "dictionary.h"
 #include "os/spill_file.h"
 
 namespace ndb::mariadb {
@@ -41,11 +42,11 @@ Result<std::string> find_missed_write(client::Cluster& cluster, const std::funct
     for (const feed::Event& e : (*batch)->events) {
       const meta::TableState& t = e.after ? e.after : e.before;
       if (e.existing || !t || may_be_own(e)) continue;
-      if (is_logged(*t.table) && !is_interim(*t.table)) return t->name;
+      if (binlog::is_logged(*t.table)) return t->name;
     }
     for (const feed::Change& change : (*batch)->changes) {
       if (change.operation >= feed::Operation::define || own.contains(change.txn.session)) continue;
-      if (is_logged(*change.table->definition)) return change.table->definition->name;
+      if (binlog::is_logged(*change.table->definition)) return change.table->definition->name;
     }
   }
   return Failure{Error::cancelled, {}};

@@ -1,27 +1,42 @@
 #include "database_statements.h"
 
+#include <sp.h>
+
 #include "backlog.h"
 #include "database_folders.h"
-#include "ddl_recovery.h"
 #include "definition.h"
 #include "errors.h"
 #include "meta/names.h"
 #include "schema_client.h"
 #include "statement.h"
+#include "discovery.h"
+#include "local_objects.h"
+#include "name_claims.h"
+#include "objects/store.h"
+#include "os/files.h"
 
 namespace ndb::mariadb {
 namespace {
 
-// MariaDB removes the folder and reports success, whatever the engine says.
-void fail_drop(THD* thd, const Failure& failure) {
-  warn(thd, "the cluster may still have the database: " + failure.sentence());
-  const bool can_fail = thd->spcont == nullptr;  // a stored program would go on in spite of a late error
-  Statement::of(thd).finally([thd, failure, can_fail] {
-    dictionary().restore_folders();
-    if (!can_fail || !thd->get_stmt_da()->is_ok()) return;
-    thd->get_stmt_da()->reset_diagnostics_area();
-    report_change(thd, failure);
-  });
+// A database that the cluster can never take, or not from this server, stays a local one.
+bool must_be_undone(THD* thd, const std::string& name, Error refusal) {
+  if (is_temporary(refusal) || objects::is_lack_of_right(refusal) || thd->slave_thread) return false;
+  if (refusal == Error::not_supported || refusal == Error::bad_definition) return false;
+  const auto catalog = dictionary().catalog();
+  if (!catalog || (*catalog)->feature_level < meta::kLevelWithDatabaseDetails) return false;
+  if (thd->lex->sql_command == SQLCOM_ALTER_DB) return is_listed_database(name);
+  return thd->get_stmt_da()->is_ok() && thd->get_stmt_da()->affected_rows() != 0;  // it has made the folder
+}
+
+void undo_database(THD* thd, const std::string& name) {
+  (void)os::remove_file(in_data_directory(folder_name(name) + "/" MY_DB_OPT_FILE));
+  my_dbopt_cleanup();
+  remove_unlisted_folder(name);
+  dictionary().restore_folders();
+  if (view_of(thd->db) != name) return;
+  Schema_specification_st options;
+  load_db_opt_by_name(thd, name.c_str(), &options);
+  thd->variables.collation_database = thd->db_charset = options.default_table_charset;
 }
 
 }  // namespace
@@ -49,24 +64,39 @@ void publish_defined_database(THD* thd) {
   if (creates && (built_in || (lex.create_info.if_not_exists() && is_listed_database(name)))) return;
   const Failure failure = backlog().publish_database(thd, local_database(thd, name));
   if (!failure) return;
+  if (must_be_undone(thd, name, failure.error)) {
+    undo_database(thd, name);
+    thd->get_stmt_da()->reset_diagnostics_area();
+    report_change(thd, failure);
+    return;
+  }
   warn(thd, (is_temporary(failure.error) ? "the other servers get this change when the cluster is back: "
                                          : "the other servers do not get all of this change: ") +
                 failure.sentence());
 }
 
-Failure check_database_can_go(THD* thd, const std::string& name) {
-  const bool drops = has_trait(*thd->lex, kMayDropDatabase);
-  return drops && is_listed_database(name) ? SchemaClient(thd).reach() : Failure{};
+Failure drop_database_first(THD* thd, const std::string& name) {
+  if (!has_trait(*thd->lex, kMayDropDatabase)) return {};
+  SchemaClient schema(thd);
+  if (Failure failure = is_listed_database(name) ? schema.reach() : Failure{}) return failure;
+  const auto catalog = dictionary().catalog();
+  const bool is_built_in = name == meta::kDefaultDatabase;
+  if (!catalog || (!is_built_in && find_database(**catalog, name) == nullptr)) return {};
+  std::vector<TableName> contents;
+  for (const std::string& file : names_in(name, reg_ext)) contents.push_back({name, file});
+  for (const meta::Table* t : tables_in(**catalog, is_built_in ? "" : name)) contents.push_back(TableName::of(*t));
+  if (lock_db_routines(thd, database_to_lock(name))) return {Error::cancelled, {}};
+  if (Failure failure = claim_contents(thd, contents)) return failure;
+  if (is_built_in) return protect_triggers(thd, contents);  // it stays, and loses its tables one by one
+  Statement::of(thd).finally([spared = std::make_shared<SparedFolder>(name)] {});
+  if (Failure failure = schema.drop_database(name)) return failure;
+  notes_of(thd).before_drop = *catalog;
+  thd->reset_kill_query();  // it comes too late
+  return {};
 }
 
-void drop_database(handlerton* engine, char* path) {
-  if (engine != ndbcluster_hton) return;
-  const std::string name = TableName::of_path((std::string(path) + "/table").c_str()).database;
-  backlog().forget_database(name);
-  if (is_recovering()) return;
-  // MariaDB removes the folder after this call, and fails if the thread that shares objects has come first.
-  if (current_thd != nullptr) Statement::of(current_thd).finally([spared = std::make_shared<SparedFolder>(name)] {});
-  if (const Failure failure = SchemaClient(current_thd).drop_database(name)) fail_drop(current_thd, failure);
+void drop_database(handlerton*, char* path) {
+  backlog().forget_database(TableName::of_path((std::string(path) + "/table").c_str()).database);
 }
 
 }  // namespace ndb::mariadb

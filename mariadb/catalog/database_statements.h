@@ -1,7 +1,7 @@
 // CREATE, ALTER and DROP DATABASE in the cluster.
 //
-// No engine can refuse the first two, so they take effect later if they must (backlog.h). A late DROP could destroy
-// what others have stored meanwhile, so that statement fails instead.
+// MariaDB makes the first two without the engine. They are undone if the cluster refuses them, and take effect later
+// if it is away (backlog.h). A late DROP could destroy what others have stored meanwhile, so that fails instead.
 #pragma once
 #include "server.h"
 
@@ -13,8 +13,9 @@ meta::Database local_database(THD* thd, const std::string& name);  // with the o
 
 // Call it after any statement, once or more often. It acts on a CREATE or ALTER DATABASE that has succeeded.
 void publish_defined_database(THD* thd);
-// Call it when MariaDB lists the tables of a database. That is the last chance to refuse a DROP DATABASE.
-Failure check_database_can_go(THD* thd, const std::string& name);
+// Call it when MariaDB lists the tables of a database. A DROP DATABASE commits there, with all of the cluster's
+// tables, because MariaDB has removed nothing yet and still takes an error.
+Failure drop_database_first(THD* thd, const std::string& name);
 void drop_database(handlerton* engine, char* path);
 
 }  // namespace ndb::mariadb

@@ -15,6 +15,8 @@ namespace ndb::mariadb {
 
 bool is_recovering();
 void end_recovery();
+// Whether an ALTER TABLE in place has committed this version. Only then may recovery log it, and move its triggers.
+bool cluster_has_definition(std::string_view version);
 // Recovery wants to rename a table, or to drop it if the new name is empty.
 void recover_table(const TableName& name, const std::string& new_name);
 

@@ -140,7 +140,14 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   catalog_ = catalog;
   has_locks_ = std::ranges::any_of(catalog->locks, [](const auto& l) { return !l.second.is_named(); });
   if (!databases && (*old)->tables.differences(catalog->tables) == 0) return;
-  std::erase_if(known_, [&](const auto& entry) { return catalog->table(entry.first) == nullptr; });
+  if (old) {
+    (*old)->tables.map().differences(catalog->tables.map(), [&](TableId id, const auto* before, const auto* now) {
+      if (now == nullptr) known_.erase(id);
+      if (before != nullptr) outdatings_++;
+    });
+  } else {
+    outdatings_++;
+  }
   version_ = catalog->version;
   generation_++;
 }
@@ -158,6 +165,7 @@ void Dictionary::forget() {
   asked_at_ = 0;
   version_ = 0;
   catalog_version_ = 0;
+  outdatings_++;
   generation_++;
 }
 

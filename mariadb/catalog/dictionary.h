@@ -60,6 +60,7 @@ class Dictionary {
   Result<std::shared_ptr<const KnownTable>> find(const TableName& name);
   bool has_locks() const { return has_locks_; }             // the catalog has table locks
   std::uint64_t generation() const { return generation_; }  // changes with any table or database
+  std::uint64_t outdatings() const { return outdatings_; }  // the same, but not with a new table
   Version version() const { return version_; }              // of the catalog, at the last of these changes
   Version catalog_version() const { return catalog_version_; }
 
@@ -75,7 +76,7 @@ class Dictionary {
   mutable std::mutex mutex_;
   std::shared_ptr<const meta::Catalog> catalog_;
   std::map<TableId, std::shared_ptr<const KnownTable>> known_;
-  std::atomic<std::uint64_t> generation_{1};
+  std::atomic<std::uint64_t> generation_{1}, outdatings_{1};
   std::atomic<Version> version_{0}, catalog_version_{0};
   std::atomic<bool> has_locks_{false};
 };

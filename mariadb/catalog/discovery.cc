@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "binlog/copies.h"
 #include "create_statement.h"
 #include "database_statements.h"
 #include "dictionary.h"
@@ -19,18 +20,21 @@
 #include "schema/server_image.h"
 #include "server_image.h"
 #include "statement.h"
+#include "local_objects.h"
 
 namespace ndb::mariadb {
 namespace {
 
-// The lease does not cover tables that other front ends have just created.
+// The lease does not cover tables that other front ends have just created. A claim has brought the catalog up to date.
 Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& name) {
   if (name.table.ends_with(meta::kCopySuffix) || is_object_table(name)) return Failure{Error::no_such_table, {}};
   const Time now = os::monotonic_now();
   dictionary().renew(thd);
   auto known = dictionary().find(name);
-  if (known.error() == Error::no_such_table && dictionary().refresh_if_in_contact(now)) known = dictionary().find(name);
-  return known;
+  if (known.error() != Error::no_such_table) return known;
+  Statement* statement = Statement::existing(thd);
+  const bool has_claim = statement != nullptr && !membership().polls() && !statement->change().locks.empty();
+  return !has_claim && dictionary().refresh_if_in_contact(now) ? dictionary().find(name) : known;
 }
 
 void take_version(TABLE_SHARE* share, const KnownTable& known) {
@@ -158,13 +162,15 @@ int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, 
   dictionary().renew(thd);
   const TableName place{std::string(view_of(*database)), {}};
   const bool for_position = looks_for_position(thd, place.database);
-  if (const Failure f = for_position ? check_position_is_readable(thd) : check_database_can_go(thd, place.database))
+  if (const Failure f = for_position ? check_position_is_readable(thd) : drop_database_first(thd, place.database))
     return report_change(thd, f), 1;
-  const auto catalog = dictionary().catalog();
+  auto catalog = dictionary().catalog();
+  if (has_trait(*thd->lex, kMayDropDatabase) && notes_of(thd).before_drop) catalog = notes_of(thd).before_drop;
   if (!catalog) return 0;
   for (const meta::Table* t : tables_in(**catalog, place.cluster_database())) {
     const TableName name = TableName::of(*t);
-    if (is_copy(*t) || is_object_table(name) || (for_position && is_position_of_another_server(name.table))) continue;
+    if (is_copy(*t) || binlog::is_interim(*t) || is_object_table(name)) continue;
+    if (for_position && is_position_of_another_server(name.table)) continue;
     // SHOW FULL TABLES recognises a sequence only by a cached definition.
     if (thd->lex->sql_command == SQLCOM_SHOW_TABLES && schema::is_sequence(*t))
       use_share(thd, name, [](TABLE_SHARE&) {});
@@ -201,17 +207,34 @@ void remove_frm_afterwards(THD* thd, const char* path) {
   });
 }
 
-bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
-  if (os::exists(std::string(open.normalized_path.str) + reg_ext)) return true;
+static bool write_frm_at(THD* thd, const std::string& path, const KnownTable& known) {
+  if (os::exists(path + reg_ext)) return true;
+  const TableName name = TableName::of_path(path.c_str());
   TABLE_SHARE share;
-  name_share(thd, &share, open);
-  share.db_plugin = ha_lock_engine(nullptr, open.db_type());
+  name_share(thd, &share, name.database.c_str(), name.table.c_str(), path.c_str());
+  share.db_plugin = ha_lock_engine(nullptr, known.engine);
   take_version(&share, known);
   const bool failed = known.frm.empty()
                           ? define_by_statement(thd, &share, known.table.definition(), true) != 0
                           : share.write_frm_image(reinterpret_cast<const uchar*>(known.frm.data()), known.frm.size());
   free_table_share(&share);
   return !failed;
+}
+
+bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
+  return write_frm_at(thd, open.normalized_path.str, known);
+}
+
+Failure protect_triggers(THD* thd, const std::vector<TableName>& tables) {
+  for (const TableName& table : tables) {
+    const std::string path = path_of(table.database, table.table, "");
+    if (!os::exists(path + TRG_EXT)) continue;
+    const auto known = dictionary().find(table);
+    if (!known) continue;
+    remove_frm_afterwards(thd, path.c_str());
+    if (!write_frm_at(thd, path, **known)) return {Error::os_failed, "the server cannot write the table's definition"};
+  }
+  return {};
 }
 
 Failure LockedTableFile::lock(THD* thd, const TABLE_SHARE& open, const KnownTable& known) {
@@ -260,10 +283,10 @@ bool LocalAlteration::has_committed(const TableName& table) {
 void forget_old_definitions(THD* thd) {
   static std::mutex mutex;
   static std::atomic<std::uint64_t> checked{0};
-  if (checked == dictionary().generation()) return;
+  if (checked == dictionary().outdatings()) return;
   const std::lock_guard lock(mutex);
-  const std::uint64_t generation = dictionary().generation();
-  if (checked == generation) return;
+  const std::uint64_t outdatings = dictionary().outdatings();
+  if (checked == outdatings) return;
   std::vector<OpenShare> shares;
   if (tdc_iterate(thd, collect_share, &shares, true) != 0) return;
   for (const OpenShare& share : shares) {
@@ -273,7 +296,7 @@ void forget_old_definitions(THD* thd) {
     if (known ? share.version != (*known)->version : known.error() == Error::no_such_table)
       forget_share(thd, {share.database, share.table});
   }
-  checked = generation;
+  checked = outdatings;
 }
 
 }  // namespace ndb::mariadb

@@ -16,6 +16,8 @@ int define_share(THD* thd, TABLE_SHARE* share, const meta::Table& t, const std::
 void remove_own_frm(const char* path);
 void remove_frm_afterwards(THD* thd, const char* path);  // when the statement ends, unless the table is locked then
 bool write_own_frm(THD* thd, const TABLE_SHARE& open, const KnownTable& known);
+// Before a DROP. Without an .frm file, MariaDB would remove their triggers even if the engine refuses it.
+Failure protect_triggers(THD* thd, const std::vector<TableName>& tables);
 void forget_share(THD* thd, const TableName& open);  // of a table or a view; the next statement opens it anew
 // Makes MariaDB forget the definitions that have changed in the cluster.
 void forget_old_definitions(THD* thd);

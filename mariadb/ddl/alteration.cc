@@ -7,9 +7,12 @@
 #include "foreign_keys.h"
 #include "innodb_options.h"
 #include "key_names.h"
+#include "meta/declared.h"
 #include "meta/joined_columns.h"
 #include "meta/names.h"
+#include "meta/widening.h"
 #include "meta/word_table.h"
+#include "schema/instant.h"
 #include "schema/key_order.h"
 #include "schema/server_image.h"
 #include "server_image.h"
@@ -38,7 +41,7 @@ void Alteration::keep_hidden_key() {
   if (std::ranges::none_of(target_.columns, &meta::Column::auto_increment))
     target_.columns.back() = old_.columns[old_.primary_key.front()];
   origins_[target_.columns.back().name] = target_.columns.back().name;
-  const auto place = static_cast<std::uint16_t>(std::min(old_.hidden_key(), target_.hidden_key()));
+  const auto place = static_cast<std::uint16_t>(std::min(as_declared(old_).hidden_key(), target_.hidden_key()));
   std::rotate(target_.columns.begin() + place, target_.columns.end() - 1, target_.columns.end());
   const auto shift = [&](std::uint16_t& column) {
     column = static_cast<std::uint16_t>(column + (column >= place ? 1 : 0));
@@ -135,8 +138,11 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   take_storage_options(thd_, options, &target_);
   target_.first_number = old_.first_number;
   if ((options.used_fields & HA_CREATE_USED_AUTO) != 0) next_number_ = options.auto_increment_value;
+  if (next_number_ > 1 && std::ranges::any_of(target_.columns, &meta::Column::auto_increment))  // for the binary log
+    target_.first_number = std::clamp<std::uint64_t>(next_number_, old_.first_number, INT64_MAX);
   warn_of_missing_key(thd_, *altered.s);
   if ((statement.flags & ALTER_OPTIONS) != 0) warn_of_invalid_options(thd_, *altered.s);
+  recreates_ = (statement.flags & ALTER_RECREATE) != 0;
   find_origins(statement);
   keep_hidden_key();
   if (Failure f = keep_constraints(statement)) return f;
@@ -177,7 +183,7 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
 Failure Alteration::check_new_parents_are_unique() const {
   const auto catalog = dictionary().catalog();
   for (const meta::ForeignKey& key : std::span(target_.foreign).subspan(kept_keys_)) {
-    if (!key.unchecked && is_numbered(target_, key))  // a data node of release 1.3 would compare the texts
+    if (!key.unchecked && is_numbered(target_, key))  // a writer of release 1.3 would compare the texts
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}'", key.name)};
     const meta::Table* parent = same_name(key.parent, old_.name) ? &target_
                                 : catalog                        ? (*catalog)->table(key.parent)
@@ -205,15 +211,21 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   }
   auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
   if (!change) return change.failure();
-  change_ = std::move(*change);
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  const std::uint8_t level = (*catalog)->feature_level;
+  auto kept = recreates_ ? std::nullopt : schema::keeping_places(old_, *change, level);
+  change_ = std::move(kept && add_image_for_older_plugins(&kept->table) ? *kept : *change);
+  cost_ = schema::cost_at_level(old_, change_, level);
   if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
   if (Failure f = check_new_parents_are_unique()) return f;
-  if (const meta::ForeignKey* key = schema::untestable_key(old_, change_)) {
+  if (const meta::ForeignKey* key = schema::untestable_key(widened(old_, change_.table, level), change_)) {
     if (TableCopy::is_possible())
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
     std::vector<meta::ForeignKey>& keys = change_.table.foreign;
     postponed_keys_.assign(keys.begin() + static_cast<std::ptrdiff_t>(kept_keys_), keys.end());
     keys.resize(kept_keys_);
+    cost_ = schema::cost_at_level(old_, change_, level);
   }
   if (!takes_rows_) return {};
   const meta::Table both = bridge(old_, change_);

@@ -23,7 +23,7 @@ class Alteration {
   void plan_online(TABLE& altered, const TableName& name);
   const std::string& obstacle() const { return obstacle_; }
   const meta::TableChange& change() const { return change_; }  // this and the next REQUIRE: there is no obstacle
-  schema::Cost cost() const { return schema::cost_of(old_, change_); }
+  schema::Cost cost() const { return cost_; }
   bool computes_column() const { return computes_column_; }  // the obstacle is the expression of a new one
   // Where there is no copy (without_copy.h), these two take the place of most obstacles.
   bool takes_rows() const { return takes_rows_; }
@@ -48,8 +48,9 @@ class Alteration {
   std::size_t kept_keys_ = 0;
   std::uint64_t next_number_ = 0;
   meta::TableChange change_;
+  schema::Cost cost_ = schema::Cost::rebuilds;
   std::string obstacle_;
-  bool takes_rows_ = true, computes_column_ = false;
+  bool takes_rows_ = true, computes_column_ = false, recreates_ = false;
   std::vector<meta::ForeignKey> postponed_keys_;
 };
 

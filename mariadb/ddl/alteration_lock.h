@@ -1,5 +1,5 @@
 // The metadata locks of an online ALTER TABLE on the other servers. As with InnoDB, it needs the table for itself at
-// its start and at its end. The statement takes the first lock, and the registrar takes the second one for the job.
+// its start and at its end. For a job that is not held, the registrar takes the second lock.
 #pragma once
 #include "server.h"
 

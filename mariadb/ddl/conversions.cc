@@ -26,6 +26,16 @@ bool is_same_type(const Field& from, const Field& to, Form form) {
          (typelib_of(from) == nullptr || members_of(from) == members_of(to));
 }
 
+// No expression can tell the old values from the new ones, unless it has computed them.
+bool only_adds_values(const Field& from, const Field& to, Form form) {
+  if (from.charset() != to.charset() || to.vcol_info != nullptr) return false;
+  if (form == Form::varying) return to.field_length > from.field_length;
+  if (typelib_of(from) == nullptr || from.pack_length() != to.pack_length()) return false;
+  const auto before = members_of(from), after = members_of(to);
+  if (!before || !after || store::error_member(*before) != store::error_member(*after)) return false;
+  return std::ranges::mismatch(*before, *after).in1 == before->end();
+}
+
 int whole_digits(const Field& number, Form form) {
   constexpr int kOfBytes[] = {0, 3, 5, 8, 10, 0, 0, 0, 20};
   if (form == Form::integer) return kOfBytes[number.pack_length()];
@@ -87,7 +97,7 @@ Conversion between_members(const Field& from, Form form, const Field& to) {
 Conversion conversion_of(const Field& from, const Field& to, sql_mode_t mode) {
   const std::optional<Form> form = form_of(from), new_form = form_of(to);
   if (!form || !new_form || from.compression_method() != to.compression_method()) return needs_copy;
-  if (*form == *new_form && is_same_type(from, to, *form)) return none;
+  if (*form == *new_form && (is_same_type(from, to, *form) || only_adds_values(from, to, *form))) return none;
   if (from.compression_method() != nullptr) return needs_copy;
   if (from.type() == MYSQL_TYPE_GEOMETRY || to.type() == MYSQL_TYPE_GEOMETRY) return needs_copy;
   const bool takes_any_date = (mode & (MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE)) == 0;

@@ -6,7 +6,7 @@
 namespace ndb::mariadb {
 
 enum class Conversion : std::uint8_t {
-  none,        // the type stays
+  none,        // the type stays, or only admits further values
   widens,      // every value fits
   may_refuse,  // a value that does not fit fails the change, as in a strict sql_mode
   needs_copy,

@@ -1,5 +1,6 @@
 #include "create_statement.h"
 
+#include "meta/declared.h"
 #include "schema/mariadb_dialect.h"
 
 namespace ndb::mariadb {
@@ -7,8 +8,7 @@ namespace ndb::mariadb {
 std::string create_statement(const meta::Table& t) {
   std::string items;
   const auto add = [&](const std::string& item) { items += (items.empty() ? "" : ", ") + item; };
-  const auto count = static_cast<std::uint16_t>(t.columns.size());
-  for (std::uint16_t n = 0; n < count; n++) {
+  for (const std::uint16_t n : declared_columns(t)) {
     const meta::Column& c = t.columns[n];
     if (c.hidden) continue;
     add(schema::column_clause(t, n));

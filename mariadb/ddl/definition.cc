@@ -5,6 +5,7 @@
 #include "digest.h"
 #include "disk_data.h"
 #include "foreign_key_changes.h"
+#include "meta/declared.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "schema/index_comment.h"
@@ -158,6 +159,7 @@ bool is_json(const Field& field) {
 
 Result<meta::Column> bare_column_of(const Field& field) {
   meta::Column c{.name = std::string(view_of(field.field_name)), .nullable = field.real_maybe_null()};
+  if (Failure f = meta::check_column_name(c.name)) return f;
   if (Failure f = set_type(field, &c)) return f;
   if (is_json(field)) {
     c.domain = meta::Domain::json;
@@ -232,26 +234,37 @@ Result<meta::Column> column_of(Field& field, const std::optional<OriginalColumn>
 
 bool surely_fits(const meta::Table& t) {
   std::uint64_t bytes = 0;
-  for (const meta::Column& c : t.columns) bytes += c.hidden ? 0 : 1 + sizeof(store::LongValue) + bytes_max(c);
+  for (const meta::Column& c : t.columns)
+    bytes += c.hidden || is_dropped(c) ? 0 : 1 + sizeof(store::LongValue) + bytes_max(c);
   return bytes <= limits::kRowBytesMax;
 }
 
 // A row has room for less than MariaDB's. The widest columns are stored like TEXT; one that is in a key only if it
 // could exceed a row by itself.
-void fit_row(const TABLE& form, meta::Table* t) {
-  while (!surely_fits(*t)) {
-    meta::Column* widest = nullptr;
-    for (Field** f = form.field; *f != nullptr; f++) {
-      const int number = t->column(view_of((*f)->field_name));
-      const bool stays = ((*f)->flags & PART_KEY_FLAG) != 0 && (*f)->field_length <= limits::kRowBytesMax;
-      if (number < 0 || stays || form_of(**f) != Form::varying) continue;
-      meta::Column& c = t->columns[static_cast<std::size_t>(number)];
-      if (!is_long(c.type) && (widest == nullptr || c.length > widest->length)) widest = &c;
-    }
-    if (widest == nullptr) return;
-    make_long(widest, UINT32_MAX);
-    t->server_rule = fmt::format("the length of column \"{}\"", widest->name);
+//
+// A change that need not copy the table leaves such columns as they are, and takes wide new ones before old ones.
+void fit_row(const TABLE& form, const Original* original, meta::Table* t) {
+  if (original != nullptr && ((original->statement.flags & ALTER_RECREATE) != 0 ||
+                              original->statement.algorithm(current_thd) == Alter_info::ALTER_TABLE_ALGORITHM_COPY))
+    original = nullptr;
+  const auto store_like_text = [&](meta::Column* c) {
+    make_long(c, UINT32_MAX);
+    t->server_rule = fmt::format("the length of column \"{}\"", c->name);
+  };
+  std::multimap<std::pair<bool, std::uint32_t>, meta::Column*, std::greater<>> candidates;
+  for (Field** f = form.field; *f != nullptr; f++) {
+    const int number = t->column(view_of((*f)->field_name));
+    const bool stays = ((*f)->flags & PART_KEY_FLAG) != 0 && (*f)->field_length <= limits::kRowBytesMax;
+    if (number < 0 || stays || form_of(**f) != Form::varying) continue;
+    meta::Column& c = t->columns[static_cast<std::size_t>(number)];
+    const auto was = original != nullptr ? original_of(**f, *original) : std::nullopt;
+    const bool keeps_room =
+        was && form_of(was->field) == Form::varying && was->field.field_length <= (*f)->field_length;
+    if (keeps_room && is_long(was->stored.type)) store_like_text(&c);
+    if (!is_long(c.type)) candidates.insert({{!was && c.length > UINT8_MAX, c.length}, &c});
   }
+  for (auto next = candidates.begin(); next != candidates.end() && !surely_fits(*t); ++next)
+    store_like_text(next->second);
 }
 
 bool cluster_can_compare(const Field& field, const meta::Column& stored) {
@@ -473,7 +486,8 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
     t.columns.push_back(std::move(*column));
   }
   // Other programs allow slightly longer rows.
-  if (original == nullptr || surely_fits(original->table) || !original->table.server_rule.empty()) fit_row(form, &t);
+  if (original == nullptr || surely_fits(original->table) || !original->table.server_rule.empty())
+    fit_row(form, original, &t);
   for (uint k = 0; k < form.s->keys; k++) {
     if (Failure f = add_key(form, form.s->key_info[k], original, &t)) return f;
   }

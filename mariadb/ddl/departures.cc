@@ -1,8 +1,10 @@
 #include "departures.h"
 
+#include "errors.h"
 #include "os/files.h"
 #include "schema_client.h"
 #include "statement.h"
+#include "trigger_files.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -47,6 +49,27 @@ std::optional<bool> cluster_has(std::string_view id) {
   return parse_number(id, &number) && (*dictionary().catalog())->table(static_cast<TableId>(number)) != nullptr;
 }
 
+std::string departure_note_of(const THD& thd) {
+  return in_data_directory(fmt::format("{}{}", kNotePrefix, thd.thread_id));
+}
+
+// After any other error, the cluster may still drop its table, and the local one would have the only rows.
+bool is_certain_refusal(Error error) {
+  constexpr Error kRefusals[] = {Error::unreachable, Error::illegal_change, Error::lease_expired,
+                                 Error::fenced,      Error::row_locked,     Error::cancelled,
+                                 Error::single_user, Error::not_authorised, Error::row_referenced};
+  return std::ranges::count(kRefusals, error) != 0;
+}
+
+Failure move_triggers_back(THD* thd, const TableName& from, const TableName& to) {
+  if (from.is(to)) return {};
+  auto triggers = read_triggers(thd, from);
+  if (!triggers || triggers->empty()) return triggers.failure();
+  if (Failure f = write_triggers(thd, from, *triggers, {})) return f;
+  for (auto& [name, trigger] : *triggers) move_trigger(&trigger, to.table);
+  return write_triggers(thd, to, {}, *triggers);
+}
+
 }  // namespace
 
 // As MariaDB's check_engine() decides later on.
@@ -68,9 +91,23 @@ Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table) {
                                        ha_resolve_storage_engine_name(engine_after_alteration(thd)),
                                        table_path(database, copy.c_str(), FN_IS_TMP),
                                        table_path(database, renames ? statement.name.str : share.table_name.str, 0));
-  const std::string path = in_data_directory(fmt::format("{}{}", kNotePrefix, thd->thread_id));
+  const std::string path = departure_note_of(*thd);
   Statement::of(thd).finally([path] { my_delete(path.c_str(), MYF(0)); });
   return os::write_file_atomically(path, text, 0660);
+}
+
+void fail_departure(THD* thd, const char* path, Failure failure) {
+  const auto text = os::read_file(departure_note_of(*thd), kNoteBytesMax);
+  if (!text) return;
+  const std::vector<std::string_view> lines = split_words(*text, "\n");
+  if (lines.size() != kNoteLines || lines[kOldPath] != path) return;
+  const std::string local(lines[kFinalPath]);
+  if (!is_certain_refusal(failure.error) || !drop_local_table(lines[kEngine], local)) {
+    failure.text = "if the cluster still has the table, drop this server's copy: " + failure.sentence();
+  } else if (const Failure f = move_triggers_back(thd, TableName::of_path(local.c_str()), TableName::of_path(path))) {
+    warn(thd, f.sentence());
+  }
+  report_change_at_end(thd, failure);
 }
 
 // The cluster drops its table only after the copy has got its final name.

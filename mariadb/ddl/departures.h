@@ -10,6 +10,8 @@ namespace ndb::mariadb {
 
 const handlerton* engine_after_alteration(THD* thd);  // null: the statement keeps the engine of its table
 Failure note_departure(THD* thd, const TABLE_SHARE& share, TableId table);  // until the statement ends
+// The DROP of the table with this path has failed. If that was the statement's commit, MariaDB would only warn.
+void fail_departure(THD* thd, const char* path, Failure failure);
 
 // MariaDB's recovery wants to drop the cluster's table with this path.
 void undo_departure(const char* path);

@@ -1,154 +1,240 @@
-// ALTER TABLE. The cluster makes it online if it gives exactly MariaDB's result (online_change.h); otherwise MariaDB
-// copies the table (table_copy.h).
+// ALTER TABLE. The planner chooses the route (schema/alter_plan.h), and these calls steer MariaDB onto it.
+#include "alter_facts.h"
 #include "departures.h"
-#include "discovery.h"
 #include "errors.h"
+#include "guard.h"
 #include "ha_ndb.h"
-#include "key_columns.h"
-#include "local_tables.h"
+#include "lock_wait.h"
 #include "online_change.h"
-#include "online_clauses.h"
+#include "os/files.h"
 #include "partition_move.h"
-#include "partition_removal.h"
 #include "partitions.h"
 #include "schema_client.h"
+#include "settings.h"
 #include "statement.h"
+#include "stop_points.h"
 #include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
 
-struct PlannedAlteration final : inplace_alter_handler_ctx {
-  PlannedAlteration(TABLE& table, const meta::Table& old, TABLE& altered, const Alter_info& statement)
-      : alteration(table.in_use, old), online(table, altered, statement, alteration), running(*table.s) {}
-  Alteration alteration;
-  OnlineChange online;
-  LocalAlteration running;
-  bool awaits_commit = false;  // where MariaDB holds the exclusive lock
-};
-
-// MariaDB asks for a copy at every change of partitions or of the order, although most of them concern no row here.
-bool changes_only_partitions_or_order(const TABLE& altered, THD* thd) {
-  constexpr alter_table_operations kBeside = ALTER_ORDER | ALTER_ADD_INDEX | ALTER_DROP_INDEX;
-  const Alter_info& statement = thd->lex->alter_info;
-  const bool orders = (statement.flags & ALTER_ORDER) != 0;
-  return (statement.partition_flags != 0 || orders) && (statement.flags & ~kBeside) == 0 && !thd->lex->ignore &&
-         statement.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY &&
-         (!orders || altered.s->primary_key != MAX_KEY);
-}
+using schema::AlterFacts;
+using schema::AlterPlan;
 
 bool fails(THD* thd, const Failure& failure) {
   if (failure) report_change(thd, failure);
   return static_cast<bool>(failure);
 }
 
-// MariaDB leaves an .frm file, which says nothing of indexes that are being built. Nobody may open the table by it.
-void remove_frm_under_lock(THD* thd, const TABLE& table) {
-  MDL_request copy;
-  MDL_REQUEST_INIT_BY_KEY(&copy, table.mdl_ticket->get_key(), table.mdl_ticket->get_type(), MDL_EXPLICIT);
-  if (thd->locked_tables_mode == LTM_NONE && !thd->mdl_context.try_acquire_lock(&copy) && copy.ticket != nullptr) {
-    const TableName name{table.s->db.str, table.s->table_name.str};
-    Statement::of(thd).finally([thd, name, ticket = copy.ticket] {  // after an error, MariaDB may have released it
-      if (thd->mdl_context.is_lock_owner(MDL_key::TABLE, name.database.c_str(), name.table.c_str(), MDL_SHARED))
-        thd->mdl_context.release_lock(ticket);
-    });
+bool is_on_route(THD* thd, AlterPlan::Route route) {
+  return notes_of(thd).alter_plan != nullptr && notes_of(thd).alter_plan->route == route;
+}
+
+// The plan is shown as an error, so that no binary log and no migration tool takes the statement for done.
+Failure adopt_plan(THD* thd, const AlterPlan& plan) {
+  notes_of(thd).alter_plan = std::make_shared<AlterPlan>(plan);
+  if (!settings::explains_alter(thd)) return {};
+  my_message(ER_UNKNOWN_ERROR, ("NDB has only planned this. " + describe(plan)).c_str(), MYF(0));
+  return {Error::cancelled, {}};
+}
+
+// It should come before MariaDB makes the table's own writers wait. A failure lasts for the rest of the statement.
+Failure close_gate_for_copy(THD* thd, const AlterPlan& plan, const meta::Table& t) {
+  if (plan.route != AlterPlan::Route::copy || plan.gate == AlterPlan::Gate::never) return {};
+  if (plan.refusal != AlterPlan::Refusal::none || thd->locked_tables_mode != LTM_NONE) return {};
+  return settings::explains_alter(thd) ? Failure{} : lock_for_change(thd, {servers::Resource::gate_of(t.name)});
+}
+
+// As InnoDB does, whatever MariaDB has copied.
+void report_no_rows(THD* thd) {
+  Statement::of(thd).finally([thd] {
+    if (!thd->get_stmt_da()->is_ok()) return;
+    thd->get_stmt_da()->reset_diagnostics_area();
+    my_ok(thd);
+  });
+}
+
+// MariaDB itself compares the answer with ALGORITHM and LOCK, which it copies for each execution of the statement.
+enum_alter_inplace_result answer_for(THD* thd, const AlterPlan& plan, Alter_inplace_info& info) {
+  if (plan.route == AlterPlan::Route::instant) return HA_ALTER_INPLACE_INSTANT;
+  if (plan.route == AlterPlan::Route::online) return HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
+  if (plan.route == AlterPlan::Route::deletion) return HA_ALTER_INPLACE_SHARED_LOCK;
+  if (plan.route != AlterPlan::Route::copy) return HA_ALTER_INPLACE_COPY_NO_LOCK;
+  info.unsupported_reason = thd->strdup(plan.reason.c_str());
+  if (plan.overrides_clauses) {
+    info.alter_info->set_requested_algorithm(Alter_info::ALTER_TABLE_ALGORITHM_COPY);
+    if (info.alter_info->requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE)
+      info.alter_info->requested_lock = Alter_info::ALTER_TABLE_LOCK_SHARED;
+    const Abort_on_warning_instant_set goes_on(thd, false);
+    push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ALTER_OPERATION_NOT_SUPPORTED_REASON,
+                 ("NDB copies the table while writers wait: " + plan.reason).c_str());
   }
-  remove_frm_afterwards(thd, table.s->normalized_path.str);
+  if (plan.refusal != AlterPlan::Refusal::lock) return HA_ALTER_INPLACE_NOT_SUPPORTED;
+  info.report_unsupported_error("LOCK=NONE", "LOCK=SHARED");  // the server's own error may lack the reason
+  return HA_ALTER_ERROR;
+}
+
+void warn_of_side_effects(const TABLE& old, const TABLE& altered, const Alter_info& statement) {
+  warn_if_default_loses_rows(statement, old);
+  if (!orders_rows(*old.in_use->lex) || altered.s->primary_key == MAX_KEY) return;
+  push_warning_printf(old.in_use, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
+                      "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
+                      old.s->table_name.str);
+}
+
+// MariaDB would ask for the table's exclusive lock, which fails each transaction that has read and then writes. So the
+// engine does the work first, and leaves it a statement without clauses. MariaDB expects no error at this point.
+void reorganise_unlocked(const TABLE& table, const meta::Table& t, Alter_info& statement) {
+  THD* thd = table.in_use;
+  statement.flags = 0;
+  const auto is_untested = [](const Field* f) { return !f->stored_in_db() && f->invisible < INVISIBLE_SYSTEM; };
+  if (std::ranges::any_of(std::span(table.field, table.s->fields), is_untested))
+    warn_as_unportable(thd, "the statement would keep a row whose virtual column is invalid");
+  thd_proc_info(thd, "altering table");
+  thd_progress_init(thd, 1);
+  const Failure failure = SchemaClient(thd).reorganise(t);
+  thd_progress_end(thd);
+  if (failure) report_change_at_end(thd, failure);
+}
+
+// Only a request that waits in the queue can fail a transaction. A table that is never idle leaves no other way.
+void lock_when_idle(const TABLE& table) {
+  constexpr Time kPatience = 60 * kSecond;
+  constexpr ulong kPauseMicroseconds = 1000;
+  THD* thd = table.in_use;
+  const LockWait shown(thd, kMetadataLockStage);
+  MDL_request request;
+  MDL_REQUEST_INIT_BY_KEY(&request, table.mdl_ticket->get_key(), MDL_EXCLUSIVE, MDL_STATEMENT);
+  const Time deadline = os::monotonic_now() + std::min(kPatience, metadata_lock_timeout(*thd));
+  while (!shown.is_killed() && os::monotonic_now() < deadline) {
+    if (thd->mdl_context.try_acquire_lock(&request) || request.ticket != nullptr) return;
+    my_sleep(kPauseMicroseconds);
+  }
+}
+
+// MariaDB asks if the plan is refused, and also takes the hidden column of a long unique key for a change. Only a
+// failure then keeps it from locking the table. It sends the answer that it finds, but a program would stop.
+enum_alter_inplace_result end_reorganisation(const TABLE& table) {
+  THD* thd = table.in_use;
+  if (notes_of(thd).alter_plan->refusal != AlterPlan::Refusal::none) return HA_ALTER_INPLACE_COPY_NO_LOCK;
+  if (thd->spcont != nullptr || thd->slave_thread) {
+    lock_when_idle(table);
+    return HA_ALTER_INPLACE_INSTANT;
+  }
+  if (write_bin_log(thd, false, thd->query(), thd->query_length()) == 0) my_ok(thd);
+  return HA_ALTER_ERROR;
 }
 
 }  // namespace
 
-enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
-  if (reorganises(*info)) {
-    warn_of_untested_columns(*table);
-    return HA_ALTER_INPLACE_COPY_NO_LOCK;
-  }
+// ---- planning
+
+Failure ha_ndb::explain_if_decided() {
   THD* thd = ha_thd();
-  auto* planned = new (thd->mem_root) PlannedAlteration(*table, definition(), *altered, *info->alter_info);
-  info->handler_ctx = planned;
-  Alteration& alteration = planned->alteration;
+  const TABLE_LIST* first = thd->lex->query_tables;
+  if (!settings::explains_alter(thd) || first == nullptr || first->table != table) return {};
+  const AlterFacts facts = facts_of_statement(*table, thd->lex->alter_info);
+  return depends_on_definition(facts) ? Failure{} : adopt_plan(thd, plan_alter(facts));
+}
+
+void ha_ndb::steer_alteration(HA_CREATE_INFO& options) {
+  THD* thd = ha_thd();
+  if (!has_trait(*thd->lex, kAltersTable) || options.alter_info == nullptr) return;
+  Alter_info& statement = *options.alter_info;
+  if (thd->slave_thread) {  // the primary has accepted its clauses, and a refusal would stop the replica
+    if (statement.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY)
+      statement.set_requested_algorithm(Alter_info::ALTER_TABLE_ALGORITHM_DEFAULT);
+    if (statement.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE)
+      statement.requested_lock = Alter_info::ALTER_TABLE_LOCK_DEFAULT;
+  }
+  const AlterFacts facts = facts_of_statement(*table, statement);
+  if (depends_on_definition(facts)) return prevent_unasked_copy(*table, options);
+  const AlterPlan plan = plan_alter(facts);
+  if (close_gate_for_copy(thd, plan, definition()) || facts.subject != AlterFacts::Subject::placement) return;
+  if (adopt_plan(thd, plan) || plan.route != AlterPlan::Route::reorganise) return;
+  if (plan.refusal == AlterPlan::Refusal::none) reorganise_unlocked(*table, definition(), statement);
+}
+
+enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altered, Alter_inplace_info* info) {
+  THD* thd = ha_thd();
+  if (is_on_route(thd, AlterPlan::Route::reorganise)) return end_reorganisation(*table);
+  Alteration alteration(thd, definition());
   if (const Failure failure = alteration.plan(*altered, *info->alter_info, *info->create_info)) {
     report(thd, failure);
     return HA_ALTER_ERROR;
   }
-  warn_of_retyped_key_column(*table, *info->alter_info);
   const bool renames = (info->handler_flags & ALTER_RENAME) != 0;
   alteration.plan_online(
       *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));
-  if (const std::string reason = planned->online.reason_for_copy(*info); !reason.empty()) {
-    const bool copies_keys = permit_copy_of_key_columns(*table, *altered, *info);
-    if (copies_keys || !planned->online.must_replace_copy(*info)) return ask_for_copy(thd, *info, alteration, reason);
-    planned->online.replace_copy();
-    return HA_ALTER_INPLACE_COPY_NO_LOCK;
+  const AlterPlan plan = plan_alter(facts_of_change(*table, *altered, *info, alteration));
+  if (adopt_plan(thd, plan) || fails(thd, close_gate_for_copy(thd, plan, definition()))) return HA_ALTER_ERROR;
+  if (plan.route != AlterPlan::Route::copy && plan.refusal == AlterPlan::Refusal::none) {
+    warn_of_side_effects(*table, *altered, *info->alter_info);
+    auto* change = new (thd->mem_root) OnlineChange(*table, *altered, *info->alter_info, std::move(alteration), plan);
+    info->handler_ctx = change;
+    if (fails(thd, change->close_gate(AlterPlan::Gate::throughout))) return HA_ALTER_ERROR;
   }
-  if (alteration.cost() == schema::Cost::instant) return HA_ALTER_INPLACE_INSTANT;
-  planned->awaits_commit = alteration.cost() != schema::Cost::rebuilds && planned->online.needs_no_job();
-  return alteration.cost() == schema::Cost::rebuilds ? HA_ALTER_INPLACE_COPY_NO_LOCK : HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
+  return answer_for(thd, plan, *info);
 }
+
+// For some statements, MariaDB copies without asking the engine. It has then compared the clauses by its own rules.
+Failure plan_copy(const TABLE& source) {
+  THD* thd = source.in_use;
+  if (!is_on_route(thd, AlterPlan::Route::copy)) {
+    AlterFacts facts = facts_of_statement(source, thd->lex->alter_info);
+    if (facts.subject < AlterFacts::Subject::dropped_partition) facts.subject = AlterFacts::Subject::definition;
+    if (facts.algorithm != AlterFacts::Algorithm::copy) facts.algorithm = AlterFacts::Algorithm::any;
+    if (facts.lock == AlterFacts::Lock::none) facts.lock = AlterFacts::Lock::any;
+    facts.doubts = {{schema::Doubt::Kind::obstacle, "MariaDB always copies the table for such a statement"}};
+    if (Failure f = adopt_plan(thd, plan_alter(facts))) return f;
+  }
+  const AlterPlan::Refusal refusal = notes_of(thd).alter_plan->refusal;
+  if (refusal == AlterPlan::Refusal::level && is_ours(source.s->db_type())) return copy_needs_upgrade();
+  if (refusal != AlterPlan::Refusal::implicit_copy) return {};
+  return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "An implicit copy",
+                      "ndb_allow_copying_alter_table is OFF", "ALGORITHM=COPY");
+}
+
+// ---- in place
 
 bool ha_ndb::inplace_alter_table(TABLE*, Alter_inplace_info* info) {
+  auto* change = static_cast<OnlineChange*>(info->handler_ctx);
+  NDB_CHECK(change != nullptr || is_on_route(ha_thd(), AlterPlan::Route::reorganise));
+  return change != nullptr && fails(ha_thd(), change->prepare());
+}
+
+// A rollback has nothing to do: the cluster undoes a held job when its statement ends.
+bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool commit) {
   THD* thd = ha_thd();
-  auto* planned = static_cast<PlannedAlteration*>(info->handler_ctx);
-  if (planned != nullptr && fails(thd, planned->online.test_rows())) return true;
-  if (planned != nullptr && planned->awaits_commit) return false;
-  thd_progress_init(thd, 1);
-  const Failure failure = planned == nullptr ? SchemaClient(thd).reorganise(definition()) : planned->online.carry_out();
-  thd_progress_end(thd);
-  if (fails(thd, failure)) return true;
+  auto* change = static_cast<OnlineChange*>(info->handler_ctx);
+  info->group_commit_ctx = nullptr;
+  if (!commit) return false;
+  if (change != nullptr && fails(thd, change->commit())) return true;
   notes_of(thd).are_tables_final = true;
+  remove_frm_afterwards(thd, table_share->normalized_path.str);
+  if (thd->locked_tables_mode != LTM_NONE) return false;
+  // MariaDB's .frm file says nothing of indexes that are being built, so it must go while the table is locked.
+  info->inplace_alter_table_committed_argument = thd->strdup(table_share->normalized_path.str);
+  info->inplace_alter_table_committed = [](void* path) { contain([&] { remove_own_frm(static_cast<char*>(path)); }); };
   return false;
 }
 
-bool ha_ndb::commit_inplace_alter_table(TABLE*, Alter_inplace_info* info, bool commit) {
-  THD* thd = ha_thd();
-  auto* planned = static_cast<PlannedAlteration*>(info->handler_ctx);
-  info->group_commit_ctx = nullptr;
-  if (!commit) return false;
-  if (planned != nullptr && planned->awaits_commit && fails(thd, planned->online.carry_out())) return true;
-  notes_of(thd).are_tables_final = true;
-  remove_frm_under_lock(thd, *table);
-  return false;
-}
+// ---- copies
 
 Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_CREATE_INFO& options) {
   THD* thd = ha_thd();
   NDB_CHECK(options.alter_info != nullptr);
   const Alter_info& statement = *options.alter_info;
-  PlannedAlteration planned(*table, definition(), altered, statement);
-  Alteration& alteration = planned.alteration;
+  Alteration alteration(thd, definition());
   if (Failure f = alteration.plan(altered, statement, options)) return f;
   if ((statement.partition_flags & ALTER_PARTITION_CONVERT_OUT) != 0)
     return PartitionMove(*table, definition()).convert_to_table(path, alteration.target(), statement);
   if ((statement.partition_flags & ALTER_PARTITION_CONVERT_IN) != 0)
     return PartitionMove(*table, definition()).convert_to_partition(path, alteration.target(), statement, altered);
-  if ((statement.flags & ALTER_ORDER) != 0 && altered.s->primary_key != MAX_KEY) {
-    push_warning_printf(thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
-                        "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
-                        table_share->table_name.str);
-  }
-  warn_if_default_loses_rows(statement, *table);
-  const bool drops = (thd->lex->alter_info.partition_flags & ALTER_PARTITION_DROP) != 0;
-  const bool tests_rows = !drops && !keeps_all_rows(thd->lex->alter_info, altered.part_info);
-  // Deleting the rows of a parent would run the actions of its foreign keys.
-  const bool needs_copy = tests_rows || (drops && !definition().children.empty());
-  if (altered.s->db_type() == ht && changes_only_partitions_or_order(altered, thd) &&
-      !(needs_copy && TableCopy::is_possible())) {
-    alteration.plan_online(altered, TableName::of(definition()));
-    if (alteration.obstacle().empty()) {
-      if (tests_rows || (drops && !TableCopy::is_possible())) planned.online.replace_copy();
-      if (drops) {
-        const auto dropped = named_partitions(statement, *table);
-        if (!dropped) return {Error::bad_definition, {}};
-        if (Failure f = empty_partitions(*table, definition(), *dropped)) return f;
-      }
-      if (Failure f = planned.online.test_rows()) return f;
-      thd_progress_init(thd, 1);
-      Failure failure = planned.online.carry_out();
-      thd_progress_end(thd);
-      if (!failure) notes_of(thd).are_tables_final = true;
-      return failure;
-    }
-  }
+  if (Failure f = plan_copy(*table)) return f;
+  if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, definition())) return f;
+  if ((statement.partition_flags & ALTER_PARTITION_DROP) != 0) report_no_rows(thd);
+  warn_of_side_effects(*table, altered, statement);
   meta::Table result = alteration.target();
   std::vector<std::string> parents;
   for (const meta::ForeignKey& key : std::span(result.foreign).subspan(alteration.kept_keys()))
@@ -188,6 +274,7 @@ Failure ha_ndb::begin_to_leave() {
   if (Failure f = lock_for_change(thd, {servers::Resource::of(definition(), servers::Mode::exclusive)})) return f;
   if (Failure f = TableCopy::begin(*table, definition()).failure()) return f;
   if (Failure f = note_departure(thd, *table_share, definition().id)) return f;
+  if (Failure f = stop_point(thd, "copy.begun")) return f;
   locked_file_ = {};
   remove_frm_afterwards(thd, table_share->normalized_path.str);
   return write_own_frm(thd, *table_share, binding_->known())

@@ -13,17 +13,20 @@
 #include "ineffective_settings.h"
 #include "innodb_options.h"
 #include "local_tables.h"
+#include "meta/declared.h"
 #include "meta/names.h"
+#include "os/files.h"
 #include "renames.h"
 #include "schema/server_image.h"
 #include "schema_client.h"
 #include "sequence.h"
 #include "server_image.h"
-#include "spared_triggers.h"
 #include "statement.h"
+#include "stop_points.h"
 #include "table_copy.h"
 #include "table_rewrite.h"
 #include "temporary_table.h"
+#include "trigger_files.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -42,6 +45,29 @@ void warn_of_differences(THD* thd, const TABLE_SHARE& share, const meta::Table& 
   warn_of_missing_key(thd, share);
   warn_of_invalid_options(thd, share);
   warn_of_missing_encryption(thd);
+}
+
+void keep_or_take_back(THD* thd, const meta::Table& t) {
+  if (thd->is_error()) return;  // MariaDB has dropped it, or the cluster will
+  Failure failure = stop_point(thd, "create.filled");
+  if (!failure) failure = SchemaClient(thd).keep(t.name);
+  if (!failure) return;
+  (void)SchemaClient(thd).drop(t, true);  // only sooner than the cluster would
+  thd->get_stmt_da()->reset_diagnostics_area();
+  report_change(thd, failure);
+}
+
+// A sequence and the table of a SELECT get their rows afterwards. Until then others wait, and the table is only held.
+Failure create_new_table(THD* thd, const TABLE& form, const meta::Table& t) {
+  SchemaClient schema(thd);
+  SELECT_LEX& rows = *thd->lex->first_select_lex();
+  const bool is_selected = thd->lex->sql_command == SQLCOM_CREATE_TABLE && (!rows.item_list.is_empty() || rows.tvc);
+  if (form.s->sequence == nullptr && !is_selected) return schema.create(t);
+  if (Failure f = lock_for_change(thd, {servers::Resource::of(t, servers::Mode::exclusive)})) return f;
+  if (!schema.can_hold()) return schema.create(t);
+  if (Failure f = schema.create_held(t)) return f;
+  Statement::of(thd).finally([thd, t] { keep_or_take_back(thd, t); });
+  return {};
 }
 
 }  // namespace
@@ -78,7 +104,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   if (!image) return report(thd, image.failure());
   t->server_image = std::move(*image);
   failure = prepare_to_fill(*form, *t);
-  if (!failure) failure = SchemaClient(thd).create(*t);
+  if (!failure) failure = alters ? begin_arrival(*source->table, *t) : create_new_table(thd, *form, *t);
   return failure ? report_change(thd, failure) : 0;
 }
 
@@ -92,14 +118,13 @@ int drop_table(handlerton* engine, const char* path) {
   substitute_engine(thd);
   const TableCopy* copy = TableCopy::of(thd);
   if (notes_of(thd).are_tables_final || (copy != nullptr && copy->stays_in_cluster())) return 0;
+  if (const auto& before = notes_of(thd).before_drop) return find_table(*before, TableName::of_path(path)) ? 0 : ENOENT;
   const auto known = dictionary().find(TableName::of_path(path));
   const auto catalog = dictionary().catalog();
   if (!known || !catalog || (*known)->engine != engine) return ENOENT;
   const meta::Table& t = (*known)->table.definition();
-  if (thd->lex->sql_command == SQLCOM_DROP_SEQUENCE && !schema::is_sequence(t)) {
-    spare_triggers(thd, TableName::of(t));
+  if (thd->lex->sql_command == SQLCOM_DROP_SEQUENCE && !schema::is_sequence(t))
     return refuse_as_no_sequence(thd, TableName::of(t));
-  }
   const auto goes_too = [&](const std::string& name) {
     const meta::Table* child = (*catalog)->table(name);
     return child == nullptr || child->database == t.database;
@@ -107,8 +132,10 @@ int drop_table(handlerton* engine, const char* path) {
   const bool with_database = thd->lex->sql_command == SQLCOM_DROP_DB && std::ranges::all_of(t.children, goes_too);
   const Failure failure =
       SchemaClient(thd).drop(t, !t.children.empty() && (with_database || !checks_foreign_keys(thd)));
+  if (os::exists(std::string(path) + TRG_EXT))
+    Statement::of(thd).finally([name = TableName::of_path(path)] { remove_orphaned_trigger_names(name); });
   if (failure.error == Error::no_such_table) return ENOENT;
-  if (failure) spare_triggers(thd, TableName::of(t));
+  if (failure && copy != nullptr) fail_departure(thd, path, failure);
   if (failure.error == Error::row_referenced) return HA_ERR_ROW_IS_REFERENCED;
   return failure ? report_change(thd, failure) : 0;
 }
@@ -116,13 +143,18 @@ int drop_table(handlerton* engine, const char* path) {
 int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(ht, path); }
 
 int ha_ndb::rename_table(const char* from, const char* to) {
-  remove_frm_afterwards(ha_thd(), to);
-  if (is_recovering()) return recover_table(TableName::of_path(from), TableName::of_path(to).table), 0;
+  if (is_recovering()) {
+    recover_table(TableName::of_path(from), TableName::of_path(to).table);
+    return 0;
+  }
   THD* thd = ha_thd();
+  remove_frm_afterwards(thd, to);
   if (notes_of(thd).are_tables_final) return 0;
   Failure failure;
   if (TableCopy* copy = TableCopy::of(thd); copy == nullptr || !copy->stays_in_cluster()) {
-    failure = Renames::add(thd, TableName::of_path(from), TableName::of_path(to));
+    failure = complete_arrival(thd);
+    if (!failure) failure = stop_point(thd, "rename.before_commit");
+    if (!failure) failure = Renames::add(thd, TableName::of_path(from), TableName::of_path(to));
   } else if (copy->is_at(from)) {
     failure = copy->exchange(TableName::of_path(to));
     if (!failure) notes_of(thd).are_tables_final = true;
@@ -142,6 +174,7 @@ int ha_ndb::truncate() {
 }
 
 int ha_ndb::optimize(THD* thd, HA_CHECK_OPT*) {
+  if (!is_stored_as_declared(definition())) return HA_ADMIN_TRY_ALTER;
   const auto cluster = connections().get();
   const auto killed = [&] { return thd->killed != NOT_KILLED; };
   const Failure failure =

@@ -104,7 +104,8 @@ FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::T
   const meta::Table* referred = catalog.table(key.parent);
   info->referenced_key_name = referred != nullptr ? text("PRIMARY") : nullptr;
   const meta::ForeignKey shown = as_shown(catalog, key);
-  const uint parts = notes_of(thd).hides_key_columns ? 0 : static_cast<uint>(key.columns.size());
+  const auto plan = notes_of(thd).alter_plan;
+  const uint parts = plan != nullptr && plan->hides_key_columns ? 0 : static_cast<uint>(key.columns.size());
   for (uint i = 0; i < parts; i++) {
     const meta::Column& column = child.columns[key.columns[i]];
     info->foreign_fields.push_back(text(column.name), thd->mem_root);

@@ -43,13 +43,12 @@ bool ha_ndb::truncate_partitions(const Alter_info& statement) {
   THD* thd = ha_thd();
   const auto named = named_partitions(statement, *table);
   if (!named) return false;
-  if (std::ranges::count(*named, false) == 0) {
-    if (truncate() != 0) return false;
-  } else if (const Failure failure = empty_partitions(*table, definition(), *named)) {
-    report_change(thd, failure);
-    return false;
-  }
-  return log_ignored_statement(thd);
+  if (std::ranges::count(*named, false) == 0) return truncate() == 0 && log_ignored_statement(thd);
+  PartitionRemoval removal(*table, definition());
+  Failure failure = removal.find(statement);
+  if (!failure) failure = removal.remove();
+  if (failure) report_change(thd, failure);
+  return !failure && log_ignored_statement(thd);
 }
 
 // MariaDB's last test of the other table calls this, because no later failure would keep MariaDB from going on.

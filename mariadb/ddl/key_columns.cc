@@ -1,8 +1,6 @@
 #include "key_columns.h"
 
 #include "conversions.h"
-#include "statement.h"
-#include "table_copy.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -12,7 +10,9 @@ struct KeyColumn {
   std::size_t number = 0;               // in the new table
   bool is_named_elsewhere = false;      // by the key of another table
 
-  bool is_renamed() const { return !same_identifier(given->field_name.str, given->field->field_name.str); }
+  bool is_renamed() const {
+    return given != nullptr && !same_identifier(given->field_name.str, given->field->field_name.str);
+  }
   bool has_new_type() const {
     if (given == nullptr) return false;
     Create_field plain = *given;
@@ -58,25 +58,19 @@ bool keeps_values(const THD* thd, const Field& old, const Field& field) {
 
 }  // namespace
 
-bool changes_key_column(TABLE& old, const Alter_info& statement) {
-  return std::ranges::any_of(key_columns(old, statement), [](const KeyColumn& column) {
-    return column.given != nullptr && (column.is_renamed() || column.has_new_type());
-  });
-}
-
-void warn_of_retyped_key_column(TABLE& old, const Alter_info& statement) {
-  if (std::ranges::any_of(key_columns(old, statement), &KeyColumn::has_new_type))
+schema::AlterFacts::KeyColumns examine_key_columns(TABLE& old, const TABLE& altered, const Alter_info& statement) {
+  using enum schema::AlterFacts::KeyColumns;
+  const std::vector<KeyColumn> columns = key_columns(old, statement);
+  if (std::ranges::any_of(columns, &KeyColumn::has_new_type)) {
     warn_as_unportable(old.in_use, "the statement changes the type of a foreign key's column");
-}
-
-bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {
-  if (info.ignore || !TableCopy::is_possible() || !changes_key_column(old, *info.alter_info)) return false;
-  for (const KeyColumn& column : key_columns(old, *info.alter_info)) {
-    if (column.given == nullptr || (column.is_named_elsewhere && column.is_renamed())) return false;
-    if (!keeps_values(old.in_use, *column.given->field, *altered.field[column.number])) return false;
+  } else if (std::ranges::none_of(columns, &KeyColumn::is_renamed)) {
+    return untouched;
   }
-  notes_of(old.in_use).hides_key_columns = true;
-  return true;
+  for (const KeyColumn& column : columns) {
+    if (column.given == nullptr || (column.is_named_elsewhere && column.is_renamed())) return may_lose_values;
+    if (!keeps_values(old.in_use, *column.given->field, *altered.field[column.number])) return may_lose_values;
+  }
+  return keep_values;
 }
 
 }  // namespace ndb::mariadb

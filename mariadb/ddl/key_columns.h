@@ -4,13 +4,11 @@
 #pragma once
 #include "server.h"
 
+#include "schema/alter_plan.h"
+
 namespace ndb::mariadb {
 
-bool changes_key_column(TABLE& old, const Alter_info& statement);  // so that MariaDB's copy would refuse
-
-// True: the statement changes such columns, all keep their values, and no other table needs a new name for one.
-// They are then hidden until the statement ends.
-bool permit_copy_of_key_columns(TABLE& old, const TABLE& altered, const Alter_inplace_info& info);
-void warn_of_retyped_key_column(TABLE& old, const Alter_info& statement);
+// It also warns of a new type. A name that another table refers to counts as one of the column's values.
+schema::AlterFacts::KeyColumns examine_key_columns(TABLE& old, const TABLE& altered, const Alter_info& statement);
 
 }  // namespace ndb::mariadb

@@ -1,79 +1,18 @@
 #include "online_change.h"
 
-#include <set>
-
-#include "auto_increment.h"
-#include "conversions.h"
-#include "definition.h"
-#include "discovery.h"
+#include "connections.h"
 #include "duplicates.h"
-#include "key_columns.h"
-#include "online_clauses.h"
 #include "row_conversion.h"
-#include "schema/change.h"
+#include "schema/instant.h"
 #include "schema_client.h"
-#include "settings.h"
-#include "statement_change.h"
 #include "statement.h"
-#include "table_copy.h"
-#include "table_rows.h"
+#include "stop_points.h"
 #include "without_copy.h"
 
 namespace ndb::mariadb {
 namespace {
 
-std::span<Virtual_column_info*> checks_of(const TABLE& form) {
-  std::size_t count = 0;
-  while (form.check_constraints != nullptr && form.check_constraints[count] != nullptr) count++;
-  return {form.check_constraints, count};
-}
-
-std::string expression_of(Virtual_column_info& expression) {
-  String text;
-  text.set_charset(system_charset_info);
-  expression.print(&text);
-  return {text.ptr(), text.length()};
-}
-
-// An expression of the old table, as the new one would print it.
-std::string with_new_names(Virtual_column_info& expression, const Alter_info& statement) {
-  const std::string old = expression_of(expression);
-  std::string text;
-  for (std::size_t at = 0; at < old.size();) {
-    std::string was(1, old[at]), is = was;
-    for (const Create_field& given :
-         old[at] == '`' ? items_of(statement.create_list) : items_of(List<Create_field>())) {
-      const std::string name = given.field != nullptr ? fmt::format("`{}`", view_of(given.field->field_name)) : "";
-      if (name.empty() || !std::string_view(old).substr(at).starts_with(name)) continue;
-      was = name;
-      is = fmt::format("`{}`", view_of(given.field_name));
-    }
-    text += is;
-    at += was.size();
-  }
-  return text;
-}
-
-bool allows_copy(const THD* thd, const Alter_info& statement) {
-  return !insists_on_online(thd, statement) && statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_DEFAULT;
-}
-
-// A column that is no longer generated keeps its values, too.
-bool has_same_expression(const Field& old, const Field& field, const Alter_info& statement) {
-  if (field.vcol_info == nullptr) return true;
-  if (old.vcol_info == nullptr) return false;
-  const std::string expression = expression_of(*field.vcol_info);
-  return expression == with_new_names(*old.vcol_info, statement) || expression == expression_of(*old.vcol_info);
-}
-
-// DEFAULT(column) in a generated column changes its value with that default.
-bool may_change_generated_values(const TABLE& form, const Alter_info& statement) {
-  if ((statement.flags & (ALTER_CHANGE_COLUMN | ALTER_CHANGE_COLUMN_DEFAULT)) == 0) return false;
-  for (Field** field = form.vfield; field != nullptr && *field != nullptr; field++) {
-    if (expression_of(*(*field)->vcol_info).find("default(") != std::string::npos) return true;
-  }
-  return false;
-}
+using schema::AlterPlan;
 
 bool has_zero_month_or_day(Field& field) {
   MYSQL_TIME time;
@@ -81,128 +20,20 @@ bool has_zero_month_or_day(Field& field) {
   return (time.month == 0 || time.day == 0) && time.year + time.month + time.day != 0;
 }
 
-// The statement has succeeded, and is in the binary log, whatever becomes of the wait.
-void end_with(THD* thd, const std::function<Failure()>& await) {
-  if (thd->is_error()) return;
-  thd_proc_info(thd, "altering table");
-  if (const Failure failure = await()) warn(thd, failure.sentence());
-  end_change(thd);
-  forget_old_definitions(thd);
-}
-
 }  // namespace
 
-// A CHECK that uses only new columns with constant defaults has one outcome for all old rows.
-bool OnlineChange::adds_check_that_rows_may_fail() const {
-  std::set<std::string> passed;
-  for (Virtual_column_info* check : checks_of(old_))
-    passed.insert({expression_of(*check), with_new_names(*check, statement_)});
-  const auto fields = items_of(statement_.create_list);
-  return std::ranges::any_of(checks_of(altered_), [&](Virtual_column_info* check) {
-    if (passed.contains(expression_of(*check))) return false;
-    const auto varies = [&](uint f) {
-      const Field& field = *altered_.field[f];
-      return fields[f].get().field != nullptr || field.default_value != nullptr || field.vcol_info != nullptr;
-    };
-    if (std::ranges::any_of(fields_in(altered_, *check), varies)) return true;
-    restore_record(&altered_, s->default_values);
-    return !check->expr->val_bool() && !check->expr->null_value;
-  });
-}
-
-// Virtual columns count, since a rule may use them.
-bool OnlineChange::is_used_by_rule(const Field& field) const {
-  const auto uses_it = [&](Virtual_column_info* expression) {
-    return std::ranges::count(fields_in(altered_, *expression), field.field_index) != 0;
-  };
-  for (Field** f = altered_.vfield; f != nullptr && *f != nullptr; f++) {
-    if (uses_it((*f)->vcol_info) && (is_stored(**f) || is_used_by_rule(**f))) return true;
-  }
-  return (field.flags & FIELD_IN_PART_FUNC_FLAG) != 0 || std::ranges::any_of(checks_of(altered_), uses_it);
-}
-
-std::string OnlineChange::reason_in_column(const Field& old, const Field& field, bool refuses_misfits) {
-  const auto reason = [&](const char* what) {
-    return fmt::format("only a copy can {} column '{}'", what, field.field_name.str);
-  };
-  if (!is_stored(field)) {
-    const bool keeps_type = conversion_of(old, field, old_.in_use->variables.sql_mode) == Conversion::none;
-    if (!keeps_type && allows_copy(old_.in_use, statement_)) return reason("test the values of");
-    const bool keeps_values = keeps_type && has_same_expression(old, field, statement_);
-    return keeps_values || !is_used_by_rule(field) ? "" : reason("compute what depends on");
-  }
-  if (!is_stored(old) || !has_same_expression(old, field, statement_)) return reason("compute");
-  if (field.unireg_check == Field::NEXT_NUMBER && old.unireg_check != Field::NEXT_NUMBER) return reason("number");
-  const Conversion conversion = conversion_of(old, field, old_.in_use->variables.sql_mode);
-  const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
-  if (conversion == Conversion::needs_copy || (loses_null && field.type() == MYSQL_TYPE_TIMESTAMP) ||
-      (conversion != Conversion::none && (field.vcol_info != nullptr || is_used_by_rule(field))))
-    return reason("convert");
-  return (conversion == Conversion::may_refuse || loses_null) && !refuses_misfits ? reason("adjust the values of") : "";
-}
-
-bool OnlineChange::lowers_counter() const {
-  if (alteration_.next_number() == 0 || old_.found_next_number_field == nullptr) return false;
-  old_.file->info(HA_STATUS_AUTO);
-  return alteration_.next_number() < old_.file->stats.auto_increment_value;
-}
-
-// The cluster can make these changes, but not quite as MariaDB would.
-std::vector<std::string> OnlineChange::differences_from_copy() const {
-  std::vector<std::string> differences;
-  if (old_.s->primary_key != MAX_KEY && altered_.s->primary_key == MAX_KEY)
-    differences.emplace_back("only a copy keeps the rows in the order of their former primary key");
-  Field** next = altered_.field;
-  for (const Create_field& given : items_of(statement_.create_list)) {
-    const Field& field = **next++;
-    if (given.field == nullptr || !is_stored(field) || field.cmp_type() != DECIMAL_RESULT) continue;
-    if (field.decimals() < given.field->decimals())
-      differences.push_back(
-          fmt::format("only a copy reports the values that are rounded in column '{}'", field.field_name.str));
-  }
-  return differences;
-}
-
-bool OnlineChange::can_copy_instead() const {
-  THD* thd = old_.in_use;
-  if (insists_on_online(thd, statement_) || !settings::allows_copying_alter(thd)) return false;
-  // NOCOPY and INSTANT refuse a rebuild anyway, and their error should name the algorithm that is the default.
-  if (alteration_.cost() != schema::Cost::rebuilds && !allows_copy(thd, statement_)) return false;
-  return TableCopy::is_possible() && !changes_key_column(old_, statement_);
-}
-
-std::string OnlineChange::reason_for_copy(const Alter_inplace_info& info) {
-  THD* thd = old_.in_use;
-  if (altered_.s->sequence != nullptr && old_.s->sequence == nullptr)
-    return "a table cannot become a sequence in place";
-  // Whoever insists on an online change gets an error for a value that does not fit, whatever the sql_mode.
-  const bool insists = insists_on_online(thd, statement_);
-  Field** next = altered_.field;
-  for (const Create_field& given : items_of(statement_.create_list)) {
-    const Field& field = **next++;
-    if (given.field == nullptr) continue;
-    if (std::string reason = reason_in_column(*given.field, field, insists || thd->is_strict_mode()); !reason.empty())
-      return reason;
-  }
-  if (may_change_generated_values(altered_, statement_)) return "only a copy can compute a column from a new default";
-  const bool tests_checks = (thd->variables.option_bits & OPTION_NO_CHECK_CONSTRAINT_CHECKS) == 0;
-  if ((info.handler_flags & ALTER_ADD_PERIOD) != 0 ||
-      (tests_checks && ((statement_.flags & ALTER_ADD_CHECK_CONSTRAINT) != 0 || adds_check_that_rows_may_fail())))
-    return "only a copy can test the rows against a new CHECK";
-  if (info.error_if_not_empty) return "a new column has no value for the old rows";
-  if (!alteration_.obstacle().empty()) return alteration_.obstacle();
-  if (info.ignore && alteration_.cost() != schema::Cost::instant) return "only a copy can leave rows out";
-  const std::vector<std::string> differences = differences_from_copy();
-  if (!differences.empty() && can_copy_instead()) return differences.front();
-  return !insists && lowers_counter() ? "only a copy can lower the AUTO_INCREMENT counter" : "";
-}
-
-bool OnlineChange::must_replace_copy(const Alter_inplace_info& info) const {
-  if (!alteration_.obstacle().empty() || info.ignore) return false;
-  if (!TableCopy::is_possible()) return true;
-  if (!insists_on_online(old_.in_use, statement_) || !changes_key_column(old_, statement_)) return false;
-  // The rows that others write meanwhile could break a new rule.
-  return (info.handler_flags & (ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD)) == 0 && !adds_check_that_rows_may_fail();
+OnlineChange::OnlineChange(TABLE& old, TABLE& altered, const Alter_info& statement, Alteration alteration,
+                           AlterPlan plan)
+    : thd_(old.in_use),
+      old_(old),
+      altered_(altered),
+      statement_(statement),
+      alteration_(std::move(alteration)),
+      plan_(std::move(plan)),
+      began_(dictionary().catalog_version()),
+      running_(*old.s) {
+  NDB_CHECK(plan_.route != AlterPlan::Route::copy);
+  NDB_CHECK(alteration_.obstacle().empty());
 }
 
 // The cluster sorts such dates before all others, so an index cannot have them.
@@ -226,58 +57,135 @@ Failure OnlineChange::check_indexed_dates() const {
 
 // Converts the rows as a copy would, to give the session MariaDB's own error.
 void OnlineChange::report_misfit() const {
-  THD* thd = old_.in_use;
-  const Strictness strictness(thd, Strictness::strict);
+  const Strictness strictness(thd_, Strictness::strict);
   RowConversion conversion(altered_, statement_);
   const auto convert = [&](std::uint64_t number) -> Result<bool> {
-    thd->get_stmt_da()->reset_current_row_for_warning(static_cast<int>(number));
+    thd_->get_stmt_da()->reset_current_row_for_warning(static_cast<int>(number));
     conversion.convert();
-    return !thd->is_error();
+    return !thd_->is_error();
   };
   (void)TableRows(old_, TableName::of(alteration_.old())).read(convert, TableRows::Order::primary);
 }
 
-bool OnlineChange::needs_no_job() const {
-  const auto catalog = dictionary().catalog();
-  if (!catalog || !alteration_.postponed_keys().empty()) return false;
-  const meta::CommandResult trial =
-      dry_run(**catalog, {{}, 0, meta::ChangeTable{alteration_.old().name, alteration_.change()}});
-  return trial.error == Error::ok && trial.ids.empty();
-}
-
-Failure OnlineChange::test_rows() const {
-  if (Failure f = check_indexed_dates()) return f;
-  if (!replaces_copy_ && alteration_.takes_rows()) return {};
-  return test_rows_instead_of_copy(old_, altered_, statement_, alteration_);
-}
-
-// The server's other sessions cannot use the new definition before the statement has released the table. So it waits
-// for indexes and columns only after that.
-Failure OnlineChange::redefine() const {
-  THD* thd = old_.in_use;
-  const auto await = [thd, name = alteration_.change().table.name, before = dictionary().catalog_version()] {
-    return SchemaClient(thd).await_indexes_and_columns(name, before);
-  };
-  const bool waits_later = alteration_.cost() != schema::Cost::instant && thd->locked_tables_mode == LTM_NONE &&
-                           alteration_.postponed_keys().empty();
-  if (waits_later) Statement::of(thd).after_publication([thd, await] { end_with(thd, await); });
-  if (Failure f = SchemaClient(thd).redefine(alteration_.old(), alteration_.change(), alteration_.next_number()))
-    return f;
-  return waits_later ? Failure{} : await();
-}
-
-Failure OnlineChange::carry_out() {
-  Failure failure = redefine();
+Failure OnlineChange::blame_row(Failure failure) const {
   const Error e = failure.error;
   const bool is_duplicate = e == Error::unique_violation || e == Error::row_exists;
   if (is_duplicate || e == Error::value_out_of_range || e == Error::null_in_not_null || e == Error::invalid_text)
     report_misfit();
-  if (is_duplicate && !old_.in_use->is_error())
-    report_duplicate(old_, TableName::of(alteration_.old()), altered_, statement_);
+  if (is_duplicate && !thd_->is_error()) report_duplicate(old_, TableName::of(alteration_.old()), altered_, statement_);
+  return failure;
+}
+
+// Without one, the cluster changes the definition at once, and only then builds indexes or moves columns.
+bool OnlineChange::needs_job() const {
+  if (alteration_.cost() != schema::Cost::reads_rows) return alteration_.cost() == schema::Cost::rebuilds;
+  const auto catalog = dictionary().catalog();
+  if (!catalog || !alteration_.postponed_keys().empty()) return true;
+  const meta::CommandResult trial =
+      dry_run(**catalog, {{}, 0, meta::ChangeTable{alteration_.old().name, alteration_.change()}});
+  return trial.error != Error::ok || !trial.ids.empty();
+}
+
+// Other sessions cannot use the table before the statement has released it. The statement's outcome is settled by then,
+// whatever becomes of the wait.
+void OnlineChange::afterwards(const std::function<Failure()>& await) const {
+  Statement::of(thd_).after_publication([thd = thd_, await] {
+    thd_proc_info(thd, "altering table");
+    if (const Failure failure = await()) warn(thd, failure.sentence());
+    end_change(thd);
+    forget_old_definitions(thd);
+  });
+}
+
+// Under LOCK TABLES, the writers of the children may be waiting for this session.
+Failure OnlineChange::close_gate(AlterPlan::Gate moment) {
+  if (plan_.gate != moment || thd_->locked_tables_mode != LTM_NONE) return {};
+  auto lock = ClusterLock::take(thd_, {servers::Resource::gate_of(alteration_.old().name)});
+  if (lock) gate_ = std::move(*lock);
+  return lock.failure();
+}
+
+Failure OnlineChange::redefine() {
+  const Failure failure =
+      SchemaClient(thd_).redefine(alteration_.old(), alteration_.change(), alteration_.next_number());
+  if (failure) return blame_row(failure);
+  is_committed_ = true;
+  return add_postponed_keys(thd_, alteration_);
+}
+
+// Against the rule, this takes two commits (partition_removal.h).
+Failure OnlineChange::drop_partitions() {
+  if (Failure f = SchemaClient(thd_).reach()) return f;
+  if (Failure f = removal_->remove()) return f;
+  Failure failure = plan_.tests_rows ? test_rows_instead_of_copy(old_, altered_, statement_, alteration_) : Failure{};
+  if (!failure) failure = redefine();
+  if (failure) failure.text = failure.sentence() + "; the partition is empty, so repeat the statement";
+  return failure;
+}
+
+Failure OnlineChange::run_job() {
+  thd_progress_init(thd_, 1);
+  SCOPE_EXIT([this] { thd_progress_end(thd_); });
+  SchemaClient client(thd_);
+  if (!client.can_hold()) return redefine();
+  // The job would wait for the present writers of the children, too, but knows no lock_wait_timeout.
+  if (!alteration_.old().children.empty() && thd_->locked_tables_mode == LTM_NONE && !thd_->slave_thread) {
+    if (Failure f = ClusterLock::take(thd_, {servers::Resource::gate_of(alteration_.old().name)}).failure()) return f;
+  }
+  const Result<std::uint64_t> job = client.start_held(alteration_.old(), alteration_.change());
+  if (!job || *job == 0) return job.failure();
+  held_job_ = *job;
+  afterwards([thd = thd_, id = *job] { return SchemaClient(thd).await_end_of(id); });
+  if (Failure f = stop_point(thd_, "alter.job_started")) return f;
+  if (Failure f = client.await_verified(held_job_)) return blame_row(std::move(f));
+  return close_gate(AlterPlan::Gate::at_commit);
+}
+
+Failure OnlineChange::prepare() {
+  if (plan_.waits >= AlterPlan::Waits::writers) {
+    const servers::Mode mode = plan_.waits == AlterPlan::Waits::all ? servers::Mode::exclusive : servers::Mode::shared;
+    if (Failure f = lock_for_change(thd_, {servers::Resource::of(alteration_.old(), mode)})) return f;
+  }
+  if (plan_.route == AlterPlan::Route::deletion) {
+    if (Failure f = removal_.emplace(old_, alteration_.old()).find(statement_)) return f;
+  } else if (plan_.tests_rows) {
+    if (Failure f = test_rows_instead_of_copy(old_, altered_, statement_, alteration_)) return f;
+  }
+  if (Failure f = check_indexed_dates()) return f;
+  if (!plan_.begins_late && needs_job()) {
+    if (Failure f = run_job()) return f;
+  }
+  return stop_point(thd_, "alter.prepared");
+}
+
+Failure OnlineChange::commit() {
+  if (Failure f = stop_point(thd_, "alter.locked")) return f;
+  Failure failure;
+  if (removal_) {
+    failure = drop_partitions();
+  } else if (held_job_ != 0) {
+    failure = SchemaClient(thd_).commit_held(alteration_.old(), held_job_, alteration_.next_number());
+  } else if (!is_committed_) {
+    failure = redefine();
+  }
   if (failure) return failure;
-  for (const std::string& difference : differences_from_copy())
-    warn(old_.in_use, "the change is online, and " + difference);
-  return add_postponed_keys(old_.in_use, alteration_);
+  for (const std::string& warning : plan_.warnings) warn(thd_, warning);
+  if (schema::drops_long_column(alteration_.old(), alteration_.change())) {
+    afterwards([thd = thd_, name = alteration_.change().table.name] {
+      const auto cluster = connections().get(thd);  // the one that has its table locks
+      return cluster ? schema::remove_dropped_parts(**cluster, name) : cluster.failure();
+    });
+  }
+  if (plan_.route == AlterPlan::Route::instant) return {};
+  const auto await = [thd = thd_, name = alteration_.change().table.name, began = began_] {
+    return SchemaClient(thd).await_indexes_and_columns(name, began);
+  };
+  if (thd_->locked_tables_mode == LTM_NONE) {
+    afterwards(await);
+  } else if (const Failure late = await()) {  // MariaDB is about to open the table for the rest of the lock
+    warn(thd_, late.sentence());
+  }
+  return {};
 }
 
 }  // namespace ndb::mariadb

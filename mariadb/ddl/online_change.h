@@ -1,42 +1,54 @@
-// Decides whether the cluster can make an ALTER TABLE by itself, while all servers write, and explains its failures.
+// Carries out the routes of ALTER TABLE that need no second table. MariaDB can still fail after prepare(), for example
+// at a lock or by its primary's verdict, so nothing counts before commit().
+//
+//   prepare()   rows are tested; a job fills and verifies, and is then held (meta::Hold)    others read and write
+//   commit()    all servers lock the table
+//   =========== the job is released, or one entry changes the definition
+//   afterwards  the job cleans up, and indexes are built                                    others read and write
+//
+// Below meta::kLevelWithHolds, a job commits by itself in prepare().
 #pragma once
 #include "server.h"
 
 #include "alteration.h"
+#include "cluster_lock.h"
+#include "discovery.h"
+#include "partition_removal.h"
+#include "schema/alter_plan.h"
 
 namespace ndb::mariadb {
 
-class OnlineChange {
+class OnlineChange final : public inplace_alter_handler_ctx {
  public:
-  // All must outlive it. `statement` has the fields of `altered`.
-  OnlineChange(TABLE& old, TABLE& altered, const Alter_info& statement, const Alteration& alteration)
-      : old_(old), altered_(altered), statement_(statement), alteration_(alteration) {}
+  // The first three must outlive it. `statement` has the fields of `altered`.
+  OnlineChange(TABLE& old, TABLE& altered, const Alter_info& statement, Alteration alteration, schema::AlterPlan plan);
 
-  // Why only MariaDB's copy gives the right result. Empty: the cluster does, too.
-  std::string reason_for_copy(const Alter_inplace_info& info);
-  bool must_replace_copy(const Alter_inplace_info& info) const;  // MariaDB cannot copy, but the cluster may succeed
-  void replace_copy() { replaces_copy_ = true; }                 // in spite of such a reason (without_copy.h)
-  // The cluster changes the definition at once, and only then builds indexes or moves columns.
-  bool needs_no_job() const;
-  // The session may have the error of these two already.
-  Failure test_rows() const;
-  Failure carry_out();
+  // The session may have the error of these already.
+  Failure close_gate(schema::AlterPlan::Gate moment);  // if the plan says so
+  Failure prepare();
+  Failure commit();
 
  private:
-  std::string reason_in_column(const Field& old, const Field& field, bool refuses_misfits);
-  bool adds_check_that_rows_may_fail() const;
-  bool is_used_by_rule(const Field& field) const;
-  std::vector<std::string> differences_from_copy() const;
-  bool can_copy_instead() const;
-  bool lowers_counter() const;
+  bool needs_job() const;
   Failure check_indexed_dates() const;
-  Failure redefine() const;
+  Failure run_job();
+  Failure redefine();
+  Failure drop_partitions();
+  Failure blame_row(Failure failure) const;
   void report_misfit() const;
+  void afterwards(const std::function<Failure()>& await) const;
 
+  THD* thd_;
   TABLE &old_, &altered_;
   const Alter_info& statement_;
-  const Alteration& alteration_;
-  bool replaces_copy_ = false;
+  const Alteration alteration_;
+  const schema::AlterPlan plan_;
+  const Version began_;
+  const LocalAlteration running_;
+  std::unique_ptr<ClusterLock> gate_;
+  std::optional<PartitionRemoval> removal_;
+  std::uint64_t held_job_ = 0;
+  bool is_committed_ = false;
 };
 
 }  // namespace ndb::mariadb

@@ -9,12 +9,28 @@
 #pragma once
 #include "server.h"
 
-#include "meta/table.h"
+#include "table_locks.h"
+#include "table_rows.h"
 
 namespace ndb::mariadb {
 
-// `partitions`: from named_partitions(). The table stays locked until the statement ends.
 // A failure may leave its error in the session.
-Failure empty_partitions(TABLE& table, const meta::Table& t, const std::vector<bool>& partitions);
+class PartitionRemoval {
+ public:
+  PartitionRemoval(TABLE& table, const meta::Table& t) : table_(table), t_(t), rows_(table, TableName::of(t)) {}
+
+  Failure find(const Alter_info& statement);
+  Failure remove();  // the table stays locked until the statement ends
+
+ private:
+  bool goes() const;  // record[0]
+
+  TABLE& table_;
+  const meta::Table t_;
+  TableRows rows_;
+  std::vector<bool> partitions_;
+  std::vector<std::string> keys_;
+  std::unique_ptr<HeldLock> lock_;  // against writers
+};
 
 }  // namespace ndb::mariadb

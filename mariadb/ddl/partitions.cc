@@ -92,19 +92,25 @@ void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table)
 }
 
 // The conditions include all under which MariaDB would skip its question, because a later one must get the truth.
-void allow_online_partitioning(const TABLE& table, HA_CREATE_INFO& options) {
+void prevent_unasked_copy(const TABLE& table, HA_CREATE_INFO& options) {
+  constexpr ulong kChangesList =
+      ALTER_PARTITION_ADD | ALTER_PARTITION_DROP | ALTER_PARTITION_COALESCE | ALTER_PARTITION_REORGANIZE;
   THD* thd = table.in_use;
-  if (thd->lex->sql_command != SQLCOM_ALTER_TABLE || options.alter_info == nullptr) return;
   Alter_info& statement = *options.alter_info;
-  const partition_info* wanted = thd->lex->part_info;
-  const bool is_by_key = statement.partition_flags == ALTER_PARTITION_INFO && wanted != nullptr &&
-                         wanted->part_type == HASH_PARTITION && wanted->list_of_part_fields;
-  const bool copies = statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_COPY ||
-                      session_prefers_copies(*thd) || (statement.flags & (ALTER_ORDER | ALTER_KEYS_ONOFF)) != 0 ||
-                      options.db_type != table.s->db_type();
-  if (copies || (!is_by_key && statement.partition_flags != ALTER_PARTITION_REMOVE)) return;
-  statement.flags |= ALTER_PARTITIONED;  // or MariaDB would see nothing to do
-  notes_of(thd).claims_auto_partitioning = true;
+  const ulong change = statement.partition_flags & (kChangesList | ALTER_PARTITION_INFO | ALTER_PARTITION_REMOVE);
+  const bool orders = (statement.flags & ALTER_ORDER) != 0;
+  if (change == 0 && !orders) return;
+  if (session_prefers_copies(*thd) || (statement.flags & ALTER_KEYS_ONOFF) != 0) return;
+  if (options.db_type != table.s->db_type()) return;
+  const partition_info* wanted = change == ALTER_PARTITION_INFO ? thd->lex->part_info : nullptr;
+  const bool is_by_key = wanted != nullptr && wanted->part_type == HASH_PARTITION && wanted->list_of_part_fields;
+  if (orders || (!is_by_key && change != ALTER_PARTITION_REMOVE)) {  // MariaDB judges their clauses, as for InnoDB
+    if (statement.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE) return;
+    if (statement.algorithm(thd) == Alter_info::ALTER_TABLE_ALGORITHM_INPLACE) return;
+    if (statement.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_DEFAULT && (change & kChangesList) == 0) return;
+  }
+  statement.flags = (statement.flags & ~ALTER_ORDER) | ALTER_PARTITIONED;  // or MariaDB would see nothing to do
+  notes_of(thd).claims_auto_partitioning = change != 0;
 }
 
 uint partition_abilities() {

@@ -17,9 +17,9 @@ bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
 // After ADD PARTITION, MariaDB's partition engine leaves such rows where they are, and no longer finds them by value.
 void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table);
 
-// MariaDB makes its writers wait for any change of partitions, unless the engine partitions all tables by itself. For
-// PARTITION BY KEY and REMOVE PARTITIONING, the first call makes the second one claim that, once.
-void allow_online_partitioning(const TABLE& table, HA_CREATE_INFO& options);
+// MariaDB copies the table for ORDER BY, and for any change of partitions unless the engine partitions all tables by
+// itself. The first call has it ask the engine instead: it hides the clause, and lets the second one claim that, once.
+void prevent_unasked_copy(const TABLE& table, HA_CREATE_INFO& options);
 uint partition_abilities();
 
 }  // namespace ndb::mariadb

@@ -4,6 +4,7 @@
 #include "os/files.h"
 #include "schema_client.h"
 #include "statement.h"
+#include "standing.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -47,6 +48,12 @@ bool Renames::is_bound_to_fail() const {
   };
   for (const TABLE_LIST* pair = next_; pair != nullptr; pair = pair->next_local->next_local) {
     if (pair->table != nullptr) return false;  // a temporary table, whose names are the session's own
+    const TableName source = name_in(*pair);
+    const bool leaves_database = !same_in_mariadb(source.database, name_in(*pair->next_local).database);
+    const auto is_source = [&](const TableName& other) { return source.is(other); };
+    if (leaves_database && std::ranges::none_of(changed, is_source) &&
+        standing().is_shared({"VIEW", source.database, source.table}))
+      return true;
     const bool lacks_source = is_wrong(*pair, true), has_target = is_wrong(*pair->next_local, false);
     if (lacks_source ? !thd_->lex->if_exists() : has_target) return true;
   }
@@ -68,6 +75,7 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
     });
   }
   Renames& all = *noted;
+  if (all.is_refused_) return {};
   const auto is_this_call = [&](const TABLE_LIST& pair) {
     return from.is(name_in(pair)) && to.is(name_in(*pair.next_local));
   };
@@ -82,8 +90,8 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   }
   if (pair != nullptr ? all.has_more_tables() || all.is_bound_to_fail() : undoes_last) return {};
   Failure failure = all.submit();
-  if (!failure) all.pairs_.clear();
-  if (failure && !undoes_last) all.pairs_.pop_back();
+  all.pairs_.clear();
+  all.is_refused_ = failure && pair != nullptr;
   return failure;
 }
 

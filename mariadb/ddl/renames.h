@@ -27,6 +27,7 @@ class Renames {
   THD* thd_;
   const TABLE_LIST* next_;  // the pair of the statement that is due next
   std::vector<std::pair<TableName, TableName>> pairs_;
+  bool is_refused_ = false;  // by the cluster. MariaDB then undoes each pair, also the one that has failed
 };
 
 }  // namespace ndb::mariadb

@@ -1,5 +1,6 @@
 #include "schema_client.h"
 
+#include "admin/job.h"
 #include "admin/management_schema.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
@@ -13,6 +14,7 @@
 #include "session.h"
 #include "settings.h"
 #include "statement_change.h"
+#include "stop_points.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -25,6 +27,17 @@ Failure check_database_name(const meta::Catalog& catalog, const std::string& nam
   if (other == find_database(catalog, name)) return {};
   return unsupported(
       fmt::format("database '{}' beside '{}': the cluster ignores the case of names", name, other->name));
+}
+
+// This comes just before the commit. If that fails after all, the numbers only have a gap.
+Failure raise_counter_of(const meta::Table& t, std::uint64_t next_number) {
+  if (next_number == 0 || std::ranges::none_of(t.columns, &meta::Column::auto_increment)) return {};
+  const auto cluster = connections().get();
+  const auto table = cluster ? (*cluster)->known_table(t.name) : cluster.failure();
+  if (!table) return table.failure();
+  client::SideTable side(**cluster, *table);
+  side.give_up_numbers();
+  return side.raise_counter(next_number);
 }
 
 }  // namespace
@@ -60,7 +73,6 @@ bool SchemaClient::is_member() const {
 
 Failure SchemaClient::lock_on_other_servers(const meta::Table& t) {
   if (thd_ == nullptr) return {};
-  if (Failure f = lock_named_tables_for_change(thd_)) return f;
   return lock_for_change(thd_, {servers::Resource::of(t, servers::Mode::exclusive)});
 }
 
@@ -79,7 +91,10 @@ Failure SchemaClient::await(Version version) {
   Failure unknown = dictionary().await(version);
   if (thd_ != nullptr) note_change(thd_, Changed::tables);
   if (alteration_ != nullptr) alteration_->has_begun();
-  return unknown;
+  pause_point(thd_, "change.committed");
+  if (!unknown || thd_ == nullptr || !has_trait(*thd_->lex, kAltersTable)) return unknown;
+  warn(thd_, "the change is made, but this server has yet to learn of it: " + unknown.sentence());
+  return {};
 }
 
 Failure SchemaClient::execute(const std::function<Failure(schema::Executor&)>& work) {
@@ -87,6 +102,8 @@ Failure SchemaClient::execute(const std::function<Failure(schema::Executor&)>& w
   const auto cluster = connections().get();
   if (!cluster) return cluster.failure();
   if (Failure f = thd_ != nullptr ? lock_for_change(thd_, {}) : Failure{}) return f;
+  if (thd_ != nullptr && settings::explains_alter(thd_)) return unsupported("ndb_explain_alter for this statement");
+  if (Failure f = stop_point(thd_, "change.before_commit")) return f;
   schema::Executor executor(*schema_, **cluster, *this);
   return work(executor);
 }
@@ -122,6 +139,13 @@ Failure SchemaClient::create(const meta::Table& t) {
   return in_turn([&] { return schema_->create_table(t, false); });
 }
 
+Failure SchemaClient::create_copy(const meta::Table& copy, const meta::Table& source) {
+  const auto catalog = dictionary().catalog();
+  if (catalog && (*catalog)->feature_level >= meta::kLevelWithHolds) copied_ = source.name;
+  SCOPE_EXIT([this] { copied_.clear(); });
+  return create(copy);
+}
+
 Failure SchemaClient::drop(const meta::Table& t, bool unchecked) {
   if (Failure f = lock_on_other_servers(t)) return f;
   return in_turn([&] { return unchecked ? schema_->drop_parent(t.name) : schema_->drop_table(t.name, false); });
@@ -149,25 +173,98 @@ Failure SchemaClient::alter(const meta::AlterTable& change, const meta::Table& t
   return in_turn([&] { return schema_->alter_table(change, t); });
 }
 
-// A raised counter does no harm if the change then fails.
-Failure SchemaClient::redefine(const meta::Table& t, const meta::TableChange& change, std::uint64_t next_number) {
+Result<client::Schema::Redefined> SchemaClient::submit(const meta::Table& t, const meta::TableChange& change,
+                                                       std::uint64_t next_number) {
+  using Until = client::Schema::Until;
   alteration_ = std::make_unique<AlterationLock>(thd_, t);
   SCOPE_EXIT([this] { alteration_.reset(); });
   if (Failure f = alteration_->take()) return f;
   if (Failure f = same_place(t, change.table) ? Failure{} : prepare_name(TableName::of(change.table))) return f;
-  if (next_number != 0 && std::ranges::any_of(t.columns, &meta::Column::auto_increment)) {
-    const auto cluster = connections().get();
-    const auto table = cluster ? (*cluster)->known_table(t.name) : cluster.failure();
-    if (!table) return table.failure();
-    client::SideTable side(**cluster, *table);
-    side.give_up_numbers();
-    if (Failure f = side.raise_counter(next_number)) return f;
-  }
-  Failure failure = execute(
-      [&](schema::Executor& executor) { return executor.commit(t, change, client::Schema::Until::ended).failure(); });
-  if (failure) dictionary().refresh_if_in_contact(os::monotonic_now());  // even a job that is undone changes the table
-  return failure && alteration_->timeout() ? alteration_->timeout() : failure;
+  Result<client::Schema::Redefined> done = client::Schema::Redefined{};
+  const Failure failure = execute([&](schema::Executor& executor) -> Failure {
+    if (Failure f = raise_counter_of(t, next_number)) return f;
+    done = executor.commit(t, change, holds_ ? Until::started : Until::ended);
+    return done.failure();
+  });
+  if (!failure) return done;
+  dictionary().refresh_if_in_contact(os::monotonic_now());  // even a job that is undone changes the table
+  return alteration_->timeout() ? alteration_->timeout() : failure;
 }
+
+Failure SchemaClient::redefine(const meta::Table& t, const meta::TableChange& change, std::uint64_t next_number) {
+  return submit(t, change, next_number).failure();
+}
+
+// ---- holds
+
+// A hold lasts for as long as the statement's claims, which a certificate may not allow.
+bool SchemaClient::can_hold() {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || (*catalog)->feature_level < meta::kLevelWithHolds) return false;
+  if (lock_for_change(thd_, {})) return true;  // the work meets this failure again
+  return !Statement::of(thd_).change().locks.empty();
+}
+
+SchemaClient::Keys SchemaClient::holder() const {
+  if (!copied_.empty()) return {{"copy_of", copied_}};
+  if (!holds_) return {};
+  const meta::LeaseId lease = std::max<meta::LeaseId>(membership().lease(), 1);  // 0 would mean no hold at all
+  return {{"lease", std::to_string(lease)}, {"connection", std::to_string(thd_->thread_id)}};
+}
+
+Failure SchemaClient::create_held(const meta::Table& t) {
+  SCOPE_VALUE(holds_, true);
+  return create(t);
+}
+
+Failure SchemaClient::keep(const std::string& table) {
+  SCOPE_VALUE(holds_, true);
+  return admin::release_table(*this, table).failure();
+}
+
+Result<std::uint64_t> SchemaClient::start_held(const meta::Table& t, const meta::TableChange& change) {
+  SCOPE_VALUE(holds_, true);
+  const auto started = submit(t, change, 0);
+  if (!started) return started.failure();
+  NDB_CHECK(started->report.front().first == "job");
+  return std::uint64_t{std::strtoull(started->report.front().second.c_str(), nullptr, 10)};
+}
+
+Failure SchemaClient::await_verified(std::uint64_t job) {
+  const auto version = admin::await_alteration(*this, job, &view::Job::verified);
+  if (!version) dictionary().refresh_if_in_contact(os::monotonic_now());
+  return version.failure();
+}
+
+Failure SchemaClient::commit_held(const meta::Table& t, std::uint64_t job, std::uint64_t next_number) {
+  AlterationLock lock(thd_, t);
+  if (Failure f = lock.take()) return f;
+  if (Failure f = raise_counter_of(t, next_number)) return f;
+  if (Failure refusal = keep(t.name)) {
+    if (refusal.error != Error::lease_expired) return refusal;
+    const auto undone = admin::await_alteration(*this, job, [](const view::Job&) { return true; });
+    return undone ? refusal : undone.failure();  // the job knows the cause
+  }
+  pause_point(thd_, "alter.committed");
+  const auto has_committed = [](const view::Job& now) { return now.phase == name_of(meta::Phase::cleaning); };
+  const auto version = admin::await_alteration(*this, job, has_committed);
+  Failure failure = version ? await(*version) : version.failure();
+  lock.has_begun();
+  return failure;
+}
+
+// The cluster undoes a job after the open writers of its table, and one of these may be why the statement has failed.
+Failure SchemaClient::await_end_of(std::uint64_t job) {
+  constexpr Time kUndoPatience = 3 * kSecond;
+  const Time deadline = os::monotonic_now() + kUndoPatience;
+  const auto ended = admin::follow_job(*this, job, [&](const view::Job& now) {
+    const bool is_bound_to_end = now.phase == name_of(meta::Phase::cleaning) && !is_interrupted();
+    return !is_bound_to_end && os::monotonic_now() >= deadline;
+  });
+  return ended ? await(wait_for_change(0, kMillisecond)) : ended.failure();
+}
+
+// ---- other changes
 
 Failure SchemaClient::await_indexes_and_columns(const std::string& table, Version before_change) {
   const auto cluster = connections().get();
@@ -214,9 +311,8 @@ Failure SchemaClient::publish_database(const meta::Database& database) {
 }
 
 Failure SchemaClient::drop_database(const std::string& name) {
-  const auto catalog = dictionary().catalog();
-  if (!catalog || find_database(**catalog, name) == nullptr) return {};
-  return in_turn([&] { return schema_->drop_database({name, true}); });
+  const bool unchecked = (thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0;
+  return in_turn([&] { return schema_->drop_database({name, true, unchecked}); });
 }
 
 }  // namespace ndb::mariadb

@@ -17,6 +17,7 @@ class SchemaClient final : public admin::Client, private schema::Requester {
 
   Failure reach();                       // a management server answers, and the dictionary is current
   Failure create(const meta::Table& t);  // and its database, if the cluster lacks that
+  Failure create_copy(const meta::Table& copy, const meta::Table& source);  // unless all its rows find no room
   Failure drop(const meta::Table& t, bool unchecked);
   Failure rename(const std::vector<std::pair<TableName, TableName>>& pairs);  // from, to
   Failure alter(const meta::AlterTable& change, const meta::Table& t);
@@ -29,6 +30,16 @@ class SchemaClient final : public admin::Client, private schema::Requester {
   Failure drop_database(const std::string& name);
   Failure change_disk_objects(const meta::ChangeDiskObjects& change, bool waits);
 
+  // ---- work that the cluster undoes when the statement ends, unless it is kept or committed (meta::Hold)
+  bool can_hold();  // the others REQUIRE it
+  Failure create_held(const meta::Table& t);
+  Failure keep(const std::string& table);
+  Result<std::uint64_t> start_held(const meta::Table& t, const meta::TableChange& change);  // 0: it needs no job
+  Failure await_verified(std::uint64_t job);
+  Failure commit_held(const meta::Table& t, std::uint64_t job, std::uint64_t next_number);
+  Failure await_end_of(std::uint64_t job);
+
+  Keys holder() const override;
   JobWatcher job_watcher() const override;  // shows progress in SHOW PROCESSLIST
   std::uint64_t table_lock() const override;
   bool is_member() const override;
@@ -43,8 +54,13 @@ class SchemaClient final : public admin::Client, private schema::Requester {
 
   Failure lock_on_other_servers(const meta::Table& t);
 
+  Result<client::Schema::Redefined> submit(const meta::Table& t, const meta::TableChange& change,
+                                           std::uint64_t next_number);
+
   THD* thd_;
-  std::unique_ptr<AlterationLock> alteration_;  // during redefine()
+  bool holds_ = false;
+  std::string copied_;                          // during create_copy()
+  std::unique_ptr<AlterationLock> alteration_;  // during submit()
   std::unique_ptr<client::Schema> schema_;
 };
 

@@ -4,8 +4,10 @@
 
 #include "definition.h"
 #include "field_codec.h"
+#include "meta/declared.h"
 #include "os/files.h"
 #include "schema/index_comment.h"
+#include "schema/padded_frm.h"
 #include "schema/server_image.h"
 
 namespace ndb::mariadb {
@@ -50,6 +52,15 @@ Result<std::string> frm_of(TABLE_SHARE* share) {
   return os::read_file(std::string(view_of(share->normalized_path)) + reg_ext);  // read_frm_image() refuses partitions
 }
 
+void append_image(Writer& w, const ServerImage& image, Bytes signature) {
+  const std::string& frm = image.frm;
+  uLongf size = ::compressBound(frm.size());
+  std::string packed(size, '\0');
+  ::compress(reinterpret_cast<Bytef*>(packed.data()), &size, reinterpret_cast<const Bytef*>(frm.data()), frm.size());
+  packed.resize(size);
+  schema::append(w, {image.short_name, signature, image.version, static_cast<std::uint32_t>(frm.size()), packed});
+}
+
 }  // namespace
 
 std::string version_during_build(std::string version) {
@@ -75,13 +86,9 @@ ServerImage current_image(const meta::Table& t) {
 Result<std::string> stored_image(const meta::Table& definition, TABLE& form, const meta::Table* before) {
   auto frm = frm_of(form.s);
   if (!frm) return frm;
-  uLongf size = ::compressBound(frm->size());
-  std::string packed(size, '\0');
-  ::compress(reinterpret_cast<Bytef*>(packed.data()), &size, reinterpret_cast<const Bytef*>(frm->data()), frm->size());
   Writer w;
-  const std::string signature = schema::signature_of(definition, true);
-  schema::append(w, {form.s->db_type() == ndb_hton, signature, view_of(form.s->tabledef_version.str, MY_UUID_SIZE),
-                     static_cast<std::uint32_t>(frm->size()), Bytes(packed).substr(0, size)});
+  const std::string version(view_of(form.s->tabledef_version.str, MY_UUID_SIZE));
+  append_image(w, {*frm, version, form.s->db_type() == ndb_hton}, schema::signature_of(definition, true));
   schema::append_server_knowledge(w, knowledge_in(form));
   const std::size_t own_bytes = w.size();
   if (own_bytes > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
@@ -93,6 +100,17 @@ Result<std::string> stored_image(const meta::Table& definition, TABLE& form, con
     schema::set_comment_of_index(std::string(view_of(key.name)), view_of(key.comment), &holder);
   }
   return std::move(holder.server_image);
+}
+
+bool add_image_for_older_plugins(meta::Table* t) {
+  if (is_stored_as_declared(*t)) return true;
+  const ServerImage image = current_image(*t);
+  const std::optional<std::string> padded = schema::padded_frm(image.frm, *t);
+  if (!padded) return false;
+  Writer w;
+  append_image(w, {*padded, schema::padded_version(image.version), image.short_name},
+               schema::stored_signature_of(*t, true));
+  return t->server_image.insert(0, w.view()).size() <= limits::kMetaTextBytesMax;
 }
 
 }  // namespace ndb::mariadb

@@ -1,13 +1,13 @@
 #include "table_copy.h"
 
-#include "errors.h"
+#include "copy_facts.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "row_conversion.h"
 #include "schema_client.h"
 #include "session.h"
-#include "settings.h"
 #include "statement.h"
+#include "stop_points.h"
 
 namespace ndb::mariadb {
 
@@ -34,6 +34,25 @@ Failure await_readers(TABLE& table) {
       {}};
 }
 
+Failure begin_arrival(const TABLE& source, const meta::Table& copy) {
+  if (Failure f = plan_copy(source)) return f;
+  SchemaClient client(source.in_use);
+  if (!client.can_hold()) return client.create(copy);
+  if (Failure f = client.create_held(copy)) return f;
+  notes_of(source.in_use).arrival = copy.name;
+  return stop_point(source.in_use, "copy.begun");
+}
+
+Failure complete_arrival(THD* thd) {
+  const std::optional<std::string> copy = std::exchange(notes_of(thd).arrival, {});
+  if (!copy) return {};
+  if (TABLE* source = thd->lex->query_tables->table) {
+    if (Failure f = await_readers(*source)) return f;
+  }
+  if (Failure f = stop_point(thd, "copy.filled")) return f;
+  return SchemaClient(thd).keep(*copy);
+}
+
 TableCopy* TableCopy::of(THD* thd) {
   Statement* statement = Statement::existing(thd);
   return statement != nullptr ? statement->copy().get() : nullptr;
@@ -50,12 +69,7 @@ Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const
   Session& session = Session::of(thd);
   auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
-  if (!is_possible()) return copy_needs_upgrade();
-  if (!settings::allows_copying_alter(thd) &&
-      thd->lex->alter_info.algorithm(thd) != Alter_info::ALTER_TABLE_ALGORITHM_COPY) {
-    return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "An implicit copy",
-                        "ndb_allow_copying_alter_table is OFF", "ALGORITHM=COPY");
-  }
+  if (Failure f = plan_copy(source)) return f;
   std::vector<meta::LockedTable> tables{{old.name, meta::TableLockMode::alter}};
   if (companion) tables.push_back(*companion);
   for (const std::string& parent : parents) {
@@ -85,7 +99,9 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
   constexpr ulong kMovesRows = ALTER_PARTITION_ADD | ALTER_PARTITION_DROP | ALTER_PARTITION_COALESCE |
                                ALTER_PARTITION_REORGANIZE | ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT;
   only_moves_rows_ = (statement.partition_flags & kMovesRows) != 0;
+  keeps_all_rows_ = !only_moves_rows_ && !thd_->lex->ignore;
   path_ = TableName::of_path(path);
+  binlog::describe_copy(old_, facts_of_copy(source_, old_, statement), &result);
   return create(std::move(result), first_new_key);
 }
 
@@ -95,7 +111,9 @@ Failure TableCopy::create(meta::Table result, std::size_t first_new_key) {
   copy.foreign.erase(copy.foreign.begin(), copy.foreign.begin() + static_cast<std::ptrdiff_t>(first_new_key));
   // Without a test of the rows, a new key of the table to itself need not fit the old table.
   std::erase_if(copy.foreign, [&](const meta::ForeignKey& key) { return key.unchecked && key.parent == old_.name; });
-  return SchemaClient(thd_).create(copy);
+  SchemaClient client(thd_);
+  if (Failure f = keeps_all_rows_ ? client.create_copy(copy, old_) : client.create(copy)) return f;
+  return stop_point(thd_, "copy.begun");
 }
 
 TableName TableCopy::name_at(const char* path) const { return is_at(path) ? name() : TableName::of_path(path); }
@@ -127,7 +145,10 @@ bool TableCopy::leaves_out(TABLE& copy) const {
 Failure TableCopy::exchange(const TableName& name) {
   meta::ExchangeTable exchange{old_.name, result_};
   if (!name.is(TableName::of(old_))) place(&exchange.result, name.cluster_database(), name.table);
-  return SchemaClient(thd_).exchange(exchange);
+  if (Failure f = stop_point(thd_, "copy.filled")) return f;
+  if (Failure f = SchemaClient(thd_).exchange(exchange)) return f;
+  pause_point(thd_, "alter.committed");
+  return {};
 }
 
 }  // namespace ndb::mariadb

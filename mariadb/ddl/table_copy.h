@@ -21,6 +21,12 @@ Failure copy_needs_upgrade();
 meta::Table named_as_copy(meta::Table t);
 Failure check_is_no_copy(const TableName& name);  // of a new table
 Failure await_readers(TABLE& table);              // of this server; new ones wait until the statement ends
+Failure plan_copy(const TABLE& source);           // unless the statement has that plan already; fails if it is refused
+
+// The copy of a table from another engine is held (meta::Hold) until it is full and nothing is left to wait for. From
+// then on it must outlast the server, because MariaDB's recovery would drop the original.
+Failure begin_arrival(const TABLE& source, const meta::Table& copy);
+Failure complete_arrival(THD* thd);  // if there is one
 
 class TableCopy {
  public:
@@ -57,6 +63,7 @@ class TableCopy {
   std::vector<bool> dropped_partitions_;
   bool reorganises_partitions_ = false;
   bool only_moves_rows_ = false;  // between partitions
+  bool keeps_all_rows_ = false;
 };
 
 }  // namespace ndb::mariadb

@@ -130,27 +130,9 @@ Failure TableRows::remove_in_parts(std::span<const std::string> keys, const std:
     const auto part = keys.first(std::min(kRemovedTogether, keys.size()));
     keys = keys.subspan(part.size());
     if (Failure f = repeat([&] { return remove_batch(part, goes, keys.empty()); })) return f;
+    reader_.interrupted = [thd = form_.in_use] { return thd->killed >= KILL_SERVER; };  // there is no way back
   }
   return {};
-}
-
-Failure TableRows::remove(const std::function<bool()>& goes) {
-  std::vector<std::string> keys;
-  // A row that others have locked is waited for alone, which cannot close a circle of locks.
-  const auto send = [&]() -> Failure {
-    const std::vector<std::string> batch = std::exchange(keys, {});
-    if (batch.empty() || !remove_batch(batch, goes)) return {};
-    for (const std::string& key : batch) {
-      if (Failure f = repeat([&] { return remove_batch({&key, 1}, goes); })) return f;
-    }
-    return {};
-  };
-  const Failure failure = read([&](std::uint64_t) -> Result<bool> {
-    if (goes()) keys.push_back(key_);
-    const Failure f = keys.size() < kRemovedTogether ? Failure{} : send();
-    return f ? Result<bool>(f) : true;
-  });
-  return failure ? failure : send();
 }
 
 // A pass that began again would write its first rows twice, so a temporary error ends it.

@@ -21,8 +21,6 @@ class TableRows {
   Bytes image() const { return image_; }  // of the row that is being visited
 
   // In the following, `goes` judges the record.
-  // Rows are judged again under a lock, and committed in small batches, so a failure leaves the earlier ones removed.
-  Failure remove(const std::function<bool()>& goes);
   Result<std::vector<std::string>> keys_of(const std::function<bool()>& goes);
   // These two take the result of keys_of(), and wait for the disks. txn_too_large: nothing is removed.
   Failure remove_at_once(std::span<const std::string> keys, const std::function<bool()>& goes);
@@ -35,7 +33,7 @@ class TableRows {
   Failure repeat(const std::function<Failure()>& work);
   Failure scan(const Visit& visit, Order order);
   Result<bool> decode(Bytes image);
-  Failure remove_batch(std::span<const std::string> keys, const std::function<bool()>& goes, bool durable = false);
+  Failure remove_batch(std::span<const std::string> keys, const std::function<bool()>& goes, bool durable);
 
   TABLE& form_;
   const TableName name_;

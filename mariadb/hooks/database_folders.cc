@@ -14,7 +14,7 @@ namespace {
 std::mutex list_mutex, spared_mutex;
 std::multiset<std::string> spared_folders;
 
-constexpr std::string_view kDatabaseList = "ndb_databases";
+constexpr std::string_view kDatabaseList = "ndb_databases", kUnsettledMark = "ndb_unsettled-";
 
 // The content of db.opt. Without a collation, the server's default applies.
 std::string options_text(const meta::Database& d) {
@@ -54,6 +54,20 @@ void remove_folder(const std::string& folder) {
   rm_dir_w_symlink(path.c_str(), FALSE);  // it also clears the cache in which USE looks
 }
 
+// Only the first call finds any: no statement sets a mark before the server has a catalog.
+std::set<std::string> take_unsettled_folders() {
+  static bool are_taken = false;
+  std::set<std::string> folders;
+  if (std::exchange(are_taken, true)) return folders;
+  const auto files = os::list_directory(in_data_directory(""));
+  for (const std::string& file : files ? *files : std::vector<std::string>()) {
+    if (!file.starts_with(kUnsettledMark)) continue;
+    folders.insert(file.substr(kUnsettledMark.size()));
+    (void)os::remove_file(in_data_directory(file));
+  }
+  return folders;
+}
+
 }  // namespace
 
 std::string folder_name(const std::string& database) {
@@ -84,26 +98,36 @@ SparedFolder::~SparedFolder() {
   spared_folders.erase(spared_folders.find(folder_));
 }
 
+UnsettledFolder::UnsettledFolder(const std::string& database)
+    : mark_(in_data_directory(kUnsettledMark) + folder_name(database)) {
+  const bool is_local = os::exists(in_data_directory(folder_name(database))) && !is_listed_database(database);
+  if (!is_local && dictionary().catalog()) (void)os::append_file(mark_, "");
+}
+
+UnsettledFolder::~UnsettledFolder() { ::unlink(mark_.c_str()); }
+
 void match_database_folders(const meta::Catalog& catalog) {
   if (abort_loop) return;  // MariaDB frees its caches of databases before it stops its plugins
   const std::lock_guard lock(list_mutex);
   const std::string list_path = in_data_directory(kDatabaseList);
   const std::string before = *os::read_file(list_path);
-  const std::vector<std::string_view> known = split_words(before, "\n");
+  const std::set<std::string> unsettled = take_unsettled_folders();
+  std::vector<std::string_view> known = split_words(before, "\n");
+  known.insert(known.end(), unsettled.begin(), unsettled.end());
   std::set<std::string, std::less<>> present;
   std::string list;
   const auto keep = [&](const meta::Database& d) {
     if (d.name.starts_with(MYSQL50_TABLE_NAME_PREFIX)) return;  // MariaDB would take it for another database's folder
     const std::string folder = *present.insert(folder_name(d.name)).first, line = line_in_list(folder, d);
     list += line + "\n";
-    const bool is_new = std::find(known.begin(), known.end(), line) == known.end();
+    const bool is_new = unsettled.contains(folder) || std::find(known.begin(), known.end(), line) == known.end();
     if (is_new) backlog().forget_database(decoded_name(folder));
     if (is_new || !os::exists(in_data_directory(folder + "/" MY_DB_OPT_FILE)))
       make_folder(folder, d, catalog.feature_level < meta::kLevelWithDatabaseDetails);
   };
   keep({std::string(meta::kDefaultDatabase)});
   std::ranges::for_each(catalog.databases.all(), keep);
-  if (list == before) return;
+  if (list == before && unsettled.empty()) return;
   for (const std::string_view line : known) {
     const std::string folder(line.substr(0, line.find(' ')));
     if (present.contains(folder) || folder.find_first_of("./") != folder.npos) continue;

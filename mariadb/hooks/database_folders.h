@@ -28,4 +28,17 @@ class SparedFolder {
   std::string folder_;
 };
 
+// MariaDB is about to create or alter the database here. If the server dies while this exists, it makes the folder
+// match the cluster when it returns.
+class UnsettledFolder {
+ public:
+  explicit UnsettledFolder(const std::string& database);
+  ~UnsettledFolder();
+  UnsettledFolder(const UnsettledFolder&) = delete;
+  UnsettledFolder& operator=(const UnsettledFolder&) = delete;
+
+ private:
+  std::string mark_;  // the path of an empty file
+};
+
 }  // namespace ndb::mariadb

@@ -15,12 +15,6 @@ std::mutex hiding_mutex;
 std::set<std::pair<std::string, std::string>> hiding_tables;
 std::atomic<bool> any_table_hides{false};
 
-bool is_system_database(std::string_view name) {
-  constexpr std::string_view kNames[] = {"mysql", "sys", "performance_schema", "information_schema",
-                                         meta::kInfoDatabase};
-  return std::ranges::any_of(kNames, [&](std::string_view system) { return same_name(name, system); });
-}
-
 bool names_an_engine(const LEX& lex) {
   return lex.sql_command == SQLCOM_CREATE_TABLE || lex.sql_command == SQLCOM_CREATE_SEQUENCE ||
          (lex.sql_command == SQLCOM_ALTER_TABLE && (lex.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0);
@@ -66,6 +60,12 @@ std::string hiding_text(const TableName& name) {
 
 }  // namespace
 
+bool is_system_database(std::string_view name) {
+  constexpr std::string_view kNames[] = {"mysql", "sys", "performance_schema", "information_schema",
+                                         meta::kInfoDatabase};
+  return std::ranges::any_of(kNames, [&](std::string_view system) { return same_name(name, system); });
+}
+
 bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {
   return !is_system_database(name) && (name == meta::kDefaultDatabase || find_database(catalog, name) != nullptr);
 }
@@ -75,6 +75,15 @@ bool is_local_table(const TableName& name) {
   if (!type) return false;
   const auto is_of = [&](const handlerton* engine) { return engine != nullptr && *type == engine->db_type; };
   return !is_of(ndbcluster_hton) && !is_of(ndb_hton);
+}
+
+bool may_choose_cluster_engine(THD* thd) {
+  if (!names_an_engine(*thd->lex)) return false;
+  const handlerton* requested = requested_engine(thd);
+  if (is_ours(requested)) return true;
+  if (is_system_database(view_of(thd->lex->query_tables->db))) return false;
+  if (requested == nullptr || thd->variables.enforced_table_plugin != nullptr) return true;
+  return is_substituted(requested) && settings::local_tables(thd) == settings::LocalTables::ndb;
 }
 
 void substitute_engine(THD* thd, const char* database) {

@@ -6,8 +6,11 @@
 
 namespace ndb::mariadb {
 
+bool is_system_database(std::string_view name);
 bool is_shared_database(const meta::Catalog& catalog, std::string_view name);  // and no system database
 bool is_local_table(const TableName& name);                                    // this server has it in another engine
+
+bool may_choose_cluster_engine(THD* thd);  // the present CREATE or ALTER TABLE may
 
 // Makes the present CREATE or ALTER TABLE use NDB instead of InnoDB, MyISAM or Aria, if the session wants that and
 // enforce_storage_engine allows it. It works at any call of the engine before MariaDB checks the table's engine.

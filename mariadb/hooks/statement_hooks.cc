@@ -18,13 +18,10 @@ namespace ndb::mariadb {
 namespace {
 
 bool begins_statement(std::string_view command) {
-  return command == "Query" || command == "Execute" || command == "Prepare" || command == "Init DB" ||
-         command == "Field List";
+  return command == "Query" || command == "Execute" || command == "Prepare" || command == "Init DB";
 }
 
 void begin_statement(THD* thd, std::string_view command) {
-  if (!opt_log && (thd->variables.option_bits & OPTION_LOG_OFF) == 0 && !logger.log_command(thd, COM_CONNECT))
-    hear_of_logins();  // SIGHUP has undone it
   dictionary().renew(thd);
   durability::follow(thd);
   forget_old_definitions(thd);
@@ -35,7 +32,6 @@ void begin_statement(THD* thd, std::string_view command) {
   } else if (command == "Query" && thd->get_command() == COM_QUERY && !thd->slave_thread) {
     hold_answers(thd);
     admit_query(thd);
-    catch_up_with_replica(thd);
   } else {
     note_statement_begins(thd);
   }
@@ -47,7 +43,9 @@ void on_status(THD* thd) {
   session.statement().answer();
   session.locks().end_statement(*thd);
   if (thd->spcont != nullptr || thd->get_command() != COM_QUERY || !thd->stmt_arena->is_conventional()) return;
-  if ((thd->server_status & SERVER_MORE_RESULTS_EXISTS) != 0) note_statement_begins(thd);
+  if ((thd->server_status & SERVER_MORE_RESULTS_EXISTS) == 0) return;
+  session.log_position().continue_query();
+  note_statement_begins(thd);
 }
 
 void on_table_lock(THD* thd, const mysql_event_table& event) {
@@ -65,13 +63,13 @@ void on_general_event(THD* thd, const mysql_event_general& event) {
     return consider_excuse(thd, static_cast<uint>(event.general_error_code));
   if (event.event_subclass == MYSQL_AUDIT_GENERAL_STATUS) return on_status(thd);
   if (event.event_subclass != MYSQL_AUDIT_GENERAL_LOG) return;
+  if (logs_cluster() && has_statement(*thd))
+    Session::of(thd).log_position().begin_query({event.general_query, event.general_query_length});
   if (thd->spcont != nullptr) {
     if (thd->system_thread == SYSTEM_THREAD_EVENT_WORKER) admit_event_run(thd);
     return admit_parsed(thd);
   }
   const std::string_view command(event.general_command, event.general_command_length);
-  if (command == "Change user") return begin_login(thd);
-  if (command == "Connect") return dictionary().renew(thd);
   if (!begins_statement(command)) return;
   const bool has_run = thd->slave_thread && event.general_query == thd->query();  // a replica logs afterwards
   if (has_run) Statement::of(thd).answer();
@@ -80,6 +78,12 @@ void on_general_event(THD* thd, const mysql_event_general& event) {
 
 void on_event(THD* thd, unsigned int kind, const void* data) {
   if (thd == nullptr) return;
+  if (kind == MYSQL_AUDIT_CONNECTION_CLASS) {  // COM_CHANGE_USER need not pass the default authentication plugin
+    const auto& event = *static_cast<const mysql_event_connection*>(data);
+    if (event.event_subclass == MYSQL_AUDIT_CONNECTION_CHANGE_USER) begin_login(thd);
+    if (event.event_subclass != MYSQL_AUDIT_CONNECTION_DISCONNECT) silence_session(thd);
+    return;
+  }
   silence_session(thd);
   if (kind == MYSQL_AUDIT_GENERAL_CLASS) return on_general_event(thd, *static_cast<const mysql_event_general*>(data));
   const auto& event = *static_cast<const mysql_event_table*>(data);
@@ -89,13 +93,6 @@ void on_event(THD* thd, unsigned int kind, const void* data) {
 }
 
 }  // namespace
-
-// MariaDB announces a login only if the general log has a destination, whether or not the log is on.
-void hear_of_logins() {
-  logger.lock_exclusive();
-  if (!opt_log) logger.init_general_log(LOG_FILE);
-  logger.unlock();
-}
 
 // It stays, since it costs next to nothing.
 void hold_answers(THD* thd) {
@@ -107,6 +104,9 @@ void hold_answers(THD* thd) {
 }
 
 st_mysql_audit synchroniser = {
-    MYSQL_AUDIT_INTERFACE_VERSION, nullptr, on_event, {MYSQL_AUDIT_GENERAL_CLASSMASK | MYSQL_AUDIT_TABLE_CLASSMASK}};
+    MYSQL_AUDIT_INTERFACE_VERSION,
+    nullptr,
+    on_event,
+    {MYSQL_AUDIT_GENERAL_CLASSMASK | MYSQL_AUDIT_TABLE_CLASSMASK | MYSQL_AUDIT_CONNECTION_CLASSMASK}};
 
 }  // namespace ndb::mariadb

@@ -6,10 +6,7 @@ namespace ndb::mariadb {
 
 void hold_answers(THD* thd);  // from now on, the hooks run before each answer in the text protocol
 
-// A client may log in to a database that another server has just created. Call it once the server's logs are set up.
-void hear_of_logins();
-
-// An audit plugin. Before each login and each statement it brings the server's definitions up to date. Afterwards it
+// An audit plugin. Before each statement it brings the server's definitions up to date. Afterwards it
 // tells the cluster of the databases and other objects that the statement has changed.
 extern st_mysql_audit synchroniser;
 

@@ -4,11 +4,11 @@
 #include "session.h"
 
 namespace ndb::mariadb {
-namespace {
 
 // MariaDB would lock the tables that are only read one by one, as it opens them, and strengthen those locks afterwards.
 // It must not wait for any of that under the cluster's lock.
-Failure lock_listed_tables(THD* thd) {
+Failure lock_before_opening(THD* thd) {
+  if (thd->lex->sql_command != SQLCOM_LOCK_TABLES || !membership().is_active()) return {};
   const auto catalog = dictionary().catalog();
   if (!catalog || Statement::of(thd).change().is_open) return Statement::of(thd).change().refusal;
   ClusterLock::Resources resources;
@@ -30,20 +30,8 @@ Failure lock_listed_tables(THD* thd) {
   return lock_for_change(thd, std::move(resources));
 }
 
-}  // namespace
-
-Failure lock_before_opening(THD* thd, const TABLE_SHARE& share, const meta::Table& t) {
-  if (share.tmp_table != NO_TMP_TABLE || !membership().is_active()) return {};
-  if (thd->lex->sql_command == SQLCOM_LOCK_TABLES) return lock_listed_tables(thd);
-  const bool excludes_all = has_trait(*thd->lex, kExcludesReaders);
-  if (!excludes_all && !has_trait(*thd->lex, kAltersTable)) return {};
-  if (!thd->mdl_context.is_lock_owner(MDL_key::TABLE, share.db.str, share.table_name.str, MDL_SHARED_UPGRADABLE))
-    return {};
-  return lock_for_change(
-      thd, {servers::Resource::of(t, excludes_all ? servers::Mode::exclusive : servers::Mode::upgradable)});
-}
-
 bool has_early_lock(THD* thd) {
+  if (thd->lex->sql_command != SQLCOM_LOCK_TABLES) return false;
   const StatementChange& change = Statement::of(thd).change();
   return change.is_open && !change.changed && thd->locked_tables_mode == LTM_NONE;
 }

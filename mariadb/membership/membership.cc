@@ -149,6 +149,7 @@ void Membership::change(const std::function<void()>& work) {
   const std::lock_guard lock(mutex_);
   work();
   if (host_ != nullptr) host_->post([] {});
+  changed_.notify_all();
 }
 
 bool Membership::wait(Time most, const std::function<bool()>& condition) {
@@ -171,6 +172,23 @@ Failure Membership::await_current(THD* thd) {
   if (clause.empty()) return {};
   if (thd != nullptr) notes_of(thd).has_waited_for_lease = true;
   return {Error::unreachable, "this server " + clause};
+}
+
+// A server that carries out no round soon stops being current.
+Failure Membership::await_duty(THD* thd) {
+  const AgentPointer own = agent();
+  if (own == nullptr) return {};
+  const LockWait shown(thd, "Waiting for the cluster");
+  std::optional<std::uint64_t> duty;
+  const auto is_done = [&] {
+    if (!duty) duty = own->duty().number;
+    return agent_ != own || own->has_fulfilled(*duty);
+  };
+  while (!wait(kAgentBeat, is_done)) {
+    if (shown.is_killed()) return {Error::cancelled, {}};
+    if (Failure failure = await_current(thd)) return failure;
+  }
+  return {};
 }
 
 // Background sessions go on, since the server needs them to become current again.

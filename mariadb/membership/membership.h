@@ -29,6 +29,7 @@ class Membership {
   // No change has returned that this server does not know of. It is always true unless is_active().
   bool is_current() const;
   Failure await_current(THD* thd);  // at most ten seconds for each statement
+  Failure await_duty(THD* thd);     // until it has carried out the rounds that it has heard of
   NodeId unreachable_node() const { return unreachable_node_; }
   bool ends_waits_of(const THD& thd) const;      // the server is cut off from a data node, or long without a lease
   std::string trouble() const;                   // why it cannot serve the cluster's tables; empty: it can

@@ -32,7 +32,10 @@ class ProxyLocks::Proxy {
   Proxy(THD* thd, const TableName& table, servers::Mode mode) : thd_(thd) {
     MDL_REQUEST_INIT(&request_, MDL_key::TABLE, table.database.c_str(), table.table.c_str(), proxy_type(mode),
                      MDL_EXPLICIT);
-    if (!thd->mdl_context.try_acquire_lock(&request_) && request_.ticket != nullptr) return;
+    if (!thd->mdl_context.try_acquire_lock(&request_) && request_.ticket != nullptr) {
+      weaken();
+      return;
+    }
     thread_ = std::thread([this] { contain([this] { wait_and_hold(); }); });
   }
   ~Proxy() {
@@ -61,6 +64,11 @@ class ProxyLocks::Proxy {
   }
 
  private:
+  // Only the stronger request goes ahead of new writers. Once granted, it would also stop CREATE TABLE IF NOT EXISTS.
+  void weaken() {
+    if (request_.type == MDL_SHARED_NO_WRITE) request_.ticket->downgrade_lock(MDL_SHARED_READ_ONLY);
+  }
+
   void wait_and_hold() {
     const BackgroundSession session;
     THD* thd = session.thd();
@@ -73,6 +81,7 @@ class ProxyLocks::Proxy {
       thd->mdl_context.reset();  // or MariaDB would choose a session as the next victim
       lock.lock();
     }
+    if (request_.ticket != nullptr) weaken();
     changed_.wait(lock, [this] { return ends_; });
     if (request_.ticket != nullptr) thd->mdl_context.release_lock(request_.ticket);
     waiter_ = nullptr;

@@ -3,6 +3,7 @@
 #include "dictionary.h"
 #include "session.h"
 #include "statement.h"
+#include "stop_points.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -12,11 +13,6 @@ StatementChange& open_change(THD* thd) {
   StatementChange& change = Statement::of(thd).change();
   if (!std::exchange(change.is_open, true)) change.own_definitions = std::make_unique<OwnDefinitions>();
   return change;
-}
-
-bool is_locked_exclusively(THD* thd, const TableName& name) {
-  if (std::max(name.database.size(), name.table.size()) > NAME_LEN) return false;
-  return thd->mdl_context.is_lock_owner(MDL_key::TABLE, name.database.c_str(), name.table.c_str(), MDL_EXCLUSIVE);
 }
 
 }  // namespace
@@ -29,31 +25,21 @@ Failure lock_for_change(THD* thd, ClusterLock::Resources resources) {
   if (Failure f = Session::of(thd).check_locks()) return f;
   const servers::Resource right = servers::Resource::right_to_change();
   const auto readers = std::ranges::count(resources, servers::Mode::shared, &servers::Resource::mode);
-  if (readers == 0 || readers < std::ssize(resources)) resources.push_back(right);
-  if (std::ranges::all_of(resources, [&](const servers::Resource& r) { return change.locked.contains(r); })) return {};
+  const bool needs_right = readers == 0 || readers < std::ssize(resources);
+  std::erase_if(resources, [&](const servers::Resource& r) { return change.locked.contains(r); });
+  if (resources.empty() && (!needs_right || change.locked.contains(right))) return {};
+  if (needs_right) resources.push_back(right);  // even if it has that, which puts it ahead of those that wait for it
   if (change.refusal) return change.refusal;
   auto lock = ClusterLock::take(thd, resources);
   if (!lock && lock.error() != Error::no_write_right) return change.refusal = lock.failure();
   if (lock && *lock != nullptr) change.locks.push_back(std::move(*lock));
-  change.locked.insert(resources.begin(), resources.end());
+  if (lock) change.locked.insert(resources.begin(), resources.end());
   return Session::of(thd).check_locks();
 }
 
-Failure lock_named_tables_for_change(THD* thd) {
-  const auto catalog = dictionary().catalog();
-  if (!catalog || !Statement::of(thd).change().locked.empty()) return {};
-  std::vector<const meta::Table*> tables;
-  for (const TABLE_LIST* t = thd->lex->query_tables; t != nullptr; t = t->next_global)
-    tables.push_back(find_table(**catalog, {std::string(view_of(t->db)), std::string(view_of(t->table_name))}));
-  if (has_trait(*thd->lex, kMayDropDatabase))
-    tables = tables_in(**catalog, TableName{std::string(view_of(thd->lex->name)), {}}.cluster_database());
-  ClusterLock::Resources resources;
-  for (const meta::Table* t : tables) {
-    if (t == nullptr || resources.size() == meta::kLockedTablesMax) continue;
-    if (is_locked_exclusively(thd, TableName::of(*t)))
-      resources.push_back(servers::Resource::of(*t, servers::Mode::exclusive));
-  }
-  return lock_for_change(thd, std::move(resources));
+void keep_for_change(THD* thd, MDL_ticket* ticket) {
+  open_change(thd).local_locks.push_back(ticket);
+  thd->mdl_context.set_lock_duration(ticket, MDL_EXPLICIT);
 }
 
 void note_change(THD* thd, Changed what) {
@@ -65,7 +51,11 @@ void end_change(THD* thd) {
   StatementChange& open = Statement::of(thd).change();
   if (!open.is_open || thd->in_sub_stmt != 0) return;
   const StatementChange change = std::exchange(open, {});
+  SCOPE_EXIT([&] {
+    for (MDL_ticket* ticket : change.local_locks) thd->mdl_context.release_lock(ticket);
+  });
   if (!change.changed) return;
+  pause_point(thd, "statement.shared");
   if (const Failure failure = publish(thd, *change.changed))
     warn(thd, "the change is made, but the other servers have not confirmed it: " + failure.sentence());
 }

@@ -11,6 +11,7 @@ namespace ndb::mariadb {
 struct StatementChange {
   std::vector<std::unique_ptr<ClusterLock>> locks;
   std::set<servers::Resource> locked;
+  std::vector<MDL_ticket*> local_locks;
   Failure refusal;  // MariaDB may go on with the next table, which must not wait again
   std::optional<Changed> changed;
   std::unique_ptr<OwnDefinitions> own_definitions;
@@ -19,8 +20,7 @@ struct StatementChange {
 
 // Until the statement ends. Unless all are shared, it also keeps the global read lock of all servers away.
 Failure lock_for_change(THD* thd, ClusterLock::Resources resources);
-// The cluster's tables that the statement has locked at home in order to drop or rename them.
-Failure lock_named_tables_for_change(THD* thd);
+void keep_for_change(THD* thd, MDL_ticket* ticket);  // a lock of the transaction, which MariaDB would release earlier
 // The statement returns only when all servers obey its change.
 void note_change(THD* thd, Changed what);
 // Publishes and unlocks, unless that is done. It must come before the client's answer.

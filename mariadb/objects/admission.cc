@@ -41,7 +41,7 @@ ObjectNames objects_used_by(THD* thd) {
   const auto catalog = dictionary().catalog();
   const bool may_have_triggers = catalog && object_thread().may_have_triggers(**catalog);
   for (const TABLE_LIST* used = thd->lex->query_tables; used != nullptr; used = used->next_global) {
-    const ObjectName& name = *names.insert(ObjectName::of("VIEW", used->db, used->table_name)).first;
+    const ObjectName& name = *names.insert(object_name("VIEW", used->db, used->table_name)).first;
     const bool fires = used->trg_event_map != 0 && used->lock_type >= TL_FIRST_WRITE;
     if (fires && may_have_triggers && find_table(**catalog, {name.database, name.name}) != nullptr)
       names.insert(ObjectName::triggers_of(name.database, name.name));
@@ -78,7 +78,7 @@ Failure await_program(THD* thd, const sp_head& program) {
   ObjectNames routines = routines_in(program.m_sroutines);
   if (Failure failure = standing().await(thd, routines)) return failure;
   std::erase_if(routines, [](const ObjectName& name) { return name.kind == "PROCEDURE"; });
-  routines.insert(ObjectName::of(program.m_handler->type_str(), program.m_db, program.m_name));
+  routines.insert(object_name(program.m_handler->type_str(), program.m_db, program.m_name));
   return await_unchanged(thd, routines);
 }
 

@@ -78,9 +78,9 @@ std::shared_ptr<void> EventRunner::begin_statement() {
 bool EventRunner::has_statement() { return event_statements != 0; }
 bool EventRunner::has_started(const THD& worker) { return worker.main_security_ctx.host_or_ip == kHostOfClaimedRun; }
 
-EventRunner::EventRunner(THD* thd, ObjectStore& store, const ObjectNames& shared)
-    : thd_(thd), store_(store), shared_(shared), idle_until_s_(event_clock_s()) {
-  for (const ObjectName& name : shared) note_change(name);
+EventRunner::EventRunner(THD* thd, ObjectStore& store, const Ledger& ledger)
+    : thd_(thd), store_(store), ledger_(ledger), idle_until_s_(event_clock_s()) {
+  for (const ObjectName& name : ledger.shared()) note_change(name);
 }
 
 void EventRunner::note_change(const ObjectName& name) {
@@ -101,7 +101,7 @@ void EventRunner::follow() {
     due_s_.erase(name);
     unfit_.erase(name);
     queue_of_scheduler->drop_event(thd_, &database, &own_name);
-    if (shared_.contains(name)) continue;
+    if (ledger_.is_shared(name)) continue;
     ending_.erase(name);
     if (auto event = std::make_unique<Event_timed>(); load(name, event.get()))
       queue_of_scheduler->update_event(thd_, &database, &own_name, event.release());
@@ -161,7 +161,7 @@ void EventRunner::try_run(const ObjectName& name, my_time_t due_s) {
 
 bool EventRunner::may_run_events() {
   const std::string name(kEventLock);
-  const bool is_wanted = has_scheduler() && std::ranges::any_of(shared_, &ObjectName::is_event);
+  const bool is_wanted = has_scheduler() && std::ranges::any_of(ledger_.shared(), &ObjectName::is_event);
   const bool needs_lead = is_wanted && membership().polls() && !check_contact();
   if (!needs_lead || (lead_ != nullptr && lead_->check())) lead_.reset();
   if (std::exchange(was_read_only_, opt_readonly != 0) != (opt_readonly != 0) && was_read_only_) {
@@ -185,7 +185,7 @@ bool EventRunner::may_run_events() {
 void EventRunner::run_due_events() {
   if (Events::inited == 0 || !may_run_events() || has_statement()) return;
   local_runs_s_.clear();
-  for (const ObjectName& name : shared_) {
+  for (const ObjectName& name : ledger_.shared()) {
     if (!name.is_event()) continue;
     if (!due_s_.contains(name)) plan(name);
     const auto due = due_s_.find(name);
@@ -195,7 +195,7 @@ void EventRunner::run_due_events() {
 
 bool EventRunner::admit(const ObjectName& name) {
   const my_time_t now_s = event_clock_s();
-  if (!shared_.contains(name)) {
+  if (!ledger_.is_shared(name)) {
     local_runs_s_[name] = now_s;
     return true;
   }

@@ -5,13 +5,14 @@
 // A plugin of release 1.2 runs all events while it holds a named lock. While the servers poll, so do the others.
 #pragma once
 #include "object_store.h"
+#include "objects/ledger.h"
 #include "table_locks.h"
 
 class Event_timed;
 
 namespace ndb::mariadb {
 
-class EventRunner {
+class EventRunner final : public objects::Scheduler {
  public:
   // Before the server loads its events: its scheduler then starts only with the first call of follow().
   static void hold_scheduler();
@@ -20,14 +21,14 @@ class EventRunner {
   static bool has_statement();
   static bool has_started(const THD& worker);  // and not MariaDB's scheduler
 
-  EventRunner(THD* thd, ObjectStore& store, const ObjectNames& shared);
+  EventRunner(THD* thd, ObjectStore& store, const Ledger& ledger);
 
-  void note_change(const ObjectName& name);  // it was written, or has become shared or local; it need not be an event
-  void follow();                             // those changes
-  void run_due_events();
-  bool admit(const ObjectName& name);                         // a run that MariaDB's own scheduler has started
-  std::uint64_t take_last_local_run(const ObjectName& name);  // its due time, or 0
-  ObjectNames ending() const;  // their last run was here, so MariaDB disables or drops them
+  void note_change(const ObjectName& name) override;
+  void follow() override;
+  void run_due_events() override;
+  bool admit(const ObjectName& name) override;
+  std::uint64_t take_last_local_run(const ObjectName& name) override;
+  ObjectNames ending() const override;
 
  private:
   bool may_run_events();
@@ -38,7 +39,7 @@ class EventRunner {
 
   THD* thd_;
   ObjectStore& store_;
-  const ObjectNames& shared_;
+  const Ledger& ledger_;
   std::unique_ptr<HeldLock> lead_;
   ObjectNames changed_, ending_, unfit_;
   std::map<ObjectName, my_time_t> due_s_, local_runs_s_;

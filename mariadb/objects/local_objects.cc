@@ -13,15 +13,6 @@ bool LocalObjects::has_place(const ObjectName& name, Bytes, const meta::Catalog&
   return is_shared_database(catalog, name.database);
 }
 
-bool LocalObjects::are_alike(const std::optional<std::string>& a, const std::optional<std::string>& b) const {
-  return a == b || (a && b && essence(*a) == essence(*b));
-}
-
-std::optional<std::string> state_in(const Objects& objects, const ObjectName& name) {
-  const auto found = objects.find(name);
-  return found != objects.end() ? std::optional(found->second) : std::nullopt;
-}
-
 std::vector<std::string> shared_databases(const meta::Catalog& catalog) {
   std::vector<std::string> names{std::string(meta::kDefaultDatabase)};
   for (const meta::Database& d : catalog.databases.all()) {

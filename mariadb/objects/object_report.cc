@@ -72,9 +72,9 @@ void report_views(const THD& thd, ObjectReport* report) {
   const LEX& lex = *thd.lex;
   std::vector<ObjectName> views;
   for (const TABLE_LIST* view = lex.query_tables; view != nullptr; view = view->next_global) {
-    views.push_back(ObjectName::of("VIEW", view->db, view->table_name));
+    views.push_back(object_name("VIEW", view->db, view->table_name));
     report->named.insert(views.back().folded());
-    report->views.push_back({views.back().database, views.back().name});
+    report->views.push_back(views.back());
     if (lex.sql_command != SQLCOM_CREATE_VIEW) continue;
     report->ties = ties_of(view->next_global);
     return;
@@ -93,10 +93,10 @@ void report_program(THD* thd, ObjectReport* report) {
   if (lex.sphead != nullptr) name = lex.sphead;
   if (lex.sql_command == SQLCOM_CREATE_EVENT || lex.sql_command == SQLCOM_ALTER_EVENT)
     name = lex.event_parse_data->identifier;
-  const ObjectName object = ObjectName::of(kind, name->m_db, name->m_name);
+  const ObjectName object = object_name(kind, name->m_db, name->m_name);
   report->named.insert(object.folded());
   if (lex.sql_command == SQLCOM_ALTER_EVENT && lex.spname != nullptr) {
-    report->renames.emplace_back(object, ObjectName::of(kind, lex.spname->m_db, lex.spname->m_name));
+    report->renames.emplace_back(object, object_name(kind, lex.spname->m_db, lex.spname->m_name));
     report->named.insert(report->renames.back().second.folded());
   }
   if (lex.sphead == nullptr) {
@@ -109,8 +109,11 @@ void report_program(THD* thd, ObjectReport* report) {
 void report_table(const THD& thd, ObjectReport* report) {
   const LEX& lex = *thd.lex;
   if (thd.is_error() || lex.query_tables == nullptr) return;
-  report->table = {std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
-  report->is_new_table = lex.sql_command == SQLCOM_CREATE_TABLE && !lex.create_info.if_not_exists();
+  if (lex.sql_command != SQLCOM_CREATE_TABLE || lex.create_info.if_not_exists()) return;
+  const TableName made{std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
+  report->is_new_table = [made](const std::string& database, const std::string& table) {
+    return made.is({database, table});
+  };
 }
 
 }  // namespace

@@ -12,6 +12,9 @@
 #include "session.h"
 #include "statement_change.h"
 #include "statement.h"
+#include "stop_points.h"
+#include "objects/rename_intent.h"
+#include "os/files.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -47,9 +50,9 @@ Failure lock_objects(THD* thd, const ObjectReport& report) {
   for (const auto& [family, name] : kNames) {
     if ((report.families & family) != 0) resources.push_back({.space = servers::Space::objects, .name = name});
   }
-  for (const TableName& view : report.views) {
-    if (resources.size() < meta::kLockedTablesMax && standing().is_shared({"VIEW", view.database, view.table}))
-      resources.push_back({.database = view.cluster_database(), .name = view.table});
+  for (const ObjectName& view : report.views) {
+    if (resources.size() < meta::kLockedTablesMax && standing().is_shared(view))
+      resources.push_back({.database = TableName{view.database, {}}.cluster_database(), .name = view.name});
   }
   return lock_for_change(thd, std::move(resources));
 }
@@ -76,6 +79,7 @@ Failure lock_beforehand(THD* thd, ObjectReport* report) {
   report->needs_lock = false;
   standing().await_pull(thd);
   Failure failure = standing().await(thd, report->named);
+  if (!failure) (void)object_thread().run(thd, [ahead = *report](ObjectSharer& sharer) { sharer.expect(ahead); });
   note_statement_begins(thd);
   return failure;
 }
@@ -99,7 +103,7 @@ Result<PushResult> push_in_thread(THD* thd, ObjectReport report) {
 Result<PushResult> lock_and_push(THD* thd, ObjectReport report) {
   Result<PushResult> result = push_in_thread(thd, report);
   if (result && result->needs_lock) {
-    report.refusal = lock_objects(thd, report);
+    if (!report.refusal) report.refusal = lock_objects(thd, report);
     report.needs_lock = false;
     result = push_in_thread(thd, report);
   }
@@ -149,6 +153,11 @@ void tell_of_failure(THD* thd, const ObjectReport& report, Failure failure, Push
   if (!thd->is_error()) fail_object_change(thd, failure);
 }
 
+servers::Resource claim_of_rename(const THD& thd) {
+  return {.space = servers::Space::objects,
+          .name = fmt::format("rename {:x} {} {}", own_server(), thd.thread_id, thd.query_id)};
+}
+
 unsigned family_in_table(std::string_view system_table) {
   if (system_table == "proc") return kRoutines;
   if (system_table == "event") return kEvents;
@@ -177,6 +186,52 @@ void prepare_object_change(THD* thd, std::string_view system_table) {
   notes_of(thd).object_report = report;
 }
 
+void await_objects_of(THD* thd, const std::vector<TableName>& names) {
+  if (mysqld_server_started == 0) return;
+  ObjectNames subjects;
+  for (const TableName& name : names)
+    subjects.insert(
+        {ObjectName{"VIEW", name.database, name.table}, ObjectName::triggers_of(name.database, name.table)});
+  standing().await_pull(thd);
+  (void)standing().await(thd, subjects);  // the commit refuses a change of an outdated object
+  note_statement_begins(thd);
+}
+
+void expect_objects(THD* thd, const ObjectNames& names) {
+  if (names.empty() || thd->bootstrap) return;
+  const ObjectReport ahead{.creates = kViews | kTriggers,
+                           .named = names,
+                           .may_name = [](const ObjectName&) { return true; },
+                           .shares_new = true,
+                           .can_be_undone = true};
+  (void)object_thread().run(thd, [ahead](ObjectSharer& sharer) { sharer.expect(ahead); });
+}
+
+Failure intend_rename(THD* thd) {
+  const auto catalog = dictionary().catalog();
+  if (thd->bootstrap || !catalog || (*catalog)->feature_level < objects::kLevelWithRenameIntents) return {};
+  const servers::Resource claim = claim_of_rename(*thd);
+  if (Failure failure = lock_for_change(thd, {claim})) return failure;
+  if (!Statement::of(thd).change().locked.contains(claim)) return {};  // it may not change shared objects
+  const auto outcome = std::make_shared<Failure>();
+  const auto store = [outcome, claim, pairs = report_of(thd, true).renames](ObjectSharer& sharer) {
+    *outcome = sharer.intend_rename(claim.name, pairs);
+  };
+  if (Failure failure = object_thread().run(thd, store)) return failure;
+  return *outcome;
+}
+
+void settle_own_rename(THD* thd) {
+  if (thd->lex->sql_command != SQLCOM_RENAME_TABLE) return;
+  const servers::Resource claim = claim_of_rename(*thd);
+  if (!Statement::of(thd).change().locked.contains(claim)) return;
+  const auto has_ended = [claim](const std::string& name) {
+    return name == claim.name && dictionary().refresh_if_in_contact(os::monotonic_now());
+  };
+  (void)object_thread().run(thd, [has_ended](ObjectSharer& sharer) { sharer.settle_renames(has_ended); });
+  note_change(thd, Changed::objects);
+}
+
 void share_changed_objects(THD* thd) {
   const unsigned families = families_of(*thd->lex);
   const ObjectReport* prepared_report = notes_of(thd).object_report.get();
@@ -193,6 +248,10 @@ void share_changed_objects(THD* thd) {
     forget_password_errors(report.may_name);  // as MariaDB does with its own counts
   }
   if (must_go_on(*thd)) report.can_be_undone = false;
+  if (report.can_be_undone && !report.refusal && Statement::of(thd).change().is_open) {
+    report.refusal = stop_point(thd, "objects.before_commit");
+    if (!report.refusal) report.refusal = lock_for_change(thd, {});  // it may have lost its claim
+  }
   const Result<PushResult> result = lock_and_push(thd, report);
   if (!result) {
     if (!report.can_be_undone || (!names_shared_object(report) && !may_share_new_object(report))) return;
@@ -219,7 +278,7 @@ void admit_event_run(THD* thd) {
   bool& is_decided = Session::of(thd).notes().is_event_run_decided;
   const sp_head& program = *thd->spcont->m_sp;
   if ((program.m_flags & sp_head::LOG_GENERAL_LOG) == 0 || std::exchange(is_decided, true)) return;
-  const ObjectName event = ObjectName::of("EVENT", program.m_db, program.m_name);
+  const ObjectName event = object_name("EVENT", program.m_db, program.m_name);
   if (EventRunner::has_started(*thd) || (!EventRunner::has_statement() && !standing().is_shared(event))) return;
   const auto runs = std::make_shared<bool>(false);
   const Failure failure =

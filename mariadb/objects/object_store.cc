@@ -3,11 +3,11 @@
 #include <random>
 
 #include "base/hash.h"
-#include "client/reads/aggregate.h"
-#include "client/retry.h"
 #include "connections.h"
 #include "membership.h"
 #include "meta/names.h"
+#include "meta/rights.h"
+#include "os/credentials.h"
 #include "os/files.h"
 #include "schema_client.h"
 #include "table_locks.h"
@@ -15,40 +15,34 @@
 namespace ndb::mariadb {
 namespace {
 
-using store::Value;
+class ObjectMember final : public objects::Member {
+  std::uint64_t identity() const override { return own_server(); }
+  Time now() const override { return os::monotonic_now(); }
+  std::uint64_t unix_now_s() const override { return static_cast<std::uint64_t>(os::unix_now_ns() / kSecond); }
+  std::uint32_t random() override { return std::random_device()(); }
+  Result<std::shared_ptr<const meta::Catalog>> catalog() const override { return dictionary().catalog(); }
+  Version catalog_version() const override { return dictionary().catalog_version(); }
+  std::uint64_t generation() const override { return dictionary().generation(); }
+  Failure check_contact() const override { return mariadb::check_contact(); }
+  Result<std::shared_ptr<client::Cluster>> connection() override { return connections().get(); }
+  bool has_certificate() const override { return os::Credentials::of_process() != nullptr; }
+  meta::LeaseId lease() const override { return membership().lease(); }
+  bool is_current() const override { return membership().is_current(); }
+  Failure await_current() override { return membership().await_current(current_thd); }
+  bool polls() const override { return membership().polls(); }
+  void announce_change() override { (void)mariadb::announce_change(); }
 
-constexpr std::string_view kObjectTables[] = {"ndb_objects", "ndb_accounts", "ndb_triggered"};
-constexpr std::uint64_t kDropRemembered_s = std::uint64_t{7} * 24 * 3600;
-enum ObjectColumn : std::uint8_t {
-  kKindColumn,
-  kPlaceColumn,
-  kNameColumn,
-  kStampColumn,
-  kStatementColumn,
-  kServerColumn,
-  kWrittenColumn,
-  kStateColumn
+  Failure create_table(const meta::Table& table) override {
+    Failure failure = SchemaClient(nullptr).create(table);
+    dictionary().refresh(os::monotonic_now());
+    return failure;
+  }
+
+  bool may_write(const meta::Table& table) const override {
+    const auto own = os::Credentials::of_process();
+    return !own || has_right(own->current()->own, env::Right::write, table);
+  }
 };
-
-meta::Table object_table(const TableName& name) {
-  const auto bytes = [](const char* column, std::uint32_t length) {
-    return meta::Column{.name = column, .type = meta::Type::varchar, .length = length, .nullable = false};
-  };
-  const auto number = [](const char* column) {
-    return meta::Column{.name = column, .type = meta::Type::ubigint, .nullable = false};
-  };
-  meta::Table t;
-  place(&t, name.database, name.table);
-  t.columns = {
-      bytes("kind", 16),   bytes("place", 1024), bytes("name", 512),  number("stamp"),
-      number("statement"), number("server"),     number("written_s"), {.name = "state", .type = meta::Type::blob}};
-  t.primary_key = {kKindColumn, kPlaceColumn, kNameColumn};
-  return t;
-}
-
-std::array<Value, 3> key_of_object(const ObjectName& name) {
-  return {Value::of_bytes(name.kind), Value::of_bytes(name.database), Value::of_bytes(name.name)};
-}
 
 }  // namespace
 
@@ -72,166 +66,15 @@ Failure check_contact() {
   return dictionary().catalog().failure();
 }
 
-bool is_lack_of_right(Error e) {
-  return e == Error::no_read_right || e == Error::no_write_right || e == Error::not_authorised;
-}
-
 // Taking a lock makes a new version of the catalog.
 Failure announce_change() {
   const std::string name = fmt::format("{}objects {}", '\0', os::random_seed());
   return HeldLock::try_name(name, 0).failure();
 }
 
-std::optional<std::string> ObjectStore::state_of(const ObjectName& name) const {
-  const auto entry = entries_.find(name);
-  return entry != entries_.end() ? entry->second.state : std::nullopt;
-}
-
-ObjectStore::ObjectStore(Of what) : name_{"mysql", std::string(kObjectTables[static_cast<std::size_t>(what)])} {}
-
-bool ObjectStore::is_in(const meta::Table& t) const {
-  return name_.is(TableName::of(t)) && std::ranges::equal(t.columns, object_table(name_).columns, meta::same_type);
-}
-
-std::pair<ObjectName, Value> ObjectStore::object_in(const store::RowShape& shape, Bytes image) {
-  const auto text = [&](ObjectColumn column) { return std::string(shape.get(image, column).bytes); };
-  return {{text(kKindColumn), text(kPlaceColumn), text(kNameColumn)}, shape.get(image, kStateColumn)};
-}
-
-Result<client::Table> ObjectStore::open(client::Cluster& cluster) const {
-  auto table = cluster.known_table(name_.in_cluster());
-  if (table && !std::ranges::equal(table->definition().columns, object_table(name_).columns, meta::same_type))
-    return {Error::bad_definition, fmt::format("table '{}' has other columns than the engine needs", table->name())};
-  return table;
-}
-
-Failure ObjectStore::create() const {
-  const Failure failure = SchemaClient(nullptr).create(object_table(name_));
-  dictionary().refresh(os::monotonic_now());
-  const auto catalog = dictionary().catalog();
-  return catalog && exists(**catalog) ? Failure{} : failure;  // another server may have been first
-}
-
-Result<bool> ObjectStore::has_changed(client::Cluster& cluster, const client::Table& table) const {
-  const auto sums = client::aggregate(cluster, table, {.aggregates = {{client::Function::sum, kStampColumn}}});
-  if (!sums) return sums.failure();
-  std::uint64_t sum = 0;
-  for (const auto& [name, entry] : entries_) sum += entry.stamp;
-  return sums->count(0, 0) != entries_.size() || sums->text(0, 0).value_or("0") != std::to_string(sum);
-}
-
-Result<std::set<ObjectName>> ObjectStore::read(client::Snapshot& snapshot, const client::Table& table) {
-  std::map<ObjectName, Entry> changed;
-  std::set<ObjectName> names;
-  for (const auto& [name, entry] : entries_) names.insert(name);
-  auto rows = snapshot.scan(table);
-  for (Bytes image;;) {
-    const Result<bool> more = rows ? rows->next(&image) : rows.failure();
-    if (!more) return more.failure();
-    if (!*more) break;
-    const auto get = [&](ObjectColumn column) { return table.shape().get(image, column); };
-    ObjectName name = object_in(table.shape(), image).first;
-    if (entries_.contains(name) && entries_.at(name).stamp == get(kStampColumn).u) {
-      names.erase(name);
-      continue;
-    }
-    Entry& entry =
-        changed[name] = {{}, get(kStatementColumn).u, get(kServerColumn).u, get(kStampColumn).u, get(kWrittenColumn).u};
-    names.insert(std::move(name));
-    if (get(kStateColumn).is_null()) continue;
-    std::string& state = entry.state.emplace();
-    if (Failure f = snapshot.read_value(table, get(kStateColumn), [&](Bytes piece) { state += piece; })) return f;
-  }
-  for (const ObjectName& name : names) entries_.erase(name);
-  entries_.merge(changed);
-  return names;
-}
-
-Result<std::set<ObjectName>> ObjectStore::refresh(const meta::Catalog& catalog) {
-  if (catalog.version == 0) return {Error::unreachable, connections().trouble()};
-  if (!exists(catalog)) return entries_.clear(), std::set<ObjectName>();
-  if (Failure failure = check_contact()) return failure;
-  const auto cluster = connections().get();
-  const auto table = cluster ? open(**cluster) : cluster.failure();
-  if (table.error() == Error::bad_definition) return std::set<ObjectName>();  // no server can have written to it
-  const Result<bool> changed = table ? has_changed(**cluster, *table) : table.failure();
-  if (!changed) return changed.failure();
-  if (!*changed) return std::set<ObjectName>();
-  auto snapshot = (*cluster)->snapshot();
-  return snapshot ? read(*snapshot, *table) : snapshot.failure();
-}
-
-Failure ObjectStore::put(client::Transaction& x, const client::Table& table, const ObjectName& name, const Entry& entry,
-                         bool if_unchanged) const {
-  const auto key = key_of_object(name);
-  std::string image;
-  const Result<bool> found = x.read(table, key, &image, client::Lock::exclusive);
-  if (!found) return found.failure();
-  const std::uint64_t stamp = *found ? table.shape().get(image, kStampColumn).u : 0;
-  const bool has_moved = stamp != (entries_.contains(name) ? entries_.at(name).stamp : 0);
-  if (entry.stamp == 0) return has_moved ? Failure{} : x.remove(table, key);
-  if (if_unchanged && has_moved) return {Error::version_moved, {}};
-  std::uint64_t written_s = entry.written_s;
-  if (name.is_event() && *found && !table.shape().get(image, kStateColumn).is_null())
-    written_s = std::max(written_s, table.shape().get(image, kWrittenColumn).u);
-  return x.write(table, {{key[0], key[1], key[2], Value::of_uint(entry.stamp), Value::of_uint(entry.statement),
-                          Value::of_uint(entry.server), Value::of_uint(written_s),
-                          entry.state ? Value::of_bytes(*entry.state) : Value::null()}});
-}
-
-Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchanged) {
-  constexpr Time kPatience = 5 * kSecond;
-  const meta::LeaseId lease = membership().lease();
-  if (!membership().is_current()) if_unchanged = true;
-  const auto catalog = dictionary().catalog();
-  if (Failure f = !catalog ? catalog.failure() : exists(**catalog) ? Failure{} : create()) return f;
-  const auto cluster = connections().get();
-  const auto table = cluster ? open(**cluster) : cluster.failure();
-  if (!table) return table.failure();
-  const auto now_s = static_cast<std::uint64_t>(os::unix_now_ns() / kSecond);
-  std::random_device random;
-  for (auto& [name, entry] : entries) {
-    entry.stamp = std::uint64_t{random()} + 1;
-    if (!name.is_event() || !entry.state) entry.written_s = now_s;
-  }
-  for (const auto& [name, old] : entries_) {
-    if (!old.state && old.written_s + kDropRemembered_s < now_s) entries.try_emplace(name);  // its row goes
-  }
-  Failure failure = client::Retry(**cluster, kPatience).also(client::Remedy::restart_snapshot).run([&] {
-    client::Transaction x = (*cluster)->begin({client::Isolation::repeatable_read, kPatience});
-    for (auto& [name, entry] : entries) {
-      if (Failure refused = put(x, *table, name, entry, if_unchanged)) return refused;
-    }
-    // Without the lease, the statement has lost its lock, and the rows may hold a later change.
-    if (Failure lapse = membership().await_current(current_thd)) return lapse;
-    if (membership().lease() != lease && lease != 0) return Failure{Error::fenced, {}};
-    return x.commit(true);
-  });
-  if (failure) return failure;
-  for (auto& [name, entry] : entries)
-    entry.stamp == 0 ? void(entries_.erase(name)) : void(entries_[name] = std::move(entry));
-  return {};
-}
-
-// The stamp stays, so no server reads the row again.
-Result<bool> ObjectStore::claim_run(const ObjectName& event, std::uint64_t due_s) const {
-  constexpr Time kLockWait = 100 * kMillisecond;
-  if (Failure failure = check_contact()) return failure;
-  const auto cluster = connections().get();
-  const auto table = cluster ? open(**cluster) : cluster.failure();
-  if (!table) return table.failure();
-  const auto key = key_of_object(event);
-  client::Transaction x = (*cluster)->begin({client::Isolation::read_committed, kLockWait});
-  std::string image;
-  const Result<bool> found = x.read(*table, key, &image, client::Lock::exclusive);
-  if (!found) return found.failure();
-  if (!*found || !entries_.contains(event)) return false;
-  if (table->shape().get(image, kWrittenColumn).u >= due_s) return false;
-  if (table->shape().get(image, kStampColumn).u != entries_.at(event).stamp) return {Error::version_moved, {}};
-  const std::pair<std::uint16_t, Value> claim[] = {{kWrittenColumn, Value::of_uint(due_s)}};
-  if (Failure failure = x.update(*table, key, claim)) return failure;
-  if (Failure failure = x.commit()) return failure;
-  return true;
+objects::Member& object_member() {
+  static ObjectMember instance;
+  return instance;
 }
 
 }  // namespace ndb::mariadb

@@ -4,15 +4,42 @@
 #include "connections.h"
 #include "guard.h"
 #include "membership.h"
+#include "object_home.h"
 #include "os/files.h"
+#include "triggers.h"
+#include "cluster_lock.h"
 
 namespace ndb::mariadb {
 namespace {
 
 constexpr std::chrono::milliseconds kObjectBeat{100};
-constexpr Time kPullIsLate = kSecond, kIdlePullIsLate = 20 * kMillisecond;
 constexpr Time kPatienceWithThread = 60 * kSecond, kShortPatienceWithThread = 3 * kSecond;
 constexpr Time kTroubleLasts = 2 * kSecond;
+
+bool has_rename_ended(const std::string& claim) {
+  if (!membership().is_active() || !connections().in_contact()) return false;
+  const auto verdict = ClusterLock::ask(current_thd, {{.space = servers::Space::objects, .name = claim}});
+  return verdict && verdict->state == servers::Verdict::State::granted && dictionary().refresh(os::monotonic_now());
+}
+
+struct SharerWithParts {
+  SharerWithParts(THD* thd, const StartupFiles& startup)
+      : views(local_views(thd)),
+        routines(local_routines(thd)),
+        events(local_events(thd)),
+        accounts(local_accounts(thd)),
+        triggers(thd),
+        runner(thd, store, ledger),
+        sharer(object_member(), object_home(), {triggers, *views, *routines, *events, *accounts, runner}, ledger, store,
+               startup) {}
+
+  std::unique_ptr<LocalObjects> views, routines, events, accounts;
+  Triggers triggers;
+  Ledger ledger{object_home()};
+  ObjectStore store{ObjectStore::Of::objects, object_member()};
+  EventRunner runner;
+  ObjectSharer sharer;
+};
 
 }  // namespace
 
@@ -23,12 +50,14 @@ ObjectThread& object_thread() {
 
 void ObjectThread::start() {
   if (opt_bootstrap) return;
-  const ObjectLists lists;
-  if (std::ranges::any_of(lists.shared, &ObjectName::is_event)) EventRunner::hold_scheduler();
+  const ObjectNames shared = Ledger(object_home()).shared();
+  const bool awaits_init_file = opt_init_file != nullptr && mysqld_server_started == 0;
+  const StartupFiles startup = awaits_init_file ? StartupFiles(object_home(), shared) : StartupFiles();
+  if (std::ranges::any_of(shared, &ObjectName::is_event)) EventRunner::hold_scheduler();
   const std::lock_guard lock(mutex_);
   standing().set_awaited(kAllFamilies);
   is_running_ = true;
-  thread_ = std::thread([this, startup = StartupFiles(lists.shared)] { serve(startup); });
+  thread_ = std::thread([this, startup] { serve(startup); });
 }
 
 void ObjectThread::begin_early() {
@@ -46,30 +75,26 @@ void ObjectThread::stop() {
 }
 
 bool ObjectThread::may_have_triggers(const meta::Catalog& catalog) const {
-  return has_triggers_ || ObjectStore(ObjectStore::Of::objects).exists(catalog);
+  return has_triggers_ || ObjectStore::exists(ObjectStore::Of::objects, catalog);
 }
 
 // ---- pulls
 
 std::uint64_t ObjectThread::request_pull(bool reads_stores) {
   const std::lock_guard lock(mutex_);
-  if (pulled_ == requested_) requested_at_ = os::monotonic_now();
-  requested_++;
-  if (reads_stores) last_of_stores_ = requested_;
   changed_.notify_all();
-  return requested_;
+  return pulls_.request(reads_stores, os::monotonic_now());
 }
 
 bool ObjectThread::settle(std::uint64_t ticket, Time most) {
   std::unique_lock lock(mutex_);
-  const bool matters = last_of_stores_ > pulled_ || has_triggers_;
-  const Time late_at = requested_at_ + (matters ? kPullIsLate : kIdlePullIsLate);
+  const Time late_at = pulls_.late_at(has_triggers_);
   const std::chrono::nanoseconds time(std::min(most, late_at - os::monotonic_now()));
-  if (changed_.wait_for(lock, time, [&] { return pulled_ >= ticket; })) return true;
+  if (changed_.wait_for(lock, time, [&] { return pulls_.is_done(ticket); })) return true;
   if (os::monotonic_now() < late_at) return false;
-  if (!is_running_ && pulled_ == 0) return true;  // start() records the doubt
-  overdue_ = std::max(overdue_, ticket);
-  standing().set_awaited(last_of_stores_ > pulled_ ? kAllFamilies : kTriggers);
+  if (!is_running_ && !pulls_.is_done(1)) return true;  // start() records the doubt
+  pulls_.stop_waiting(ticket);
+  standing().set_awaited(pulls_.awaited());
   return true;
 }
 
@@ -77,25 +102,24 @@ void ObjectThread::catch_up(THD* thd) {
   if (!membership().polls() || checked_ == dictionary().catalog_version() || !connections().in_contact()) return;
   const std::uint64_t ticket = request_pull(true);
   thd_wait_begin(thd, THD_WAIT_META_DATA_LOCK);
-  while (!settle(ticket, kPullIsLate) && thd->killed == NOT_KILLED) {
+  while (!settle(ticket, PullQueue::kLate) && thd->killed == NOT_KILLED) {
   }
   thd_wait_end(thd);
 }
 
 void ObjectThread::pull_requested(ObjectSharer& sharer) {
   std::unique_lock lock(mutex_);
-  const std::uint64_t ticket = requested_;
-  const bool reads_stores = last_of_stores_ > pulled_;
+  const std::uint64_t ticket = pulls_.newest();
+  const bool reads_stores = pulls_.reads_stores();
   lock.unlock();
   const Time began = os::monotonic_now();
-  const Version version = dictionary().catalog_version();
   sharer.pull(reads_stores ? ObjectSharer::Pull::announced : ObjectSharer::Pull::tables);
-  if (reads_stores) checked_ = version;
+  sharer.settle_renames(has_rename_ended);
+  checked_ = sharer.checked();
   has_triggers_ = sharer.has_triggers();
   lock.lock();
-  pulled_ = ticket;
-  requested_at_ = began;
-  if (pulled_ >= overdue_) standing().set_awaited(0);
+  pulls_.finish(ticket, began);
+  standing().set_awaited(pulls_.awaited());
   changed_.notify_all();
 }
 
@@ -126,17 +150,10 @@ Failure ObjectThread::run(THD* thd, Work work) {
   return {Error::timed_out, "the thread that shares objects is waiting for the cluster or for a lock"};
 }
 
-// ndb-restore and ndb-apply announce nothing, but a durable epoch moves the catalog's version.
 void ObjectThread::beat(ObjectSharer& sharer) {
-  const Version version = dictionary().catalog_version();
-  if (checked_ != version && os::monotonic_now() >= next_look_) {
-    sharer.pull(membership().polls() ? ObjectSharer::Pull::announced : ObjectSharer::Pull::look);
-    checked_ = version;
-    next_look_ = os::monotonic_now() + kSecond;
-  } else if (sharer.is_behind()) {
-    sharer.pull(ObjectSharer::Pull::tables);
-  }
   sharer.tend();
+  if (membership().is_current()) sharer.settle_renames(has_rename_ended);
+  checked_ = sharer.checked();
   tell_of_trouble(sharer.trouble());
 }
 
@@ -162,8 +179,10 @@ bool ObjectThread::await_server() {
 void ObjectThread::serve(const StartupFiles& startup) {
   if (!await_server()) return;
   BackgroundSession session;
-  std::optional<ObjectSharer> sharer;
-  while (!contain([&] { sharer.emplace(session.thd(), startup); })) std::this_thread::sleep_for(kObjectBeat);
+  std::unique_ptr<SharerWithParts> parts;
+  while (!contain([&] { parts = std::make_unique<SharerWithParts>(session.thd(), startup); }))
+    std::this_thread::sleep_for(kObjectBeat);
+  ObjectSharer* const sharer = &parts->sharer;
   // Statements wait for this thread. So what has failed before must not wait for a lock again.
   const auto in_session = [&](const auto& work) {
     session.run(sharer->is_behind() ? 0 : 1, work);
@@ -172,8 +191,8 @@ void ObjectThread::serve(const StartupFiles& startup) {
   bool is_early = mysqld_server_started == 0;
   auto next_beat = std::chrono::steady_clock::now();
   for (std::unique_lock lock(mutex_); is_running_ || !queue_.empty();) {
-    changed_.wait_until(lock, next_beat, [&] { return !is_running_ || !queue_.empty() || pulled_ != requested_; });
-    const bool has_pull = pulled_ != requested_;
+    changed_.wait_until(lock, next_beat, [&] { return !is_running_ || !queue_.empty() || pulls_.has_work(); });
+    const bool has_pull = pulls_.has_work();
     const Work* work = queue_.empty() ? nullptr : &queue_.front();
     lock.unlock();
     if (is_early && mysqld_server_started != 0) {

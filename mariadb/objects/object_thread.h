@@ -10,7 +10,11 @@
 #include <list>
 #include <thread>
 
-#include "object_sharer.h"
+#include "event_runner.h"
+#include "object_report.h"
+#include "objects/pull_queue.h"
+#include "objects/sharer.h"
+#include "standing.h"
 
 namespace ndb::mariadb {
 
@@ -45,13 +49,11 @@ class ObjectThread {
   std::condition_variable changed_;
   std::list<Work> queue_;
   std::uint64_t queued_ = 0, worked_ = 0;
-  std::uint64_t requested_ = 1, pulled_ = 0;  // tickets
-  std::uint64_t last_of_stores_ = 1, overdue_ = 1;
-  Time requested_at_ = 0;  // of the oldest ticket that is not done
+  PullQueue pulls_;
   bool is_running_ = false, begins_early_ = false;
   std::atomic<Version> checked_{0};  // of the catalog, when the stores were last read
   std::atomic<bool> has_triggers_{false};
-  Time next_look_ = 0, trouble_since_ = kNever;
+  Time trouble_since_ = kNever;
   std::string told_trouble_;
   std::thread thread_;
 };

@@ -115,9 +115,7 @@ std::map<ObjectName, Standing::Touch> Standing::touched_since(Time time, const F
 Failure Standing::check(const Doubt& doubt, const ObjectNames& subjects) const {
   for (const ObjectName& subject : subjects) {
     const ObjectName name = subject.folded();
-    const bool is_of_cluster = name.family() == kTriggers || shared_.contains(name);
-    if (doubt.objects.contains(name) || (is_of_cluster && (doubt.families & name.family()) != 0))
-      return may_be_outdated(subject, doubt.reason);
+    if (doubt.covers(name, shared_.contains(name))) return may_be_outdated(subject, doubt.reason);
   }
   return {};
 }

@@ -9,20 +9,14 @@
 
 #include "base/ids.h"
 #include "object_name.h"
+#include "objects/surroundings.h"
 
 namespace ndb::mariadb {
 
-struct Doubt {
-  unsigned families = 0;  // all their shared objects; for triggers, all of the cluster's tables
-  ObjectNames objects{};
-  std::string reason{};
-  bool any() const { return families != 0 || !objects.empty(); }
-};
-
-class Standing {
+class Standing final : public Bulletin {
  public:
   struct Touch {
-    enum class Cause : std::uint8_t { pulled, undone, pushed };
+    using Cause = TouchCause;
     Cause cause = Cause::pulled;
     std::uint64_t statement = 0;  // as in ObjectStore::Entry
     Time at = 0;
@@ -30,11 +24,11 @@ class Standing {
   using Filter = std::function<bool(const ObjectName&)>;
 
   // ---- for the object thread
-  void set_names(const ObjectNames& shared, const ObjectNames& tied);
-  void set_roles(ObjectUses roles);               // each with those that are granted to it
-  void set_doubts(Doubt passing, Doubt lasting);  // no retry ends the second
-  void set_awaited(unsigned families);            // a change has been acknowledged, but not pulled yet
-  void touch(const ObjectName& name, Touch::Cause cause, std::uint64_t statement = 0);
+  void set_names(const ObjectNames& shared, const ObjectNames& tied) override;
+  void set_roles(ObjectUses roles) override;
+  void set_doubts(Doubt passing, Doubt lasting) override;
+  void set_awaited(unsigned families);  // a change has been acknowledged, but not pulled yet
+  void touch(const ObjectName& name, Touch::Cause cause, std::uint64_t statement) override;
 
   // ---- for sessions
   bool is_certain_since(Time time) const { return certain_since_ <= time; }  // apart from the lease

@@ -78,7 +78,7 @@ Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& be
     return f;
   forget_share(thd, table);
   sp_cache_invalidate();  // a stored program remembers the tables of its statements' triggers
-  standing().touch(ObjectName::triggers_of(table.database, table.table), Standing::Touch::Cause::pulled);
+  standing().touch(ObjectName::triggers_of(table.database, table.table), Standing::Touch::Cause::pulled, 0);
   for (const auto& [name, parts] : before) {
     const bool is_stale = !now.contains(name) && table_of_trigger(table.database, name) == table.table;
     if (Failure f = is_stale ? os::remove_file(path_of(table.database, name, TRN_EXT)) : Failure{}) return f;
@@ -96,6 +96,14 @@ std::optional<std::string> table_of_trigger(const std::string& database, const s
   if (!text || !text->starts_with(kTriggerNameHead)) return std::nullopt;
   const std::string_view line = std::string_view(*text).substr(kTriggerNameHead.size());
   return compat::file_unescaped(line.substr(0, line.find('\n')));
+}
+
+void remove_orphaned_trigger_names(const TableName& table) {
+  if (os::exists(path_of(table.database, table.table, TRG_EXT))) return;
+  for (const std::string& trigger : names_in(table.database, TRN_EXT)) {
+    if (same_in_mariadb(table_of_trigger(table.database, trigger).value_or(""), table.table))
+      (void)os::remove_file(path_of(table.database, trigger, TRN_EXT));
+  }
 }
 
 // As RENAME TABLE does.

@@ -16,6 +16,8 @@ Result<TableTriggers> read_triggers(THD* thd, const TableName& table);
 // Replaces `before`. MariaDB then opens the table anew.
 Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& before, const TableTriggers& now);
 std::optional<std::string> table_of_trigger(const std::string& database, const std::string& trigger);
+// After a KILL, MariaDB drops a table's TABLE.TRG but not its TRIGGER.TRN files, which would keep those names taken.
+void remove_orphaned_trigger_names(const TableName& table);
 void move_trigger(TriggerParts* trigger, const std::string& table);
 
 }  // namespace ndb::mariadb

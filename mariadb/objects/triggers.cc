@@ -4,7 +4,6 @@
 #include "local_tables.h"
 #include "meta/features.h"
 #include "meta/names.h"
-#include "spared_triggers.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -47,32 +46,22 @@ std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Cat
 
 }  // namespace
 
-std::string Triggers::table_in(Bytes state) { return parts_in(state)["table"]; }
 std::string Triggers::version(Bytes state) const { return parts_in(state)["created"]; }
 std::string Triggers::body(Bytes state) const { return parts_in(state)["tail"]; }
 
 bool Triggers::has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const {
-  const TableName table{name.database, table_in(state)};
+  const TableName table{name.database, table_in_trigger(state)};
   if (lower_case_table_names == 1 && table.in_cluster() != lowered(table.in_cluster())) return false;
   return find_table(catalog, table) != nullptr;
 }
 
-bool Triggers::has_table_in_any_case(const ObjectName& name, Bytes state, const meta::Catalog& catalog) {
-  return catalog.table(TableName{name.database, table_in(state)}.in_cluster()) != nullptr;
-}
-
-ObjectName subject_of(const ObjectName& name, Bytes state) {
-  return name.family() == kTriggers ? ObjectName::triggers_of(name.database, Triggers::table_in(state)) : name;
-}
-
 void Triggers::note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
-  if (const meta::Table* t = find_table(catalog, {trigger.database, table_in(state)}))
+  if (const meta::Table* t = find_table(catalog, {trigger.database, table_in_trigger(state)}))
     subjects_[trigger] = {t->id, version(state)};
 }
 
 // One whose table has gone or has another name still counts, until it has followed.
 Result<Objects> Triggers::read(const meta::Catalog& catalog) {
-  const auto complete = await_spared_triggers();
   Objects all;
   for (const std::string& database : shared_databases(catalog)) {
     for (const std::string& table : names_in(database, TRG_EXT)) {
@@ -98,7 +87,7 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catal
   for (const auto& [trigger, state] : changes) {
     if (const auto old = table_of_trigger(trigger.database, trigger.name))
       by_table[{trigger.database, *old}][trigger].reset();
-    if (state) by_table[{trigger.database, table_in(*state)}][trigger] = state;
+    if (state) by_table[{trigger.database, table_in_trigger(*state)}][trigger] = state;
   }
   for (const auto& [table, own] : by_table) {
     if (Failure f = keep_definition_still(thd_, table.first, table.second)) return f;
@@ -122,6 +111,7 @@ void Triggers::read_journal(const meta::Catalog& catalog) {
   for (std::vector<meta::SchemaEvent> events; !(events = events_from(next_event_, catalog)).empty();) {
     for (const meta::SchemaEvent& e : events) {
       if (e.before && !e.after && !is_copy(*e.before.table)) dropped_[e.before->id] = e.before->name;
+      if (e.replaces()) replaced_by_[e.before->id] = e.after->id;
       if (e.before && e.after && is_copy(*e.before.table)) {
         const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
         const auto last = std::find_if(dropped_.rbegin(), dropped_.rend(), is_original);
@@ -134,7 +124,7 @@ void Triggers::read_journal(const meta::Catalog& catalog) {
   }
 }
 
-// TRUNCATE, a rebuild and a copy give the name to a table with another id. A copy may also take a new name.
+// TRUNCATE, a rebuild and a copy replace the table with one of another id, which may have another name by now.
 const meta::Table* Triggers::successor_of(TableId table, const TableName& name, const meta::Catalog& catalog) {
   read_journal(catalog);
   for (std::size_t steps = replaced_by_.size(); steps > 0 && replaced_by_.contains(table); steps--)
@@ -149,7 +139,7 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
   for (const auto& [trigger, state] : triggers) {
     const auto subject = subjects_.find(trigger);
     if (subject == subjects_.end()) continue;
-    const TableName was{trigger.database, table_in(state)};
+    const TableName was{trigger.database, table_in_trigger(state)};
     const meta::Table* t = catalog.table(subject->second.table);
     if (t == nullptr || t->owner != 0) {
       if (catalog.table(was.in_cluster() + std::string(meta::kCopySuffix)) != nullptr)

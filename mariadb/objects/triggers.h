@@ -5,9 +5,6 @@
 
 namespace ndb::mariadb {
 
-// What a statement uses: of a trigger, the triggers of its table; else the object itself.
-ObjectName subject_of(const ObjectName& name, Bytes state);
-
 class Triggers final : public LocalObjects {
  public:
   explicit Triggers(THD* thd) : thd_(thd) {}
@@ -17,11 +14,7 @@ class Triggers final : public LocalObjects {
   bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const override;
   std::string version(Bytes state) const override;
   std::string body(Bytes state) const override;
-
-  // What the changes of the cluster's tables mean for these triggers.
-  ObjectChanges following(const Objects& triggers, const meta::Catalog& catalog);
-  static std::string table_in(Bytes state);
-  static bool has_table_in_any_case(const ObjectName& name, Bytes state, const meta::Catalog& catalog);
+  ObjectChanges following(const Objects& triggers, const meta::Catalog& catalog) override;
 
  private:
   struct Subject {
@@ -36,7 +29,7 @@ class Triggers final : public LocalObjects {
   std::map<ObjectName, Subject> subjects_;
   std::uint64_t next_event_ = 1;            // of the journal of definitions
   std::map<TableId, std::string> dropped_;  // with their names
-  std::map<TableId, TableId> replaced_by_;  // a copy
+  std::map<TableId, TableId> replaced_by_;
 };
 
 }  // namespace ndb::mariadb

@@ -1,5 +1,7 @@
 #include "constants.h"
 
+#include <algorithm>
+
 namespace ndb::mariadb {
 namespace {
 

@@ -258,7 +258,7 @@ int ha_ndb::analyze(THD*, HA_CHECK_OPT*) { return info(HA_STATUS_VARIABLE | HA_S
 
 void ha_ndb::update_create_info(HA_CREATE_INFO* create) {
   if (show_partitions()) ha_thd()->work_part_info = table->part_info->get_clone(ha_thd());
-  allow_online_partitioning(*table, *create);
+  steer_alteration(*create);
   if ((create->used_fields & HA_CREATE_USED_AUTO) != 0) return;
   info(HA_STATUS_AUTO);
   create->auto_increment_value = stats.auto_increment_value;

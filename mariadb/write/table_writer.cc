@@ -168,7 +168,6 @@ void TableWriter::close() {
 
 int TableWriter::encode_new_row(const uchar* record) {
   if (const int error = check_partition(form_)) return error;
-  session_.bounds().note_insert(form_, binding_.table().definition());
   if (const Failure failure = binding_.encode(record, {}, session_.transaction(), image_))
     return session_.fail(failure);
   binding_.known().statistics->count_change();
@@ -305,7 +304,6 @@ Failure TableWriter::advance_load() {
       if (!was_in_parts) warn_of_parts(thd_);
       if (Failure failure = buffer_.flush()) return failure;
       if (Failure failure = numbering_.raise_counter()) return failure;
-      if (Failure failure = session_.check_bounds()) return failure;
       if (Failure failure = buffer_.commit_part(settings::durable(thd_))) return failure;
     }
   }
@@ -332,7 +330,6 @@ Failure TableWriter::settle_load(const Result<handler::Verdict>& verdict) {
 
 int TableWriter::update(Bytes old_image, const uchar* before, const uchar* after) {
   if (const int error = check_partition(form_)) return error;
-  session_.bounds().note_update(form_, binding_.table().definition());
   numbering_.counter().settle_row();
   if (!binding_.changes(old_image, before, after)) return HA_ERR_RECORD_IS_THE_SAME;
   if (const Failure failure = prepare_row()) return session_.fail(failure);

@@ -47,7 +47,7 @@ end_transaction() {
 
 @test "too little memory on the new nodes: refused before it starts, with the numbers" {
   for verb in plan start; do
-    run ndb-reorg $verb --table=t
+    run ndb-reorg $verb --table=t --drain=0
     echo "$output"
     [ "$status" -eq 1 ]
     [[ $output =~ "error 9032: the rows to move need "[0-9]+" KiB at node 3, which has "[0-9]+" KiB of its 2048 KiB DataMemory free" ]]

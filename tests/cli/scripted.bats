@@ -398,6 +398,18 @@ TOML
   [ "$status" -ne 0 ]
 }
 
+@test "recorded server: ndb-converge plans growth with a rolling restart, and refuses other members" {
+  ndb-config --print-config-ini >same.ini
+  ndb-converge --check same.ini
+  { cat same.ini && printf '[ndbd]\nNodeId=%s\nHostName=127.0.0.1\n' 5 6; } >grown.ini
+  sed 's/^NodeId=2$/NodeId=5/' same.ini >replaced.ini
+  refused_by_stock 'ndb-converge grown.ini' 'ndb-converge --allow-shrink replaced.ini' 'ndb-converge --repair=1m'
+  printf '%s\n' "list-with = 'echo t'" "reorganize-with = 'true {table}'" >ndb.toml
+  [ "$(ndb-converge --dry-run --format=json grown.ini | jq -r '[.steps[].action] | join(" ")')" = \
+    'configure restart start create spread' ]
+  ! grep -E '^(create|drop|stop|restart|set con|reload)' log
+}
+
 # Each dialogue by itself: our tool is asked what the stock client was, and says what that printed.
 @test "recorded server: every dialogue, one after the other" {
   local name command words said compared=0

@@ -18,6 +18,7 @@ from dataclasses import dataclass
 import pymysql
 
 import sql_orders
+import sql_stops
 from sql_file import Malformed, read_cases
 from sql_outcome import DATABASE, Stopped, execute, shown, stored_rows
 from sql_session import Session
@@ -110,6 +111,9 @@ def compare_statements(case, ways, options):
 
 
 def compare_orders(case, sockets, options):
+    if case.races[0].stop:
+        report = sql_stops.compare(case, sockets, options)
+        return report.problems, f"{report.orders} stops"
     report = sql_orders.compare(case, sockets, options)
     return report.problems, f"{report.orders} orders, {report.waits} with a wait"
 

@@ -149,6 +149,85 @@ END
   gives 2 "SELECT * FROM t" "1 2;2 1"
 }
 
+@test "each example in the manual's table of changes has the plan that it says, and planning changes nothing" {
+  on 1 "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, n INT, price DECIMAL(8,2) NOT NULL DEFAULT 0, name VARCHAR(9),
+          v INT AS (1 + 1))
+        AUTO_INCREMENT = 50 PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (10), PARTITION b VALUES LESS THAN (99));
+        INSERT INTO t (id) VALUES (1); CREATE TABLE u (id INT PRIMARY KEY)"
+  before=$(on 1 'SHOW CREATE TABLE t; SELECT * FROM t')
+  examples=0
+  while IFS='|' read -r _ route waiting _ example _; do
+    [ "$route" = ' ' ] || plan="route:${route% }; waiting:${waiting% };"
+    fails 1 "SET STATEMENT ndb_explain_alter = ON FOR ALTER TABLE t ${example//\`/}" 1105 "$plan"
+    examples=$((examples + 1))
+  done < <(sed -n '/^| route | who waits /,/^$/p' "$BATS_TEST_DIRNAME/../../docs/MARIADB.md" | grep '` |$')
+  [ "$examples" -ge 15 ]
+  [ "$(on 1 'SHOW CREATE TABLE t; SELECT * FROM t')" = "$before" ]
+}
+
+@test "an online change that fails at its last lock has changed nothing" {
+  on 1 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1)'
+  before=$(on 1 'SHOW CREATE TABLE t')
+  for server in 1 2; do
+    open_session "$server"
+    begin_until alter.prepared 1 'ALTER TABLE t NOWAIT MODIFY n BIGINT UNIQUE, AUTO_INCREMENT = 900'
+    [ "$(say 'BEGIN; SELECT n FROM t')" = 1 ]
+    resume 1
+    outcome
+    [[ $OUTCOME == 'ERROR 1205 '* ]]
+    close_session
+    [ "$(on 2 'SHOW CREATE TABLE t')" = "$before" ]
+  done
+  until_true on 2 'INSERT INTO t VALUES (2, 1)'
+}
+
+@test "a rebuild or a copy of a parent waits for a transaction that writes a child first" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT, a INT, b INT); INSERT INTO t (id, n) VALUES (1, 0);
+        CREATE TABLE c (id INT PRIMARY KEY, t INT REFERENCES t (id))'
+  for turn in 1:a 2:b; do
+    open_session "${turn%:*}"
+    begin_until alter.job_started 1 "ALTER TABLE t MODIFY ${turn#*:} BIGINT"
+    until_true eval 'ndb-reorg status --format=json | grep -q verified'
+    [ "$(say "BEGIN; INSERT INTO c VALUES (${turn%:*}, 1)")" = '' ]
+    resume 1
+    until_true eval 'ndb-mgm why | grep -q "wants the children of"'
+    [ "$(say 'UPDATE t SET n = n + 1; COMMIT')" = '' ]
+    outcome
+    [ -z "$OUTCOME" ]
+    close_session
+  done
+  open_session 2
+  for change in 'MODIFY a FLOAT' 'ALGORITHM = COPY, FORCE'; do
+    [ "$(say 'BEGIN; REPLACE INTO c VALUES (3, 1)')" = '' ]
+    fails 1 'ALTER TABLE t NOWAIT ADD UNIQUE (n)' 1205
+    begin 1 "ALTER TABLE t $change"
+    until_true eval 'ndb-mgm why | grep -q "wants the children of"'
+    [ "$(say 'UPDATE t SET n = n + 1; DELETE FROM c; COMMIT')" = '' ]
+    outcome
+    [ -z "$OUTCOME" ]
+  done
+  gives 2 'SELECT n FROM t' 4
+}
+
+@test "REORGANIZE PARTITION takes no lock that a transaction could meet, and reports its failure" {
+  on 1 'CREATE TABLE t (id SERIAL PRIMARY KEY, n INT CHECK (n >= 0), v INT AS (n + 1) STORED, j JSON, s TEXT,
+          up BIGINT UNSIGNED REFERENCES t (id), KEY (n DESC, s(4)), UNIQUE (s), FULLTEXT (s)); INSERT INTO t (n) VALUES (0)'
+  open_session 1
+  [ "$(say 'BEGIN; SELECT n FROM t')" = 0 ]
+  on 1 'SET lock_wait_timeout = 0; ALTER TABLE t ALGORITHM=INPLACE, REORGANIZE PARTITION'
+  begin 1 'CREATE PROCEDURE spread() ALTER TABLE t FORCE; CALL spread'
+  until_waiting 1
+  [ "$(say 'UPDATE t SET n = 1; COMMIT')" = '' ]
+  outcome
+  [ -z "$OUTCOME" ]
+  [ "$(say 'DROP INDEX s ON t; BEGIN; SELECT n FROM t')" = 1 ]
+  on 1 'SET lock_wait_timeout = 0; CALL spread'
+  on 1 "SET GLOBAL ndb_fail_at = 'change.before_commit'"
+  run on 1 'ALTER TABLE t FORCE'
+  on 1 'SET GLOBAL ndb_fail_at = DEFAULT'
+  [[ $output == *'ERROR 1296'*ndb_fail_at* ]]
+}
+
 # ---- statements that are held up in the middle
 
 # across_a_rebuild STATEMENTS [OPTION..]: they have opened table t on server 2 when server 1 rebuilds it, and read it
@@ -156,7 +235,7 @@ END
 # unless their server lost its lease.
 across_a_rebuild() {
   begin_at_gate "$@"
-  WIDTH=$((WIDTH + 1))
+  WIDTH=$((WIDTH - 1))
   without_server 2 "ALTER TABLE t MODIFY name VARCHAR($WIDTH)"
   [ "$(say COMMIT)" = "" ]
   outcome
@@ -168,9 +247,9 @@ begin_at_gate() {
 }
 GATE="(SELECT id FROM gate WHERE id = 1 LOCK IN SHARE MODE)"
 open_gate() {
-  on 2 "CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, n INT, name VARCHAR(9)); INSERT INTO t VALUES (1, 0, 'one');
+  on 2 "CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, n INT, name VARCHAR(40)); INSERT INTO t VALUES (1, 0, 'one');
         CREATE TABLE gate (id INT PRIMARY KEY) ENGINE=InnoDB; INSERT INTO gate VALUES (1)"
-  WIDTH=9
+  WIDTH=40
   open_session 2
 }
 
@@ -203,7 +282,7 @@ open_gate() {
   pid=$(cat "$DIR/box/sql/2.pid")
   end_ours KILL "$DIR/box/sql/2.pid"
   until_true gone "$pid"
-  on 1 "DROP TABLE u; CREATE TABLE u (n INT); INSERT INTO u VALUES (7)"
+  on 1 "CREATE TABLE u (n INT); INSERT INTO u VALUES (7)" # it waits until the unfinished table has gone
   ndb-sandbox start --dir="$DIR/box" 3>&-
   gives 2 "SELECT * FROM u" 7
 }

@@ -17,6 +17,14 @@ until_waiting() {
   until_true gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = 'Waiting for table metadata lock'" 1 >/dev/null
 }
 
+# begin_until POINT SERVER STATEMENTS: they wait at this stop point until `resume SERVER`.
+begin_until() {
+  on "$2" "SET GLOBAL ndb_pause_at = '$1'"
+  begin "$2" "$3"
+  until_true gives "$2" "SELECT count(*) FROM information_schema.processlist WHERE state LIKE 'Paused%'" 1 >/dev/null
+}
+resume() { on "$1" 'SET GLOBAL ndb_pause_at = DEFAULT'; }
+
 # Until `release_jobs`, the job of an ALTER TABLE t waits for a transaction that has no metadata lock.
 hold_up_jobs() {
   ndb-config set --live DrainTimeout=600000 >/dev/null

@@ -41,6 +41,73 @@ setup() { new_database; }
   logs_are_equal
 }
 
+@test "a filter, another name of the database and the replica's own trigger survive every route" {
+  replica_is_equal
+  on 3 "STOP SLAVE; SET GLOBAL replicate_rewrite_db = '$DB->mirror', GLOBAL replicate_do_table = 'mirror.t,mirror.v,mirror.w';
+        CREATE DATABASE mirror; CREATE TABLE t SELECT 77 AS own; START SLAVE"
+  mirrors() { on 2 "$1" && gives 3 "SELECT master_gtid_wait('$(catch_up 1)', 60)" 0 && is_mirrored; }
+  is_mirrored() { diff <(on 1 'SELECT * FROM t ORDER BY id') <(on 3 'SELECT * FROM mirror.t ORDER BY id'); }
+  mirrors "CREATE TABLE t (n INT); CREATE OR REPLACE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, n VARCHAR(9), fax INT, b TEXT);
+           INSERT INTO t (id, n) VALUES (1, '1'), (11, '2'), (21, '3'); CREATE VIEW v AS SELECT fax FROM t"
+  on 3 'CREATE TRIGGER mirror.own BEFORE INSERT ON mirror.t FOR EACH ROW DO 1'
+  rows=$(changes_in 1 | grep -ac '^###')
+  mirrors 'ALTER TABLE t DROP fax; RENAME TABLE v TO w; ALTER TABLE t MODIFY n INT; ALTER TABLE t MODIFY n BIGINT'
+  [ "$(changes_in 1 | grep -ac '^###')" = "$rows" ]
+  mirrors 'ALTER TABLE t ADD u CHAR(36) DEFAULT uuid(), ALGORITHM=COPY; CREATE TABLE x LIKE t; INSERT INTO x (id) VALUES (2)'
+  mirrors 'ALTER TABLE t PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (10), PARTITION b VALUES LESS THAN (20),
+           PARTITION c VALUES LESS THAN (30))'
+  for change in 'EXCHANGE PARTITION a WITH TABLE x' 'CONVERT PARTITION c TO TABLE y' 'DROP PARTITION b' \
+    'CONVERT TABLE y TO PARTITION d VALUES LESS THAN (9999)' 'TRUNCATE PARTITION a' 'REMOVE PARTITIONING'; do
+    mirrors "ALTER TABLE t $change"
+  done
+  on 3 "STOP SLAVE; SET GLOBAL replicate_do_table = '', GLOBAL replicate_wild_ignore_table = 'mirror.\\_%'; START SLAVE"
+  mirrors 'CREATE TABLE new LIKE t; INSERT INTO new (id) VALUES (3); RENAME TABLE t TO old, new TO t'
+  mirrors 'RENAME TABLE t TO new, old TO t; DROP TABLE new'
+  on 3 "STOP SLAVE; SET GLOBAL replicate_wild_ignore_table = '', GLOBAL replicate_do_table = 'mirror.t,mirror.w'; START SLAVE"
+  mirrors 'TRUNCATE t; ALTER TABLE t AUTO_INCREMENT = 5000; DROP VIEW w; DROP TABLE x'
+  gives 3 "SELECT * FROM t; SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = 'mirror';
+           SELECT auto_increment FROM information_schema.tables WHERE table_schema = 'mirror'" '77;own;5000'
+  on 3 "STOP SLAVE; SET GLOBAL replicate_rewrite_db = '', GLOBAL replicate_do_table = ''; START SLAVE"
+  logs_are_equal
+}
+
+@test "a position includes the session's own commits, and settings without effect draw a warning" {
+  on 1 'CREATE TABLE t (n INT)'
+  for reading in 'SELECT @@gtid_binlog_pos' 'SELECT @@last_gtid' "SHOW VARIABLES LIKE 'gtid_binlog_p%'" 'EXECUTE position'; do
+    for delimiter in ';' //; do
+      seen=$(on 1 "PREPARE position FROM 'SELECT @@gtid_binlog_pos'; INSERT INTO t VALUES (1); $reading" --delimiter="$delimiter")
+      [[ $seen == *"$(catch_up 2)" ]]
+    done
+  done
+  file=$(on 1 'FLUSH BINARY LOGS; SHOW MASTER STATUS; DELETE FROM t; FLUSH BINARY LOGS' | cut -f 1)
+  on 1 "SHOW BINLOG EVENTS IN '$file'" | grep Delete_rows
+  for setting in 'sql_log_bin = 0' 'binlog_format = STATEMENT' 'binlog_row_image = MINIMAL' 'server_id = 7' \
+    'STATEMENT sql_log_bin = 0 FOR DO 1'; do
+    on 1 "SET $setting" --show-warnings | grep 'has no effect with ndb_log_bin'
+  done
+  [ -z "$(on 1 'SET sql_log_bin = 1, binlog_format = ROW' --show-warnings)" ]
+}
+
+@test "a server that restarts cleanly during a copy logs all its rows, and a dump need not wait for it" {
+  on 1 "CREATE TABLE t (n INT, b LONGBLOB); INSERT INTO t VALUES (1, repeat('a', 70000)), (2, 'b')"
+  open_session 2
+  say 'BEGIN; SELECT count(*) FROM t'
+  on 2 'ALTER TABLE t ADD u CHAR(36) DEFAULT uuid(), ALGORITHM=COPY' 3>&- &
+  alteration=$!
+  until_true gives 2 "SELECT count(*) FROM information_schema.processlist WHERE state LIKE '%metadata lock'" 1
+  seed 1 --single-transaction
+  on 1 SHUTDOWN
+  until_true ended "$DIR/box/sql/1.pid"
+  [ "$(grep -c ref_count "$DIR/box/sql/1.log")" = 0 ]
+  start_again
+  say COMMIT
+  wait "$alteration"
+  close_session
+  follow 1
+  replica_is_equal
+  logs_are_equal
+}
+
 @test "a dump has the position of its rows, with a snapshot or with the read lock" {
   on 1 'CREATE TABLE t (n INT)'
   for option in --single-transaction --lock-all-tables; do
@@ -52,6 +119,8 @@ setup() { new_database; }
   open_session 1
   say 'START TRANSACTION WITH CONSISTENT SNAPSHOT'
   on 2 'ALTER TABLE t ADD later INT'
+  [ "$(say 'SELECT count(later) FROM t')" = 0 ]
+  say "SHOW STATUS LIKE 'binlog_snapshot_%'"
   [[ $(say 'SELECT * FROM t') == *'ERROR 1412'* ]]
   close_session
 }
@@ -117,8 +186,10 @@ setup() { new_database; }
     tables+=("t${#key}")
     on 1 "CREATE TABLE t${#key} (n INT, b TEXT NOT NULL, $key) SELECT seq n, repeat(seq, 50000) b FROM seq_1_to_2"
   done
+  on 1 "CREATE TABLE copied SELECT * FROM ${tables[0]}"
   catch_up 1
   kill_server sql/1
+  on 2 'UPDATE copied SET n = 9; ALTER TABLE copied FORCE, ADD c INT, ALGORITHM=COPY'
   for t in "${tables[@]}"; do
     for change in "UPDATE $t SET n = n + 2" "INSERT INTO $t VALUES (1, '')" "TRUNCATE $t"; do on 2 "$change" && catch_up 2; done
   done

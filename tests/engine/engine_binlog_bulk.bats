@@ -66,22 +66,11 @@ rows_by_zongji() {
 }
 
 # bats test_tags=long
-@test "a dump waits for the copy of an ALTER TABLE, and a late log passes long values of dropped tables" {
+@test "a late log passes long values of dropped tables" {
   start_logging
   new_database
-  on 1 "CREATE TABLE t (n INT); INSERT INTO t SELECT seq FROM seq_1_to_1000; CREATE TABLE gone (n INT, b LONGBLOB);
+  on 1 "CREATE TABLE gone (n INT, b LONGBLOB);
         INSERT INTO gone VALUES (1, repeat('a', 70000)); CREATE TABLE keyed (id SERIAL PRIMARY KEY) SELECT * FROM gone"
-  open_session 2
-  say 'BEGIN; SELECT count(*) FROM t'
-  on 2 'ALTER TABLE t ADD u CHAR(36) DEFAULT uuid(), ALGORITHM=COPY' 3>&- &
-  alteration=$!
-  until_true gives 3 "SELECT count(*) FROM information_schema.tables WHERE table_name LIKE '_ndb_copy%'" 1
-  seed 1 --single-transaction 3>&- &
-  dump=$!
-  until_true gives 1 "SELECT count(*) FROM information_schema.processlist WHERE state LIKE '%finish its copy'" 1
-  close_session
-  wait "$alteration"
-  wait "$dump"
   replica_is_equal
   kill_server sql/1
   on 2 'UPDATE gone SET n = 2; UPDATE keyed SET n = 2' && catch_up 2

@@ -49,7 +49,7 @@ END
   clauses=('LOCK = NONE' 'ALGORITHM = INPLACE' 'ALGORITHM = INPLACE, LOCK = NONE')
   turn=0
   for change in 'MODIFY at DATETIME' 'MODIFY f DOUBLE' 'ADD CHECK (id > 0)' 'MODIFY id BIGINT' 'MODIFY d DECIMAL(4,1) UNSIGNED' \
-    'MODIFY s INT' "MODIFY e ENUM('b')" 'ADD n SERIAL' 'DROP at, ADD FOREIGN KEY (p) REFERENCES p (id)'; do
+    'MODIFY s INT' "MODIFY e ENUM('b')" 'ADD n SERIAL' 'DROP at, MODIFY s BIGINT, ADD FOREIGN KEY (p) REFERENCES p (id)'; do
     [[ $(on 1 "ALTER TABLE t $change, ${clauses[turn++ % 3]}" --show-warnings) == *'1846'*'writers wait: only a copy'* ]]
   done
   on 1 "ALTER ONLINE TABLE p MODIFY id INT AUTO_INCREMENT"
@@ -102,6 +102,16 @@ END
   gives 2 "SELECT sum(length(body)) FROM t" 50001
 }
 
+@test "a table stays in the cluster, with its triggers, if that refuses to let it go" {
+  on 1 "CREATE TABLE t (n INT); CREATE TRIGGER up BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 7;
+        SET GLOBAL ndb_fail_at = 'change.before_commit'"
+  answers=$(for name in t u; do on 1 "ALTER TABLE t ENGINE = InnoDB, RENAME TO $name" 2>&1 || true; done)
+  on 1 'SET GLOBAL ndb_fail_at = DEFAULT'
+  [[ $answers == *'ERROR 1296'*'ERROR 1296'* ]]
+  gives 1 'INSERT INTO t VALUES (1); SHOW TABLES' t
+  gives 2 'INSERT INTO t VALUES (2); SELECT n FROM t' '7;7'
+}
+
 @test "during a copy, readers go on, and writers wait and then use the new definition" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1); CREATE TABLE log (id INT PRIMARY KEY)"
   hold_copy "ADD twice INT AS (n * 2) STORED"
@@ -134,19 +144,22 @@ END
   done
 }
 
-@test "the cluster completes an online change whose server has died" {
+@test "the cluster undoes an online change whose server dies before the commit, and completes it afterwards" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT CHECK (b > 0), gone INT); INSERT INTO t VALUES (1, 10, 20, 30)"
-  hold_up_jobs
-  begin 1 "ALTER TABLE t CHANGE a b BIGINT, CHANGE b a INT CHECK (a > 0), DROP gone, ADD gone INT NOT NULL, ADD KEY (b), RENAME TO u"
-  until_true job_waits
-  on 2 "UPDATE t SET a = 11 WHERE id = 1"
+  change='ALTER TABLE t CHANGE a b BIGINT, CHANGE b a INT CHECK (a > 0), DROP gone, ADD gone INT NOT NULL, ADD KEY (b), RENAME TO u'
+  begin_until alter.locked 1 "$change"
   kill_server sql/1
-  release_jobs
+  until_true eval 'ndb-reorg status --format=json | grep -q "its ALTER TABLE has ended"'
+  gives 2 "UPDATE t SET a = 11; SELECT * FROM t" "1 11 20 30"
+  start_again
+  begin_until alter.committed 1 "$change"
+  kill_server sql/1
   ndb-reorg wait
   until_true gives 2 "SELECT id, b, a, gone FROM u" "1 11 20 0"
   fails 2 "INSERT INTO u VALUES (2, 1, 0, 0)" 4025
   fails 2 "INSERT INTO u (id, a) VALUES (2, 1)" 1364
   start_again
+  [ -z "$(find "$DIR/box/sql/1/$DB" -name '*.frm')" ]
   gives 1 "SHOW TABLES" u
 }
 
@@ -197,4 +210,23 @@ END
   fails 1 "ALTER TABLE t ADD wide VARCHAR(900) DEFAULT (repeat(id, 100))" 1114
   has_no_copy
   gives 2 "SELECT count(*), sum(n) FROM t" "400000 1200003"
+}
+
+# bats test_tags=long
+@test "a copy that cannot fit is refused before it begins, unless it may become smaller" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, pad VARCHAR(1000))"
+  is_filled() {
+    on 1 "INSERT INTO t SELECT seq + (SELECT count(*) FROM t), repeat('x', 1000) FROM seq_1_to_5000"
+    ndb-mgm show --format=json | jq -e 'any(.nodes[]; (.memory_used // 0) > 0.65 * (.memory_total // 1))'
+  }
+  PATIENCE=300 until_true is_filled
+  run on 1 "ALTER TABLE t FORCE, ALGORITHM=COPY; SHOW WARNINGS"
+  [[ $output == *"rows to copy"*"missing"* ]]
+  has_no_copy
+  on 1 "ALTER TABLE t DROP pad, ALGORITHM=COPY"
+}
+
+@test "a rebuild can give its table a name that differs only in case" {
+  on 1 "CREATE TABLE T (id INT PRIMARY KEY, a INT); INSERT INTO T VALUES (1, 2); ALTER TABLE T MODIFY a BIGINT, RENAME t"
+  gives 2 "SHOW TABLES; SELECT a FROM t" "t;2"
 }

@@ -73,28 +73,21 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   [ "$(say "SELECT * FROM t WHERE id = 1")" = "1 0 7" ]
 }
 
-@test "an online change waits again before it commits, also when its server has died" {
+@test "an online change by another program waits again before it commits" {
   open_session 1
   connection=$(say "SELECT connection_id()")
-  for timeout in 0 600; do
-    hold_up_jobs
-    begin 2 "SET lock_wait_timeout = $timeout; ALTER TABLE t MODIFY n BIGINT"
-    until_true job_waits
-    ndb-reorg pause
-    release_jobs
-    [ "$(say "BEGIN; SELECT count(*) FROM t")" = 2 ]
-    ndb-reorg resume
-    if [ $timeout -ne 0 ]; then
-      until_true why_says "job [0-9]+ wants .* waits for connection $connection"
-      kill_server sql/2
-      start_again
-    fi
-    outcome
-    [[ $timeout -ne 0 || $OUTCOME == "ERROR 1205 "* ]]
-    [ "$(say "SELECT count(*) FROM t; COMMIT")" = 2 ]
-  done
-  ndb-reorg wait
-  [[ $(on 2 'SHOW CREATE TABLE t') == *bigint* ]]
+  hold_up_jobs
+  ndb-sql -e "ALTER TABLE $DB.t MODIFY n BIGINT" 3>&- &
+  altering=$!
+  until_true job_waits
+  ndb-reorg pause
+  release_jobs
+  [ "$(say "BEGIN; SELECT count(*) FROM t")" = 2 ]
+  ndb-reorg resume
+  until_true why_says "job [0-9]+ wants .* waits for connection $connection"
+  [ "$(say "SELECT count(*) FROM t; COMMIT")" = 2 ]
+  wait "$altering"
+  until_true eval "on 2 'SHOW CREATE TABLE t' | grep -q bigint"
 }
 
 @test "changes of one table from both servers at once all succeed" {
@@ -132,7 +125,7 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   open_session 2
   for change in 'ALTER TABLE child ADD a INT' 'CREATE TABLE second (id INT, FOREIGN KEY (id) REFERENCES t (id))' 'DROP TABLE child'; do
     [ "$(say 'BEGIN; SELECT id FROM t WHERE id < 0')" = "" ]
-    begin 1 "ALTER TABLE t ADD at_${change%% *} INT DEFAULT 7 AFTER id"
+    begin 1 "ALTER TABLE t ADD at_${change%% *} INT DEFAULT 7 AFTER id, FORCE"
     until_waiting 1
     on 1 "SET lock_wait_timeout = 60; $change"
     [ "$(say COMMIT)" = "" ]

@@ -2,6 +2,7 @@
 # Views, triggers, routines, events and accounts that hold on every SQL server.
 load ../cli/cluster
 load engine
+load engine_beside
 load engine_traffic
 
 setup_file() { start_sql; }
@@ -60,7 +61,7 @@ shown() {
   [ "$(($(trips) - before))" -eq 1 ]
 }
 
-@test "triggers join the cluster with their table, and follow a copy that takes another name" {
+@test "triggers join the cluster with their table, and follow a copy or a rebuild that takes another name" {
   on 1 'CREATE TABLE t (n INT) ENGINE=InnoDB; CREATE TRIGGER raising BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 1;
         ALTER TABLE t ENGINE=NDB'
   gives 2 'INSERT INTO t VALUES (10); SELECT max(n) FROM t' 11
@@ -69,6 +70,9 @@ shown() {
   on 1 'ALTER TABLE t ADD CHECK (n > 0), RENAME u'
   gives 1 'INSERT INTO u VALUES (30); SELECT max(n) FROM u' 31
   gives 2 'INSERT INTO u VALUES (40); SELECT max(n) FROM u' 41
+  on 1 'ALTER TABLE u ADD m INT; ALTER TABLE u MODIFY m BIGINT, RENAME t'
+  gives 1 'INSERT INTO t (n) VALUES (50); SELECT max(n) FROM t' 51
+  gives 2 'INSERT INTO t (n) VALUES (60); SELECT max(n) FROM t' 61
 }
 
 @test "triggers follow their table, and objects go with their database" {
@@ -82,6 +86,16 @@ shown() {
   gives 2 'INSERT INTO u (id) VALUES (3); SELECT n FROM u; SHOW TRIGGERS' NULL
   on 2 "DROP DATABASE $DB; CREATE DATABASE $DB"
   gives 1 "SELECT count(*) FROM information_schema.ndb_objects WHERE object_schema = '$DB'; SHOW TABLES" 0
+}
+
+@test "a DROP TABLE that is killed too late frees the names of its triggers" {
+  trigger='CREATE TABLE t (n INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO 1'
+  on 1 "$trigger"
+  begin_until change.committed 1 'DROP TABLE t'
+  on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE state LIKE 'Paused%'")"
+  resume 1
+  outcome
+  on 1 "$trigger"
 }
 
 @test "a server that was down, and one that starts empty, get the objects" {
@@ -292,8 +306,11 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   on 2 "SET ndb_share_accounts = ON; CREATE ROLE reader; GRANT SELECT ON $DB.* TO reader;
         CREATE USER cy@localhost IDENTIFIED BY 'sesame'; GRANT reader TO cy@localhost; SET DEFAULT ROLE reader FOR cy@localhost"
   [ "$(as cy 1 "SELECT m FROM $DB.t")" = 8 ]
-  on 1 'DROP USER cy@localhost'
+  ndb-mgm backup start --wait
+  on 1 'DROP USER cy@localhost; REVOKE SELECT (n) ON t FROM ada@localhost'
   is_denied cy 2 'SELECT 1'
+  said=$(ndb-mgm backup fetch --to=- | ndb-restore --dry-run --replace - 2>&1)
+  [[ $said == *"'ada@localhost' would get"*"'cy@localhost' would come back"* && $said != *"'reader'"* ]]
   # The servers remove files meanwhile. A match or any other error fails the test.
   found=$(LC_ALL=C grep -rl sesame "$DIR/box" 2>&1 | sed '/: No such file or directory$/d')
   [ -z "$found" ] || { echo "$found" && false; }

@@ -3,6 +3,8 @@
 # shellcheck disable=SC2016 # backquotes are SQL's
 load ../cli/cluster
 load engine
+load engine_beside
+load engine_compare
 load engine_traffic
 
 setup_file() { start_sql; }
@@ -17,10 +19,7 @@ in_background() { { on 1 "$1" || true; } >/dev/null 2>&1 3>&- & }
 # Leaves an ALTER TABLE between its complete copy and the exchange of the tables.
 hold_engine_change() {
   innodb_table t 100
-  open_session 1
-  say 'BEGIN; SELECT count(*) FROM t'
-  in_background 'ALTER TABLE t ENGINE=NDB'
-  until_running 1 "state = 'Waiting for table metadata lock'"
+  begin_until rename.before_commit 1 'ALTER TABLE t ENGINE=NDB'
 }
 # survives STATEMENTS TABLE ROWS: the data nodes die as soon as the statements return.
 survives() {
@@ -37,6 +36,18 @@ survives() {
 @test "a table that has moved from InnoDB survives a crash of all data nodes" {
   innodb_table t 100
   survives 'ALTER TABLE t ENGINE=NDB' t 100
+}
+
+@test "a server that dies leaves no sequence without its row, no database of its own, and no half of a RENAME" {
+  compare_sql /dev/stdin <<'SQL'
+--session a on 1: CREATE SEQUENCE s
+--kill a at change.committed
+--session a on 1: CREATE DATABASE ${db}_2
+--kill a at change.before_commit
+--before CREATE TABLE x (id INT PRIMARY KEY); CREATE VIEW v AS SELECT 1
+--session a on 1: RENAME TABLE x TO y, v TO x
+--kill a at change.committed
+SQL
 }
 
 @test "rows that were copied survive a crash of all data nodes once their source has gone" {
@@ -61,7 +72,7 @@ survives() {
   in_background 'LOCK TABLES mysql.event WRITE; DO sleep(600)'
   until_running 1 "state = 'User sleep'"
   in_background 'DROP DATABASE stage'
-  until_running 2 "state = 'Waiting for table metadata lock'"
+  until_running 1 "state = 'Waiting for table metadata lock'"
   kill_server sql/1
   on 2 'CREATE DATABASE stage CHARSET cp1251; CREATE TABLE stage.kept (id INT PRIMARY KEY) SELECT 5 id'
   start_again
@@ -69,6 +80,19 @@ survives() {
     DB=stage gives "$server" 'SELECT id, @@character_set_database FROM kept' '5 cp1251'
     until_true gives "$server" 'SHOW TABLES; SELECT count(*) FROM t' 't;100'
   done
+}
+
+copies() { [ "$(ndb-sql --database="$DB" -e 'SHOW TABLES' | grep -c 'mysql50##sql-alter')" = "$1" ]; }
+
+@test "the copy of a table that a dead server was moving into the cluster ends with its lease" {
+  innodb_table t 100
+  begin_until copy.filled 1 'ALTER TABLE t ENGINE=NDB'
+  copies 1
+  gives 2 'SHOW TABLES' ''
+  kill_server sql/1
+  until_true copies 0
+  start_again
+  gives 1 'SELECT count(*) FROM t' 100
 }
 
 @test "a table that a killed server was moving to InnoDB stays in the cluster, with what others have written since" {
@@ -103,9 +127,10 @@ survives() {
   until_true grep -qaP '\x00new\x00' "$DIR/box/sql/1/ddl_recovery.log"
   kill_server sql/1
   end_ours CONT "$DIR/box/ndb_49.pid"
-  on 2 'RENAME TABLE old TO new'
+  on 2 'RENAME TABLE old TO new; CREATE OR REPLACE TABLE `#sql-alter-mine` (n INT)'
   start_again
-  until_true gives 2 'SHOW TABLES' '#sql-alter-mine;new'
+  until_true copies 0
+  gives 2 'SHOW TABLES' '#sql-alter-mine;new'
   gives 1 "XA ROLLBACK 'x'; SELECT count(*) FROM t" 100
 }
 

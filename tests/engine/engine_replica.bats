@@ -46,6 +46,25 @@ is_like_primary() {
   diff <(on 3 "$query") <(on 2 "$query")
 }
 
+@test "an ALTER TABLE in two phases counts only if the primary commits it" {
+  on 1 'STOP SLAVE; SET GLOBAL slave_parallel_threads = 4; START SLAVE'
+  on 3 'CREATE TABLE shop.phases (id INT PRIMARY KEY, n INT, kept INT); INSERT INTO shop.phases VALUES (1, 1, 7);
+        SET sql_log_bin = 0; INSERT INTO shop.phases VALUES (2, 1, 1000)'
+  alter='SET binlog_alter_two_phase = ON; ALTER TABLE shop.phases'
+  fails 3 "$alter ADD UNIQUE (n), DROP kept" 1062
+  fails 3 "$alter MODIFY kept TINYINT, DROP n, ALGORITHM = COPY" 1264
+  on 3 'SET sql_log_bin = 0; ALTER TABLE shop.phases ADD CONSTRAINT own CHECK (id > 0);
+        SET check_constraint_checks = 0; UPDATE shop.phases SET id = -2 WHERE id = 2'
+  fails 3 "$alter MODIFY n BIGINT, DROP kept" 4025
+  catches_up 1
+  gives 2 'SELECT * FROM shop.phases' '1 1 7'
+  on 3 "SET STATEMENT sql_log_bin = 0 FOR DELETE FROM shop.phases WHERE id < 0;
+        $alter MODIFY n BIGINT, DROP kept; $alter ADD UNIQUE (n)"
+  catches_up 1
+  fails 2 'INSERT INTO shop.phases VALUES (3, 1)' 1062
+  on 1 'STOP SLAVE; SET GLOBAL slave_parallel_threads = 0; START SLAVE'
+}
+
 # bats test_tags=long
 @test "a killed replica applies no transaction twice, not even its first" {
   for table in t short; do

@@ -16,6 +16,7 @@ teardown() {
 # until_state SERVER STATE
 until_state() { until_true gives "$1" "SELECT count(*) FROM information_schema.processlist WHERE state = '$2'" 1; }
 
+IN_PLACE='SET ndb_allow_copying_alter_table = OFF;'
 listed_table() {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id % 2) (PARTITION even VALUES IN (0), PARTITION odd VALUES IN (1));
         INSERT INTO t VALUES (1), (2), (3), (4)"
@@ -95,7 +96,7 @@ listed_table() {
   listed_table
   open_session 2
   say "BEGIN; INSERT INTO t VALUES (5), (6)"
-  begin 1 "ALTER TABLE t DROP PARTITION odd"
+  begin 1 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
   until_waiting 1
   say COMMIT
   outcome
@@ -111,7 +112,7 @@ listed_table() {
     begin 2 "SET ndb_share_locks = OFF; $write"
     until_state 2 'User lock'
     fails 1 "ALTER TABLE t NOWAIT DROP PARTITION odd" 1205
-    without_server 2 "ALTER TABLE t DROP PARTITION odd"
+    without_server 2 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
     say "DO RELEASE_LOCK('pause')"
     outcome
     [[ $OUTCOME == 'ERROR 1213'* ]]
@@ -134,7 +135,7 @@ listed_table() {
   for fault in query server; do
     open_session 1
     say "BEGIN; SELECT count(*) FROM t"
-    begin 1 "ALTER TABLE t DROP PARTITION odd"
+    begin 1 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
     until_waiting 1
     gives 2 "SELECT count(*) FROM t" 4
     case $fault in

@@ -11,6 +11,35 @@ teardown_file() { stop_sql; }
 
 @test "several sessions get InnoDB's answers and waits in every order" { compare_sql "$SQL_FILES"/sessions/*.sql; }
 
+name_pairs() { python3 -B "$BATS_TEST_DIRNAME/name_pairs.py" "$@" | compare_sql /dev/stdin; }
+
+@test "a fixed part of the pairs of definitions ends on two servers as on one" { name_pairs --every=113; }
+
+# bats test_tags=long
+@test "so do all these pairs" { name_pairs; }
+
+@test "the runner reports an outcome that no order has, and a stop that is never reached" {
+  run compare_sql /dev/stdin <<'SQL'
+--session a on 1: CREATE TABLE t (engine TEXT) SELECT @@default_storage_engine engine
+--pause a at names.claimed
+--session a on 1: DO 1
+--fail a at names.claimed
+SQL
+  [[ $status == 1 && $output == *$'-InnoDB\n'*'stops at none'* ]]
+}
+
+@test "an account without privileges sets no stop point, and waits for no name" {
+  new_database
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY); CREATE USER reader@localhost; GRANT SELECT ON $DB.* TO reader@localhost"
+  open_session 2
+  say 'LOCK TABLES t WRITE'
+  for statement in "SET GLOBAL ndb_fail_at = 'names.claimed'" 'DROP TABLE t' 'RENAME TABLE t TO u' "DROP DATABASE $DB"; do
+    run on 1 "SET lock_wait_timeout = 0; $statement" --user=reader
+    [[ $output == *denied* ]]
+  done
+  close_session
+}
+
 @test "the runner reports a further wait, a missing one, other rows, and a difference that is none" {
   run compare_sql --patience=0 /dev/stdin <<'SQL'
 --for engine in InnoDB | NDB

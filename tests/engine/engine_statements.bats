@@ -131,7 +131,7 @@ END
   say "BEGIN; SELECT * FROM v"
   run mariadb --no-defaults --socket="$(socket_of 1)" -NB --force --unbuffered --skip-print-query-on-error --skip-reconnect \
     --delimiter=// "$DB" <<'END'
-SET lock_wait_timeout = 0; DROP VIEW v; INSERT INTO t VALUES (1)//
+SET lock_wait_timeout = 0; ALTER VIEW v AS SELECT 1; INSERT INTO t VALUES (1)//
 SELECT 'rows', count(*) FROM t//
 END
   close_session

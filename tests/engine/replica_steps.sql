@@ -24,8 +24,25 @@ ALTER TABLE t ALTER INDEX a NOT IGNORED;
 ALTER TABLE t ADD v CHAR(36) DEFAULT uuid(), ALGORITHM=COPY;
 DELETE FROM t WHERE id = 2;
 
+-- A copy that a replica repeats swaps two names
+UPDATE t SET n = NULL;
+ALTER TABLE t CHANGE a b VARCHAR(20), CHANGE b a INT, DROP r, ADD r FLOAT DEFAULT 7.6543219, ADD w CHAR(1) DEFAULT '😀', ALGORITHM=COPY;
+
+-- Others need the session's time zone, or leave rows out
+SET STATEMENT time_zone = '+03:00' FOR ALTER TABLE t MODIFY u DATETIME, ALGORITHM=COPY;
+INSERT INTO t (s) VALUES (3), (3);
+ALTER IGNORE TABLE t ADD UNIQUE (s), RENAME TO renamed;
+RENAME TABLE renamed TO t;
+
+-- A mode changes an untouched column, and an expression needs the time zone
+CREATE OR REPLACE TABLE t (d DATE, at DATETIME);
+INSERT INTO t VALUES ('2020-00-01', '2020-01-01');
+SET STATEMENT sql_mode = NO_ZERO_IN_DATE FOR ALTER TABLE t ADD n INT, ALGORITHM=COPY;
+CREATE TABLE zoned SELECT at FROM t;
+SET STATEMENT time_zone = '+03:00' FOR ALTER TABLE zoned ADD u BIGINT AS (unix_timestamp(at)) STORED;
+
 -- Unique keys, and those of digests
-DROP TABLE t;
+DROP TABLE t, zoned;
 CREATE TABLE t (k VARCHAR(9) COLLATE utf8mb4_czech_ci PRIMARY KEY, u VARCHAR(9) UNIQUE, w TEXT, UNIQUE (w));
 INSERT INTO t VALUES ('a', 'a', 'a'), ('b', 'b', 'b'), ('c', 'c', 'c'), ('d', 'd', repeat('d', 40000));
 
@@ -69,6 +86,14 @@ ALTER TABLE parent ADD c INT, ALGORITHM=COPY;
 RENAME TABLE child TO kid, parent TO elder;
 ALTER TABLE kid ADD CHECK (id > 0);
 
+-- A parent gets partitions
+ALTER TABLE elder DROP u;
+ALTER TABLE elder PARTITION BY RANGE (k) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN MAXVALUE);
+
+-- It loses them
+ALTER TABLE elder DROP PARTITION a;
+ALTER TABLE elder REMOVE PARTITIONING;
+
 -- Partitions
 DROP TABLE kid, elder;
 CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY RANGE (id)
@@ -93,6 +118,13 @@ CREATE VIEW seen AS SELECT * FROM above;
 
 -- A table takes the name of a view
 RENAME TABLE seen TO unseen, below TO seen;
+
+-- ... even of one that selects from it
+CREATE TABLE young (n INT);
+CREATE VIEW stand_in AS SELECT n FROM young;
+RENAME TABLE stand_in TO invalid, young TO stand_in;
+RENAME TABLE invalid TO retired;
+DROP VIEW retired;
 
 -- Other engines
 ALTER TABLE x ENGINE=InnoDB;

@@ -33,6 +33,13 @@ class Script:
 
 
 @dataclass
+class Stop:
+    action: str  # "pause", "fail" or "kill"
+    session: str
+    points: list
+
+
+@dataclass
 class Race:
     place: str
     scripts: dict  # by the name of the session
@@ -42,6 +49,7 @@ class Race:
     errors: tuple = ()  # that a step may give
     differs: str = ""  # "waits" or "answers", if the manual lists that difference
     compares_tables: bool = True
+    stop: Stop | None = None  # instead of an order
 
 
 @dataclass
@@ -115,6 +123,7 @@ def statements_of(place, text):
 class RaceReader:
     """Reads the directives of one case that concern several sessions."""
     DECLARATIONS, RUNS = ("--session", "--before", "--differs"), ("--order", "--permute")
+    STOPS = ("--pause", "--fail", "--kill")
 
     def __init__(self):
         self.scripts, self.before, self.differs = {}, [], ""
@@ -144,7 +153,16 @@ class RaceReader:
         self.differs, self.unused = "", None
         return race
 
+    def stop(self, place, text, setup):
+        stop = re.fullmatch(r"--(\w+) (\w+) at ([\w. ]+)", text)
+        if not stop or stop[2] not in self.scripts or any(len(script.steps) != 1 for script in self.scripts.values()):
+            raise Malformed(f"{place}: a stop names a session and its points, and each session has one step")
+        self.unused = None
+        return Race(place, dict(self.scripts), None, setup, self.before, stop=Stop(stop[1], stop[2], stop[3].split()))
+
     def finish(self, case):
+        if len({race.stop and race.scripts[race.stop.session].server for race in case.races}) > 1:
+            raise Malformed(f"{case.place}: a case has either orders or stops, and all its stops are on one server")
         if self.unused or (case.races and case.statements):
             raise Malformed(f"{self.unused or case.statements[0].place}: --order or --permute must follow")
 
@@ -161,6 +179,9 @@ def read_cases(name):
         elif text.split()[0] in races.RUNS:
             cases[-1].races.append(races.race(place, text, cases[-1].statements, expected))
             cases[-1].statements, expected = [], {}
+        elif text.split()[0] in races.STOPS:
+            cases[-1].races.append(races.stop(place, text, cases[-1].statements))
+            cases[-1].statements = []
         elif text == "--large":
             cases[-1].large = True
         elif text == "--messages":

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 import pymysql
 
 from sql_file import Statement
-from sql_outcome import DATABASE, Outcome, Stopped, execute, shown, stored_rows
+from sql_outcome import DATABASE, Outcome, Stopped, execute, shown, stored_rows, text_of
 from sql_session import Failed, Session
 from sql_waits import ClusterWaits, InnodbWaits, server_waiters
 
@@ -116,7 +116,7 @@ class Run:
 
     def prepare(self, statements):
         for statement in statements:
-            self.owner.run(statement.text.replace("${dir}", self.folder.name))
+            self.owner.run(text_of(statement, self.folder.name))
 
     def sessions_among(self, race, connections):
         ids = {name: self.client(race, name).id for name in race.scripts}

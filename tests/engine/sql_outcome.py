@@ -43,10 +43,14 @@ def result_of(cursor, statement):
     return ", ".join(names), rows
 
 
+def text_of(statement, folder):
+    return statement.text.replace("${dir}", folder).replace("${db}", DATABASE)
+
+
 def execute(session, statement, folder):
     outcome, cursor = Outcome(), session.link.cursor()
     try:
-        cursor.execute(statement.text.replace("${dir}", folder))
+        cursor.execute(text_of(statement, folder))
         outcome.results.append(result_of(cursor, statement))
         while cursor.nextset():
             outcome.results.append(result_of(cursor, statement))

@@ -16,6 +16,10 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node.sh
     '["dml_errors","dml_ok","duplicated","lost","max_stall_ms","p99_ms_before","p99_ms_during","reorg_seconds","replicas_equal","rolling_restart_seconds","rows","rows_after","rows_moved","total_seconds"]' ]
 }
 
+@test "with --skew, countries of all sizes fill small and large nodes alike" {
+  "$EXAMPLE" --skew --rows 20000 --json | jq -e '.memory_percent_after | length == 4 and max - min <= 5'
+}
+
 @test "a wrong option is a usage error, and nothing is started" {
   run "$EXAMPLE" --rows many
   [ "$status" -eq 2 ]

@@ -26,6 +26,9 @@ EXAMPLE=$BATS_TEST_DIRNAME/../../examples/add-node-sql.sh
 # bats test_tags=long
 @test "a plain replica follows the cluster, and changes its source" { "$BATS_TEST_DIRNAME/../../examples/replica.sh" 3>&-; }
 
+# bats test_tags=long
+@test "one file grows, repairs and shrinks the cluster" { "$BATS_TEST_DIRNAME/../../examples/converge.sh" 2000 3>&-; }
+
 @test "a wrong option is a usage error" {
   run "$EXAMPLE" --rows many
   [ "$status" -eq 2 ]

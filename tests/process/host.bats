@@ -105,7 +105,7 @@ sandboxed() {
 
 @test "a server says when its systemd unit keeps it from its directory" {
   unshare -rm true || skip "it cannot make a mount namespace"
-  for unit in "$BATS_TEST_DIRNAME"/../../debian/ndb-server.*.service; do
+  for unit in "$BATS_TEST_DIRNAME"/../../debian/ndb-server.ndb-{mgmd,node@}.service; do
     [ "$(grep -cxE 'Environment=NDB_UNIT=%n|ProtectHome=tmpfs' "$unit")" = 2 ]
   done
   start_mgmd 1

@@ -159,7 +159,7 @@ teardown() { finish_with_remote; }
   knows() { ndb-mgm show --format=json -c "127.0.0.1:$port" | jq -e ".recovery.archivers | length == $1"; }
   until_true knows 1
   archive stop
-  knows 0
+  until_true knows 0
 }
 
 @test "a quiet second can be restored; a remote without a backup and a truncated last segment are reported" {

@@ -71,7 +71,8 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' "$@"
     seq $range | sed "s/\$/,$(printf '%01000d' 0)/" | ndb-import --table=wide --quiet
     up+=("$(peak_kib ndb-mgm backup start --wait --compress=none --remote="$REMOTE")")
     down+=("$(peak_kib ndb-mgm backup verify --remote="$REMOTE")")
+    whole+=("$(peak_kib ndb-mgm backup run --compress=none --keep=1 --remote="$REMOTE")")
   done
-  echo "# KiB for an upload: ${up[*]}; for a download: ${down[*]}" >&3
-  ((up[1] < up[0] * 5 / 4 && down[1] < down[0] * 5 / 4))
+  echo "# KiB for an upload: ${up[*]}; for a download: ${down[*]}; for the nightly job: ${whole[*]}" >&3
+  ((up[1] < up[0] * 5 / 4 && down[1] < down[0] * 5 / 4 && whole[1] < whole[0] * 5 / 4))
 }

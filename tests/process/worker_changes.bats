@@ -55,14 +55,11 @@ incarnations() { ndb-mgm show --format=json | jq -c '[.nodes[].incarnation]'; }
   [ "$(ls "$DIR"/ndb_1_fs/w*)" = "$files" ]
 }
 
-@test "rows on disk need a tablespace of which one worker's share holds them" {
+@test "one worker takes more rows on disk than its share of the tablespace" {
   ndb-sql -e "CREATE TABLESPACE ts ADD DATAFILE 'a.dat' INITIAL_SIZE 32M" \
     -e 'CREATE TABLE boxes (id INT PRIMARY KEY, note VARCHAR(1000)) TABLESPACE ts STORAGE DISK'
   fill boxes 10000
   set_threads 8
-  refused() { ndb-mgm rolling-restart --pending --dry-run 2>&1 | grep 'one of the 4 workers of node . could get'; }
-  until_true refused
-  ndb-sql -e "$(refused | sed 's/.*add a file first: //')"
   ndb-mgm rolling-restart --pending
   ndb-sql -e 'ALTER TABLE boxes REORGANIZE PARTITION'
   [ "$(holders boxes)" = 8 ]

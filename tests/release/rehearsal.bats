@@ -73,12 +73,22 @@ nothing_fails() {
   at h3 'if grep -E "failed|database error|Fatal|mysqli" requests php.log; then exit 1; fi'
 }
 
+# More connections than both servers take, for longer than three health checks. None may be refused or cut.
+spike() {
+  at h3 'cat >spike.php' <<'END'
+<?php (new mysqli('127.0.0.1', 'app', 'choose-a-password'))->query('DO SLEEP(12)');
+END
+  at h3 'seq 340 | xargs -P 340 -n 1 php spike.php; if journalctl -u haproxy | grep "is DOWN"; then exit 1; fi'
+}
+
 @test "planned work fails no request, and a silent host loses no acknowledged write" {
   [ "$(grep -c '^```sh' "$ROOT/docs/DEPLOY.md")" = 10 ]
   for block in 1 2 3 4 5; do follow $block; done
   start_wordpress
   nothing_fails
   at h2 'mariadb app -e "SHOW CREATE TABLE wp_posts"' | grep -i ENGINE=ndb >/dev/null
+  spike
+  nothing_fails
   follow 6
   nothing_fails
   at h2 'mariadb app -e "ALTER TABLE wp_posts ADD rating INT, ADD KEY (post_modified);

@@ -37,6 +37,7 @@ std::string TestTable::definition_with_names(const std::string& name, bool uniqu
 
 std::string TestTable::name(std::uint64_t id) const {
   const meta::Column& c = shape_.column(kName).column;
+  if (c.collation == meta::Collation::none) return fmt::format("customer {}", id % kCustomers);
   const bool any_case = std::string_view(name_of(c.collation)).ends_with("_ci");
   const bool any_accent = any_case && charset_of(c.collation) >= meta::Charset::utf8mb3;
   std::string name = any_accent && spelling_.chance(0.3) ? "\u00c9" : any_case && spelling_.chance(0.5) ? "E" : "e";

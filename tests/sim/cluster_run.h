@@ -40,6 +40,7 @@ class TestTable {
   void put(client::ClientMachine& m, client::Handle h, wire::Op op, std::uint64_t id, std::uint64_t value,
            Bytes data = {}) const;
   static constexpr std::uint16_t kName = 3;
+  static constexpr std::uint64_t kCustomers = 24;  // a name without a collation is that of the id's remainder
 
  private:
   mutable Prng spelling_{1};

@@ -4,6 +4,7 @@
 // conflict is resolved by what it asks for.
 #include "alteration.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/declared.h"
 #include "random_changes.h"
 #include "store/text.h"
 
@@ -44,10 +45,10 @@ class Contents : public sim::Actor {
       for (Reader r(rows); r.left() > 0;) {
         const Bytes image = r.bytes32();
         std::string line = t.name;
-        std::uint16_t i = 0;
-        for (const meta::Column& c : t.columns) {
+        for (const std::uint16_t i : declared_columns(t)) {
+          const meta::Column& c = t.columns[i];
           std::string text;
-          if (const store::Value v = shape.get(image, i++); !v.is_null()) store::value_to_text(c, v, &text);
+          if (const store::Value v = shape.get(image, i); !v.is_null()) store::value_to_text(c, v, &text);
           line += fmt::format(" {}={}", c.name, text);
         }
         lines.insert(line);

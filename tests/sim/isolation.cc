@@ -414,18 +414,9 @@ Verdict run_isolation_with(std::uint64_t seed, Flaw flaw) {
 
 Verdict run_isolation(std::uint64_t seed) { return run_isolation_with(seed, Flaw::none); }
 
-// Not every run suffers from a flaw.
 Verdict run_planted(std::uint64_t seed) {
-  constexpr std::uint64_t kRunsMax = 40;
-  Verdict verdict;
-  for (std::uint64_t run = 0; run < kRunsMax; run++) {
-    verdict = run_isolation_with(seed * kRunsMax + run, static_cast<Flaw>(seed % 3));
-    if (!verdict.ok) break;
-  }
-  const bool is_noticed = !verdict.ok && verdict.reason.find("transaction") != std::string::npos;
-  verdict.note = std::exchange(verdict.reason, is_noticed ? "" : "the flaw goes unnoticed");
-  verdict.ok = is_noticed;
-  return verdict;
+  const auto flaw = static_cast<Flaw>(seed % 3);
+  return expect_flaw(seed, "transaction", [flaw](std::uint64_t own) { return run_isolation_with(own, flaw); });
 }
 
 }  // namespace ndb::simtest

@@ -5,12 +5,14 @@
 //   backup    as drain, and backups are made, each of which must hold exactly the rows of one epoch        (I10)
 //   second_cluster  as drain or ddl, and a client keeps a copy from the change feed (follower.h)         (I10)
 //   ddl       several tables are made and dropped, node groups come and go, configurations change         (I2)
+//             and the columns of one table change instantly (instant_changes.h)
 // Law: every acknowledged row is there once, with its value, where the distribution says; nothing else is there. And
 // a scan that takes its time gives each row that is there all the while exactly once (steady_reader.h).
 #include <algorithm>
 
 #include "backups.h"
 #include "follower.h"
+#include "instant_changes.h"
 #include "keeper.h"
 #include "long_locker.h"
 #include "management.h"
@@ -21,10 +23,8 @@ namespace {
 
 enum class Copy : std::uint8_t { none, backups, feed };
 
-Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::none) {
-  const bool backs_up = copy == Copy::backups;
+sim::ClusterSettings settings_for_rows(std::uint64_t seed, Copy copy, bool crowded) {
   sim::ClusterSettings settings = growing_cluster(seed);
-  const bool crowded = Prng(seed ^ 0x72696e67u).chance(kind == Management::Kind::drain ? 0.1 : 0.05);
   if (crowded) {  // rows that are more than the smallest redo ring holds: replicas are filled a piece at a time
     settings.diskless = false;
     settings.workers = 1;
@@ -34,7 +34,13 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
   if (copy == Copy::feed) settings.diskless = false;
   if (copy == Copy::feed && !crowded) settings.redo_file_kib = 2048;
   settings.before_images = copy != Copy::none && seed % 3 == 0;
-  ClusterRun run(seed, settings);
+  return settings;
+}
+
+Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::none) {
+  const bool backs_up = copy == Copy::backups;
+  const bool crowded = Prng(seed ^ 0x72696e67u).chance(kind == Management::Kind::drain ? 0.1 : 0.05);
+  ClusterRun run(seed, settings_for_rows(seed, copy, crowded));
   Rows rows(run);
   rows.detours = true;
   if (crowded) rows.data_bytes = 1200;
@@ -46,6 +52,8 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
   SteadyReader reader(rows, seed);
   LongLocker locker(run, seed, SteadyReader::kFirst);
   Follower follower(rows, seed, crowded);
+  InstantChanges instant(run, seed);
+  const bool alters = kind == Management::Kind::ddl && copy == Copy::none;
   std::string followed;
   if (run.begin()) {
     std::uint64_t n = run.prng.between(1, 4);
@@ -66,6 +74,10 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
     run.world.start(run.cluster.add_client(reader, kClientLimit));
     if (seed % 5 == 1) run.world.start(run.cluster.add_client(locker, kClientLimit));
     if (copy == Copy::feed) run.world.start(run.cluster.add_client(follower, kClientLimit));
+    if (alters) {
+      run.world.start(run.cluster.add_client(instant, kClientLimit));
+      instant.alter_now_and_then();
+    }
     run.world.run_for(static_cast<Time>(run.prng.below(1000)) * kMillisecond);
     management.begin();
     if (backs_up) backups.begin();
@@ -74,7 +86,7 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
     backups.end();
     auto idle = [&] {
       return !management.busy() && !backups.busy() && !run.cluster.newest()->running_backup() && reader.is_idle() &&
-             !run.cluster.newest()->next_job_to_run() &&
+             !run.cluster.newest()->next_job_to_run() && !instant.busy() &&
              std::all_of(keepers.begin(), keepers.end(), [](auto& k) { return k->is_idle(); });
     };
     run.calm(idle);
@@ -87,7 +99,7 @@ Verdict run_rows(std::uint64_t seed, Management::Kind kind, Copy copy = Copy::no
       std::to_string(rows.unknown) + " unknown, " + std::to_string(rows.reads) + " read, " +
       std::to_string(reader.scans()) + " slow scans; " + std::to_string(management.accepted) + " orders accepted, " +
       std::to_string(management.refused) + " refused, " + std::to_string(run.cluster.newest()->groups.size()) +
-      " groups" + followed +
+      " groups" + followed + (alters ? instant.note() : "") +
       (backs_up ? "; " + std::to_string(complete) + " of " + std::to_string(backups.begun) + " backups complete" : ""));
 }
 

@@ -2,8 +2,11 @@
 
 #include <numeric>
 
+#include "instant_changes.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/declared.h"
 #include "meta/names.h"
+#include "schema/instant.h"
 #include "store/row_converter.h"
 #include "store/text.h"
 #include "text/table.h"
@@ -57,6 +60,12 @@ follow::Order RandomChanges::draw() {
   }
   if (!t->name.ends_with(suffix_) && !prng_.chance(rivalry_)) return {};
   if (prng_.chance(0.06)) return follow::drop_order(*t, prng_.chance(0.5));
+  if (statements_ && (suffix_.empty() || rivalry_ == 0) && prng_.chance(0.25)) {
+    if (prng_.chance(0.8)) return draw_instant_change(prng_, *t, some_column(), catalog->feature_level);
+    follow::Order optimise{schema::change_request(t->name, *schema::change_to_declared(*t))};
+    optimise.keys.emplace_back("based_on", hex(fingerprint(*t)));
+    return optimise;
+  }
   if (statements_ && prng_.chance(0.3))
     return prng_.chance(0.25) ? draw_swap(*t, *any_table(*catalog, prng_)) : draw_statement(*t);
   return prng_.chance(0.5) ? draw_alteration(*t) : draw_redefinition(*t);
@@ -69,6 +78,7 @@ follow::Order RandomChanges::draw_alteration(const meta::Table& t) {
   meta::AlterTable x;
   x.change = kChanges[prng_.below(std::size(kChanges))];
   const auto column = static_cast<std::uint16_t>(prng_.below(t.columns.size()));
+  if (is_dropped(t.columns[column])) return {};
   if (x.change == rename_table) {
     meta::Table renamed;
     name(&renamed);
@@ -90,6 +100,7 @@ follow::Order RandomChanges::draw_redefinition(const meta::Table& table) {
   meta::Table t = *follow::merged(before, before, before).table;
   const auto id = static_cast<std::uint16_t>(t.column("id")), k = static_cast<std::uint16_t>(t.column("k"));
   const auto column = static_cast<std::uint16_t>(prng_.below(t.columns.size()));
+  if (is_dropped(t.columns[column])) return {};
   const bool spare = column != id && column != k, one_way = suffix_.empty();
   const auto catalog = run_.cluster.newest();
   const std::uint64_t kind = prng_.below(10);
@@ -129,6 +140,7 @@ follow::Order RandomChanges::draw_statement(const meta::Table& old) {
     const int holder = t.column(fresh.name);
     const std::size_t number = prng_.below(t.columns.size());
     meta::Column& c = t.columns[number];
+    if (is_dropped(c)) continue;
     if (c.name == "id" || c.name == "k") {
       if (holder >= 0) continue;
       fresh.nullable = prng_.chance(0.5);
@@ -212,7 +224,7 @@ std::optional<meta::LockedTable> RandomCopies::choose(const meta::Catalog& c) {
 meta::Table RandomCopies::redefine(const meta::Table& old) {
   meta::Table t = meta::rules::as_defined(old);
   for (meta::Column& c : t.columns) {
-    if (c.name != "id" && prng_.chance(0.5)) c.type = meta::Type::bigint, c.length = 0;
+    if (c.name != "id" && !is_dropped(c) && prng_.chance(0.5)) c.type = meta::Type::bigint, c.length = 0;
   }
   return t;
 }

@@ -7,6 +7,10 @@
 #include "meta/rebuild.h"
 #endif
 
+#if __has_include("meta/protection.h")
+#include "meta/protection.h"
+#endif
+
 namespace ndb::simtest {
 namespace {
 
@@ -271,6 +275,15 @@ void name_lock([[maybe_unused]] const meta::Catalog& c, [[maybe_unused]] meta::C
 }
 
 meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
+#if __has_include("meta/protection.h")
+  if (c.feature_level >= meta::kLevelWithProtection && c.version % 64 == 0) {
+    meta::ProtectionNote note{static_cast<meta::ProtectionNote::Kind>(prng.below(4))};
+    note.expectation.max_age_s = prng.below(3);
+    note.archiver.written = {prng.below(9), prng.below(9), 1};
+    note.inspection.holes = {{prng.below(9), prng.below(9), 1}};
+    return meta::NoteProtection{std::make_shared<meta::ProtectionNote>(std::move(note))};
+  }
+#endif
 #if __has_include("meta/sql_servers.h")
   if (c.feature_level >= meta::kLevelWithSqlServers && prng.chance(0.05)) {
     meta::ChangeSqlServers x{static_cast<meta::ChangeSqlServers::Step>(prng.between(1, 3)), c.sql_servers.term};

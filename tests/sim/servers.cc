@@ -1,36 +1,14 @@
-// The workloads `servers` and `many_servers`: the membership of SQL servers, with the laws of model_server.h. In the
-// end, every wait has ended, and each server has exactly one lease.
+// The workloads `servers` and `many_servers`: the membership of SQL servers, with the laws of model_server.h and
+// holding_server.h. In the end, every wait has ended, and each server has exactly one lease.
 #include "alteration.h"
+#include "holding_server.h"
 #include "model_server.h"
+#include "server_faults.h"
 
 namespace ndb::simtest {
 namespace {
 
 using ModelServers = std::deque<ModelServer>;
-
-// Pauses, crashes and one-sided cuts, shorter and longer than a lease.
-void strike_servers(ClusterRun& run, const ModelServers& all) {
-  if (run.quiet) return;
-  run.world.after(static_cast<Time>(run.prng.between(200, 5000)) * kMillisecond,
-                  [&run, &all] { strike_servers(run, all); });
-  const sim::ProcessId p = all[run.prng.below(all.size())].process();
-  if (!run.world.running(p) || run.world.paused(p)) return;
-  const Time lasts = static_cast<Time>(run.prng.between(1, run.prng.chance(0.5) ? 1000 : 12'000)) * kMillisecond;
-  if (run.prng.chance(0.4)) {
-    run.world.pause(p);
-    return run.world.after(lasts, [&run, p] { run.world.resume(p); });
-  }
-  if (run.prng.chance(0.4)) {
-    run.world.kill(p, run.prng.chance(0.3));
-    return run.world.after(lasts, [&run, p] { run.world.start(p); });
-  }
-  const sim::ProcessId node = run.cluster.data()[run.prng.below(run.cluster.data().size())];
-  const std::pair ends = run.prng.chance(0.5) ? std::pair(p, node) : std::pair(node, p);
-  run.world.network().cut(ends.first, ends.second);
-  run.world.after(lasts, [&run, ends] {
-    if (run.world.network().is_cut(ends.first, ends.second)) run.world.network().heal(ends.first, ends.second);
-  });
-}
 
 // A client that is no member. Without a data node in sync nobody serves, and its change waits for nobody.
 void create_databases(ServerModel& model) {
@@ -44,10 +22,10 @@ void create_databases(ServerModel& model) {
   run.cluster.op().order({"ndb create database", {{"database", "d" + hex(run.prng.next())}}, {}, true, done, {}});
 }
 
-void await_members(ClusterRun& run, const ModelServers& all) {
+void await_members(ClusterRun& run, const ModelServers& all, std::size_t others = 0) {
   const auto is_complete = [&] {
     return std::ranges::all_of(all, &ModelServer::serves) &&
-           run.cluster.newest()->sql_servers.members.size() == all.size();
+           run.cluster.newest()->sql_servers.members.size() == all.size() + others;
   };
   if (!run.world.run_until(is_complete, kRecoveryLimit))
     run.world.fail("a server has no lease, or a dead one keeps its own");
@@ -84,21 +62,28 @@ Verdict run_servers(std::uint64_t seed) {
   ServerModel model{run};
   model.is_durable = !run.cluster.settings().diskless && run.prng.chance(0.4);
   ModelServers all;
-  for (std::uint64_t n = run.prng.between(2, 4); n > 0; n--) all.emplace_back(model);
+  ServerProcesses processes;
+  for (std::uint64_t n = run.prng.between(2, 4); n > 0; n--) processes.push_back({all.emplace_back(model).process()});
   if (!run.world.run_until([&] { return model.changes > 0 && !model.sums.empty(); }, kRecoveryLimit))
     run.world.fail("no lock is granted, even without faults");
-  if (run.prng.chance(0.5)) index.next();
+  std::optional<HoldingServer> holder;
+  if (run.prng.chance(0.5)) {
+    index.next();
+  } else {
+    processes.push_back({holder.emplace(run).process()});
+  }
   create_databases(model);
-  strike_servers(run, all);
+  strike_servers(run, processes);
   run.world.run_for(static_cast<Time>(run.prng.below(10)) * kSecond);
   run.faults(draw_length(run.prng), model.is_durable ? run.cluster.ruthless_options() : run.cluster.nemesis_options());
   run.calm([&] {
     return run.cluster.op().open() == 0 && std::ranges::none_of(all, &ModelServer::is_busy) &&
-           run.cluster.newest()->current_job() == nullptr;
+           run.cluster.newest()->current_job() == nullptr && run.cluster.newest()->sql_servers.holds.empty();
   });
-  await_members(run, all);
-  return run.verdict(
-      fmt::format("{} transactions, {} changes, {} additions", model.transactions, model.changes, model.sums.size()));
+  if (holder) holder->check_tables();
+  await_members(run, all, holder ? 1 : 0);
+  return run.verdict(fmt::format("{} transactions, {} changes, {} additions, {} releases", model.transactions,
+                                 model.changes, model.sums.size(), holder ? holder->releases() : 0));
 }
 
 Verdict run_many_servers(std::uint64_t seed) {

@@ -33,4 +33,17 @@ Verdict verdict_of(sim::World& world, std::string note) {
   return v;
 }
 
+Verdict expect_flaw(std::uint64_t seed, std::string_view words, const std::function<Verdict(std::uint64_t)>& flawed) {
+  constexpr std::uint64_t kRunsMax = 40;
+  Verdict verdict;
+  for (std::uint64_t run = 0; run < kRunsMax; run++) {
+    verdict = flawed(seed * kRunsMax + run);
+    if (!verdict.ok) break;
+  }
+  const bool is_noticed = !verdict.ok && verdict.reason.find(words) != std::string::npos;
+  verdict.note = std::exchange(verdict.reason, is_noticed ? "" : "the flaw goes unnoticed");
+  verdict.ok = is_noticed;
+  return verdict;
+}
+
 }  // namespace ndb::simtest

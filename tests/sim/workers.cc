@@ -3,7 +3,9 @@
 // made, and tables are reorganised.
 // Laws: every node comes back, no row is lost or doubled, and a last reorganisation loads all workers alike.
 #include <algorithm>
+#include <numeric>
 
+#include "ballast_loader.h"
 #include "base/text.h"
 #include "keeper.h"
 #include "management.h"
@@ -14,42 +16,7 @@ namespace ndb::simtest {
 namespace {
 
 constexpr std::uint32_t kFilledMemoryMib = 12;
-constexpr std::uint64_t kBallastRows = 1000, kBallastRowBytes = 3800, kBallastTogether = 2;
-
-// Writes the rows of the table `ballast`, before any fault.
-class BallastLoader : public sim::Actor {
- public:
-  explicit BallastLoader(const TestTable& table) : table_(table) {}
-  bool done() const { return next_ > kBallastRows; }
-
-  Time act(Time now, client::ClientMachine& m) override {
-    if (busy_ || done()) return kNever;
-    if (!m.catalog() || m.catalog()->table(table_.id()) == nullptr || now < retry_) return now + 10 * kMillisecond;
-    const client::Handle h = m.open(0);
-    for (std::uint64_t id = next_; id < next_ + kBallastTogether; id++)
-      table_.put(m, h, wire::Op::write, id, id, std::string(kBallastRowBytes, 'b'));
-    const bool is_last = next_ + kBallastTogether > kBallastRows;
-    m.send(h, static_cast<std::uint8_t>(wire::kCommit | (is_last ? wire::kDurable : 0)));
-    busy_ = true;
-    return kNever;
-  }
-  void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
-    if (r.state == wire::TxnState::committed) {
-      next_ += kBallastTogether;
-    } else {
-      retry_ = now + 10 * kMillisecond;
-    }
-    m.release(r.handle);
-    busy_ = false;
-  }
-  void lost() override { busy_ = false; }
-
- private:
-  const TestTable& table_;
-  std::uint64_t next_ = 1;
-  Time retry_ = 0;
-  bool busy_ = false;
-};
+constexpr std::uint64_t kBallastRows = 1000;
 
 // Brings one node after the other to a number of workers, and now and then draws another.
 class WorkerChanger {
@@ -119,18 +86,15 @@ void spread_all(ClusterRun& run) {
   run.world.fail("the tables never lie as asked");
 }
 
-// All workers that every member of its group has hold equally many buckets, within a sixteenth.
+// The groups have equal memory, so each holds as many buckets. So do the workers that all its members have.
 void check_even(ClusterRun& run, const std::string& name) {
   const auto c = run.cluster.newest();
-  std::uint32_t all_workers = 0, fullest = 0;
   for (const auto& [id, group] : c->groups) {
-    const std::uint32_t workers = fragments_on(*c, group, meta::Balance::ra_by_ldm);
-    all_workers += workers;
-    fullest = std::max(fullest,
-                       worker_load(*c, c->table(name)->distribution, id, static_cast<std::uint8_t>(workers)).fullest);
+    const auto workers = static_cast<std::uint8_t>(fragments_on(*c, group, meta::Balance::ra_by_ldm));
+    const std::uint32_t fullest = worker_load(*c, c->table(name)->distribution, id, workers).fullest;
+    if (c->groups.size() * workers * fullest > limits::kBuckets + limits::kBuckets / 16)
+      run.world.fail(fmt::format("one of {} workers in group {} has {} buckets of {}", workers, id, fullest, name));
   }
-  if (fullest * all_workers > limits::kBuckets + limits::kBuckets / 16)
-    run.world.fail(fmt::format("one of {} workers has {} buckets of {}", all_workers, fullest, name));
 }
 
 }  // namespace
@@ -139,7 +103,9 @@ Verdict run_workers(std::uint64_t seed) {
   ClusterRun run(seed, filled_cluster(seed));
   Rows rows(run);
   TestTable ballast;
-  BallastLoader loader(ballast);
+  std::vector<std::uint64_t> ids(kBallastRows);
+  std::iota(ids.begin(), ids.end(), 1);
+  BallastLoader loader(ballast, ids);
   Management management(run, seed % 3 == 0 ? Management::Kind::drain : Management::Kind::move, {"t", "t", "ballast"});
   WorkerChanger changer(run);
   SteadyReader reader(rows, seed);

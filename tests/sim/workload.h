@@ -39,5 +39,7 @@ void write_traces_to(const std::string& path);  // every event of every run, for
 inline constexpr std::size_t kLinesShown = 200;
 // Fills in what every verdict says about its world.
 Verdict verdict_of(sim::World& world, std::string note);
+// Not every run suffers from a planted flaw. This one is ok if one of several fails, with these words in its reason.
+Verdict expect_flaw(std::uint64_t seed, std::string_view words, const std::function<Verdict(std::uint64_t)>& flawed);
 
 }  // namespace ndb::simtest

@@ -21,11 +21,16 @@ Verdict run_alter(std::uint64_t seed);
 Verdict run_locks(std::uint64_t seed);
 Verdict run_servers(std::uint64_t seed);
 Verdict run_many_servers(std::uint64_t seed);
+Verdict run_binlog(std::uint64_t seed);
+Verdict run_planted_binlog(std::uint64_t seed);
+Verdict run_objects(std::uint64_t seed);
+Verdict run_planted_objects(std::uint64_t seed);
 Verdict run_isolation(std::uint64_t seed);
 Verdict run_planted(std::uint64_t seed);
 Verdict run_unique_reads(std::uint64_t seed);
 Verdict run_statements(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
+Verdict run_skew(std::uint64_t seed);
 Verdict run_planned(std::uint64_t seed);
 Verdict run_zones(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
@@ -51,6 +56,10 @@ const std::vector<Workload>& workloads() {
       {"locks", "table locks keep others out, and a copy replaces its table with every row (I19)", run_locks},
       {"servers", "no SQL server works under old rules, and a lock has one holder that can commit (I21)", run_servers},
       {"many_servers", "the messages of a change grow linearly with the SQL servers", run_many_servers},
+      {"binlog", "all SQL servers write the same binary log, whose positions fit the rows (I10)", run_binlog},
+      {"planted_binlog", "the checker of `binlog` notices servers that break its protocol", run_planted_binlog},
+      {"objects", "no SQL server uses an outdated or refused object, and all end with the same (I21)", run_objects},
+      {"planted_objects", "the checker of `objects` notices servers that break its protocol", run_planted_objects},
       {"isolation", "no cycle of dependencies, predicates included; every deadlock ends (I15, I20)", run_isolation},
       {"planted", "the checker of `isolation` notices clients that skip range locks, key locks or snapshots",
        run_planted},
@@ -58,6 +67,7 @@ const std::vector<Workload>& workloads() {
        run_unique_reads},
       {"statements", "buffered statements give the rows and errors of statements that go row by row", run_statements},
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
+      {"skew", "large customers spread evenly over unequal nodes, as the plan has predicted (I8)", run_skew},
       {"planned", "without faults and conflicts, planned work aborts no transaction (I22)", run_planned},
       {"zones", "the cluster survives the loss of a zone exactly where its layout promises that", run_zones},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},

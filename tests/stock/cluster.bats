@@ -108,6 +108,21 @@ teardown_file() {
   [[ $status -ne 0 && $output == *"cannot be decrypted"* ]]
 }
 
+@test "ndb-converge grows it, with its rolling restart, and refuses to shrink it" {
+  cd "$DIR" || return 1
+  { cat config.ini && printf '[ndbd]\nNodeId=%s\nHostName=127.0.0.1\nDataDir=%s\n' 5 "$DIR" 6 "$DIR"; } >grown.ini
+  ndb-converge --check config.ini
+  refused_by_stock 'ndb-converge grown.ini' 'ndb-converge --repair=1m'
+  printf '%s\n' "list-with = 'echo t'" "reorganize-with = 'touch $DIR/spread-{table}'" >ndb.toml
+  # shellcheck disable=SC2016
+  ndb-converge grown.ini --timeout=180 --format=json >steps.json 3>&- \
+    --start='"$NDB_STOCK/ndbd" --ndb-nodeid={id} --initial --nodaemon >node{id}.log 2>&1 & echo $! >node{id}.started'
+  [ "$(jq -r '[.steps[].action] | join(" ")' steps.json)" = 'configure restart start create spread' ]
+  [ -e spread-t ]
+  ndb-converge --check grown.ini
+  refused_by_stock 'ndb-converge --allow-shrink config.ini'
+}
+
 @test "stop and shutdown" {
   ndb-mgm stop 2 --wait
   run ndb-mgm stop 1

@@ -3,14 +3,14 @@
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
 
 DOCUMENTATION = r"""
 module: backup
 short_description: Make sure that a running cluster has a recent backup
 description:
   - Waits for a running backup. Makes a new one unless the newest backup of all tables is recent enough.
-  - Verifies that backup, and only then removes old ones.
+  - Uploads and verifies that backup with C(ndb-mgm backup run), and only then removes old ones.
 options:
   max_age:
     description: A backup that began at most so many seconds ago is recent enough. With 0, every call makes a backup.
@@ -59,17 +59,6 @@ def complete_backups(tools):
         time.sleep(1)
 
 
-def upload(tools: Tools, backup: int, secret: list[str]) -> bool:
-    """Returns whether the remote has changed."""
-    remote, keep, passphrase = (tools.module.params[name] for name in ("remote", "keep", "passphrase"))
-    where = "--remote=" + remote
-    changed = tools.run("ndb-mgm", "backup", "fetch", backup, where)["changed"]
-    tools.run("ndb-mgm", "backup", "verify", backup, where, *secret, stdin=passphrase)
-    if keep:
-        changed = tools.run("ndb-mgm", "backup", "prune", "--keep=%s" % keep, where)["changed"] or changed
-    return changed
-
-
 def main():
     module = AnsibleModule(
         argument_spec={"max_age": {"type": "int", "default": 3600}, "keep": {"type": "int"}, "to": {"type": "path"},
@@ -88,19 +77,23 @@ def main():
     if module.check_mode:
         module.exit_json(changed=changed or bool(keep and tools.run(*prune, "--dry-run")["backup"]), backup=recent)
 
-    secret = ["--password-file=-"] if passphrase else []
-    if recent is not None and tools.call("ndb-mgm", "backup", "verify", recent, *secret, stdin=passphrase)[0] != 0:
-        module.warn("backup %d is not intact; making another" % recent)
-        recent, changed = None, True
-    if recent is None:
-        encrypt = ["--encrypt", *secret] if secret else []
-        recent = tools.run("ndb-mgm", "backup", "start", "--wait", *where, *encrypt, stdin=passphrase)["backup"]
-        tools.run("ndb-mgm", "backup", "verify", recent, *secret, stdin=passphrase)
+    options = [*where, *(["--encrypt", "--password-file=-"] if passphrase else [])]
     if module.params["remote"]:
-        changed = upload(tools, recent, secret) or changed
+        options.append("--remote=" + module.params["remote"])
     if keep:
+        options.append("--keep=%s" % keep)
+    done = None
+    if recent is not None:
+        status, answer, _ = tools.call("ndb-mgm", "backup", "run", recent, *options, stdin=passphrase)
+        done = answer if status in DONE else None
+        if done is None or done["backup"] != recent:
+            module.warn("backup %d is not intact; making another" % recent)
+    if done is None:
+        done = tools.run("ndb-mgm", "backup", "run", *options, stdin=passphrase)
+    changed = done["changed"]
+    if keep and module.params["spool"]:  # its archiver may be stopped
         changed = tools.run(*prune)["changed"] or changed
-    module.exit_json(changed=changed, backup=recent)
+    module.exit_json(changed=changed, backup=done["backup"])
 
 
 if __name__ == "__main__":

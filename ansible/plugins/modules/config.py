@@ -1,8 +1,7 @@
 #!/usr/bin/python
 """Changes the configuration of a running cluster."""
-import re
-
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ndb.cluster.plugins.module_utils import ini
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed
 
 DOCUMENTATION = r"""
@@ -87,33 +86,13 @@ changes:
 """
 
 
-def sections(text):
-    """The parts of an ini text that begin with a [name]; the text before the first one is a part, too."""
-    return re.split(r"(?m)^(?=\[)", text)
-
-
-def node_of(section):
-    found = re.search(r"(?mi)^NodeId\s*[=:]\s*(\d+)", section)
-    return int(found.group(1)) if found else None
-
-
-def with_values(section, values):
-    for name, value in values.items():
-        line = "%s=%s" % (name, value)
-        section, found = re.subn(r"(?mi)^%s\s*[=:].*$" % re.escape(name), lambda _: line, section)
-        if not found:
-            section = section.rstrip("\n") + "\n" + line + "\n\n"
-    return section
-
-
-def with_nodes(text, wanted, remove):
-    parts = {node_of(s) or -i: s for i, s in enumerate(sections(text))}
+def with_nodes(sections, wanted, remove):
     for node in remove:
-        parts.pop(node, None)
+        sections.pop(node, None)
     for node in wanted:
         number = int(node["NodeId"])
-        parts[number] = with_values(parts.get(number, "[ndbd]\nNodeId=%d\nNodeGroup=65536\n\n" % number), node)
-    return "".join(parts.values())
+        sections[number] = ini.with_values(sections.get(number, "[ndbd]\nNodeGroup=65536\n"), node)
+    return "".join(sections.values())
 
 
 def acceptance(tools, changes):
@@ -137,11 +116,7 @@ def command_for(tools, params):
         return ["rollback", params["generation"]], None
     text = params["text"]
     if text is None:
-        program = tools.module.get_bin_path("ndb-config", required=True)
-        status, text, err = tools.module.run_command([program, "--print-config-ini"])
-        if status != 0:
-            tools.module.fail_json(msg=err.strip(), status=status)
-        text = with_nodes(text, params["data_nodes"] or [], params["remove_nodes"] or [])
+        text = with_nodes(ini.printed_sections(tools.module), params["data_nodes"] or [], params["remove_nodes"] or [])
     return ["apply", "-"], text
 
 

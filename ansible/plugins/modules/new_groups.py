@@ -1,8 +1,8 @@
 #!/usr/bin/python
 """Forms node groups of the data nodes that have none."""
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
-from ansible_collections.ndb.cluster.plugins.module_utils import layout  # type: ignore
-from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools, listed  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils.goal import Goal  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils.tools import OPTIONS, Tools  # type: ignore
 
 DOCUMENTATION = r"""
 module: new_groups
@@ -46,25 +46,11 @@ def main() -> None:
         argument_spec={"data_nodes": {"type": "list", "elements": "dict", "required": True}, "replicas": {"type": "int"},
                        "reserved": {"type": "list", "elements": "int", "default": []}, **OPTIONS},
         supports_check_mode=True)
-    tools = Tools(module)
-    cluster = tools.run("ndb-mgm", "show")
-    replicas, reserved = module.params["replicas"] or cluster["replicas"], set(module.params["reserved"])
-    places = layout.places_of(module.params["data_nodes"], cluster)
-    taken = reserved.union(*(g["members"] for g in cluster["groups"]))
-    free = [int(n["NodeId"]) for n in module.params["data_nodes"] if int(n["NodeId"]) not in taken]
-    existing = {g["id"]: g["members"] for g in cluster["groups"] if reserved.isdisjoint(g["members"])}
-    steps = []
-    for group, node in layout.unfinished_exchanges(existing, free, replicas, places):
-        steps.append(["remove", group, "--node=%d" % node, "--wait"])
-        existing[group].remove(node)
-        free.append(node)
-    plan = layout.plan_groups(existing, free, replicas, places)
-    for group, entering, leaving in plan.exchanges:
-        steps += [["add", group, "--node=%d" % entering, "--wait"], ["remove", group, "--node=%d" % leaving, "--wait"]]
-    steps += [["create", "--nodes=" + listed(sorted(members))] for members in plan.groups]
-    for step in [] if module.check_mode else steps:
-        tools.run("ndb-nodegroup", *step)
-    module.exit_json(changed=bool(steps), groups=plan.groups)
+    goal = Goal(Tools(module), module.params["data_nodes"], module.params["replicas"] or None)
+    goal.keep(module.params["reserved"])
+    groups = goal.groups_after_growth()
+    steps = goal.converge(groups, ["create"]) if groups > len(goal.sizes()) else []
+    module.exit_json(changed=bool(steps), groups=[step["nodes"] for step in steps if step["action"] == "create"])
 
 
 if __name__ == "__main__":

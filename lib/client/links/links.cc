@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "wire/certificates.h"
 #include "wire/messages.h"
 
 namespace ndb::client {
@@ -156,6 +157,19 @@ void Links::greet(Writer& w, std::uint8_t worker_link) const {
   wire::end_message(w, at);
 }
 
+void Links::introduce(const Peer& p, env::Outbox& out) const {
+  const wire::ClientName& name = context_.options.name;
+  if (p.feature_level < wire::kLevelWithActivity || name.program.empty()) return;
+  wire::write_record(out.link(p.link), wire::Introduction{name, out.certificate_expires_s});
+}
+
+void Links::introduce_again(env::Outbox& out) {
+  certificate_expires_s_ = out.certificate_expires_s;
+  for (const Peer& p : peers_) {
+    if (p.state == Peer::State::up && !p.closing) introduce(p, out);
+  }
+}
+
 void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   Reader r(body);
   wire::Hello hello;
@@ -171,9 +185,7 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   p.incarnation = std::max(p.incarnation, hello.incarnation);  // the catalog may not know of its restart yet
   p.feature_level = hello.feature_level();
   if (p.worker_link == 0) {
-    const wire::ClientName& name = context_.options.name;
-    if (p.feature_level >= wire::kLevelWithActivity && !name.program.empty())
-      wire::write_record(out.link(p.link), name);
+    introduce(p, out);
     p.worker_links = hello.worker_links;
     while (p.workers.size() < p.worker_links) {
       Peer& worker = p.workers.emplace_back();

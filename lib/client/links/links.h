@@ -52,6 +52,10 @@ class Links {
   void greet(Writer& w, std::uint8_t worker_link) const;
   void close(Peer& p, env::Outbox& out);
   void catalog_changed(Time now, env::Outbox& out);
+  void follow_certificate(env::Outbox& out) {  // data nodes learn when a renewed one expires
+    if (out.certificate_expires_s != certificate_expires_s_) [[unlikely]]
+      introduce_again(out);
+  }
 
   void on_link_up(Time now, const env::Event& e, env::Outbox& out);
   // Both return the peer that is without a link now; null if the event is outdated.
@@ -67,10 +71,13 @@ class Links {
   };
   Peer* peer_of_tag(std::uint64_t tag);
   void connect_peer(Peer& p, Time now, env::Outbox& out);
+  void introduce(const Peer& p, env::Outbox& out) const;
+  void introduce_again(env::Outbox& out);
 
   Context& context_;
-  std::vector<Peer> peers_;        // by node id; made when a catalog names it
-  std::vector<LinkEnd> link_end_;  // by link
+  std::int64_t certificate_expires_s_ = 0;  // as the data nodes know it
+  std::vector<Peer> peers_;                 // by node id; made when a catalog names it
+  std::vector<LinkEnd> link_end_;           // by link
 };
 
 }  // namespace ndb::client

@@ -3,6 +3,7 @@
 #include "client/core.h"
 #include "client/rebuilt_table.h"
 #include "client/reads/table_lock_wait.h"
+#include "client/replaced_columns.h"
 #include "client/side_table.h"
 #include "store/groups.h"
 
@@ -24,7 +25,10 @@ Result<Snapshots::Images> read_once(detail::Core& core, SnapshotId snapshot, con
   core.exchange([&](ClientMachine& m) { id = m.snapshots().read(snapshot, t.id(), std::move(hashed)); }, true,
                 [&] {
                   Snapshots& all = core.machine().snapshots();
-                  if (!images && all.answered(id)) images = all.take(id);
+                  if (!images && all.answered(id)) {
+                    images = all.take(id);
+                    if (Failure outdated = check_replaced_columns(t, core.machine())) images = std::move(outdated);
+                  }
                   return images.has_value();
                 });
   if (!images) core.with([&](ClientMachine& m) { m.snapshots().cancel(id); });

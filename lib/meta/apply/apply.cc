@@ -22,6 +22,12 @@ std::string stale(const Catalog& c, Version expected) {
   return {};
 }
 
+CommandResult run_command(rules::Change& change, const Command& command, Rules which) {
+  if (command.holder.lease != 0) return rules::run_held(change, command);
+  if (std::optional<CommandResult> earlier = rules::run_earlier(change, which, command.body)) return *earlier;
+  return std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
+}
+
 }  // namespace
 
 CommandResult apply(Catalog* c, Version index, const Command& command) {
@@ -35,6 +41,8 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
     return *before;
   }
   rules::Change change{*c, index, command.request, command.lock};
+  if (!command.room.empty() && c->feature_level >= kLevelWithPlacement) change.room = &command.room;
+  const std::uint64_t new_job = c->next_job;
   CommandResult outcome;
   if (auto text = stale(*c, command.expect_version); !text.empty()) {
     outcome = rules::refuse(Error::version_moved, std::move(text));
@@ -43,9 +51,9 @@ CommandResult apply(Catalog* c, Version index, const Command& command, Rules whi
   } else {
     const Tables::Map tables = c->tables.map();
     const Databases databases = c->databases;
-    const std::optional<CommandResult> earlier = rules::run_earlier(change, which, command.body);
-    outcome = earlier ? *earlier : std::visit([&](const auto& x) { return rules::run(change, x); }, command.body);
+    outcome = run_command(change, command, which);
     if (outcome.changed && !std::holds_alternative<StorageSettled>(command.body)) rules::place_columns(change, tables);
+    if (change.room != nullptr && c->jobs.contains(new_job)) c->jobs.at(new_job).spreads = true;
     if (outcome.changed) rules::keep_backup_complete(change);
     if (outcome.changed) rules::settle_sql_servers(change);
     if (outcome.changed) record_history(c, index);

@@ -4,6 +4,7 @@
 #include "meta/apply/apply_rules.h"
 #include "meta/backup_order.h"
 #include "meta/members.h"
+#include "meta/protection.h"
 
 namespace ndb::meta {
 
@@ -74,7 +75,12 @@ void forget_old_backups(Catalog& c) {
     }
   };
   if (c.feature_level >= kLevelWithKeptBackups) forget([](const Backup& b) { return b.state > BackupState::done; });
-  forget([](const Backup& b) { return !b.running(); });
+  std::uint64_t last_whole = 0;  // frequent backups of chosen tables must not push it out
+  for (const Backup* b : backups_by_age(c)) {
+    if (c.feature_level >= kLevelWithProtection && b->state == BackupState::done && b->tables.empty())
+      last_whole = b->id;
+  }
+  forget([&](const Backup& b) { return !b.running() && b.id != last_whole; });
 }
 
 // The archive in a shared directory tells later backups by their ids.

@@ -1,5 +1,6 @@
 // Statements that take several steps in one entry: ChangeTable and RenameTables.
 #include "meta/apply/apply_rules.h"
+#include "meta/widening.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -16,7 +17,7 @@ Failure failure_of(const CommandResult& result) { return {result.error, result.t
 // Returns the id of the job, if the change needs one.
 CommandResult begin_change(Change& change, const Table& old, const ChangeTable& x) {
   const Table first = under_old_names(old, x.change);
-  if (only_appends(old, first)) {
+  if (only_appends(widened(old, first, change.c.feature_level), first)) {
     for (std::size_t i = old.columns.size(); i < first.columns.size(); i++) {
       AlterTable addition;
       addition.change = AlterTable::Change::add_column;
@@ -64,6 +65,7 @@ Failure check_final_definition(const Catalog& c, const Table& old, const TableCh
     return {Error::illegal_change, "the old and the new columns together are too many or too wide: " + f.sentence()};
   Table t = as_defined(x.table);
   if (Failure f = settle_database(c, &t)) return f;
+  if (c.feature_level >= kLevelWithHolds) t.id = old.id;  // the new name may differ only in case
   return same_place(t, old) ? Failure{} : check_name_is_free(c, t);
 }
 

@@ -77,6 +77,7 @@ Failure check_against(const Catalog& c, const StoredConfig& image) {
       continue;
     }
     if (next->type != n.type) {
+      if (c.feature_level >= kLevelWithChosenIds && !check_gone(c, n)) continue;
       return illegal(fmt::format("node {} may not change from {} node to {} node; take a new node id", id,
                                  name_of(n.type), name_of(next->type)));
     }
@@ -96,7 +97,10 @@ Failure check_against(const Catalog& c, const StoredConfig& image) {
 // Takes over the nodes of the new configuration. A node changed by `SetNodeEnabled` stays so until the configuration
 // itself changes that setting.
 void take_over(Catalog& c, const StoredConfig& image, const StoredConfig* before) {
-  std::erase_if(c.nodes, [&](const auto& entry) { return find(image, entry.first) == nullptr; });
+  std::erase_if(c.nodes, [&](const auto& entry) {
+    const ConfigNode* next = find(image, entry.first);
+    return next == nullptr || next->type != entry.second.type;
+  });
   for (const ConfigNode& from : image.nodes) {
     const bool known = c.nodes.contains(from.id);
     Node& n = c.nodes[from.id];

@@ -16,7 +16,7 @@ bool saves_memory(const Catalog& c, const StartReorg& x) {
 
 bool postpones_copies(const Catalog& c, const StartReorg& x) {
   if (!saves_memory(c, x)) return false;
-  const auto moving = tables_to_move(c, x.tables, x.drain, x.spread);
+  const auto moving = tables_of_job(c, x);
   return c.running_job() != nullptr || !moving || !moving->empty();
 }
 
@@ -119,6 +119,7 @@ void follow_groups_after(Change& change, std::uint64_t job) {
     const Table t = *found;
     if (t.fully_replicated) (void)follow(change, t, x);
   }
+  spread_after(change, job);
 }
 
 }  // namespace ndb::meta::rules

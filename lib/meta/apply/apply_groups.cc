@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/members.h"
+#include "meta/spares.h"
 
 namespace ndb::meta {
 
@@ -106,7 +107,9 @@ Failure check_groups(const Catalog& c, const CreateGroups& x) {
                           nodes.size() == 1 ? " is given" : " are given", nodes.empty() ? "" : ": ", listed(nodes))};
     }
   }
-  if (c.groups.size() + x.groups.size() > limits::kGroupsMax) {
+  if (Failure f = x.lowest_id == 0 ? Failure{} : level_needed(c, kLevelWithChosenIds)) return f;
+  const auto taken = static_cast<std::size_t>(std::distance(c.groups.lower_bound(x.lowest_id), c.groups.end()));
+  if (x.lowest_id + taken + x.groups.size() > limits::kGroupsMax) {
     return {Error::bad_group_id, fmt::format("a cluster takes at most {} node groups", limits::kGroupsMax)};
   }
   for (const auto& nodes : x.groups) {
@@ -139,13 +142,14 @@ CommandResult run(Change& change, const CreateGroups& x) {
   if (auto f = check_groups(c, x)) return refuse(std::move(f));
   std::vector<std::uint64_t> ids;
   for (const auto& nodes : x.groups) {
-    GroupId id = 0;
+    GroupId id = x.lowest_id;
     while (c.groups.contains(id)) id++;
     Group g{id, nodes, change.index};
     std::sort(g.members.begin(), g.members.end());
     for (const NodeId member : g.members) {
       c.nodes[member].group = id;
       c.nodes[member].removed = false;
+      c.nodes[member].replaces = record_after_entry(c.nodes[member]);
     }
     g.since = c.durable_epoch;
     c.groups[id] = std::move(g);
@@ -170,14 +174,21 @@ CommandResult run(Change& change, const DropGroup& x) {
                   fmt::format("node group {} holds fragments of {}{}{}; drop them, or reorganise them off the group",
                               x.group, users.size(), users.size() == 1 ? " table: " : " tables: ", listed(users)));
   }
-  for (const NodeId id : g->members) c.nodes[id].group = kNoGroup;
+  std::map<NodeId, NodeId> records;  // each depends on the other members
+  for (const NodeId id : g->members) records[id] = record_after_exit(c, c.nodes[id]);
+  for (const auto& [id, record] : records) {
+    c.nodes[id].group = kNoGroup;
+    c.nodes[id].replaces = record;
+  }
   c.groups.erase(x.group);
   for (auto& [id, job] : c.jobs) {  // a later group may take its id; members of older releases leave it in the job
     if (job.active() && c.feature_level >= kLevelWithStateRests) std::erase(job.drain, x.group);
   }
   change.view();
   change.changed();
-  return done({x.group});
+  CommandResult result = done({x.group});
+  result.text = use_leaving_groups(c);
+  return result;
 }
 
 CommandResult run(Change& change, const DropCopies& x) {

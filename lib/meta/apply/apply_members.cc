@@ -3,15 +3,20 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/members.h"
+#include "meta/spares.h"
 
 namespace ndb::meta::rules {
 namespace {
 
-void give_place(Change& change, Group& g, Node& n, Passage passage) {
+void give_place(Change& change, Group& g, Node& n, Passage passage, NodeId replaces = 0) {
   g.members.insert(std::ranges::upper_bound(g.members, n.id), n.id);
   g.passages[n.id] = passage;
   n.group = g.id;
   n.removed = false;
+  n.replaces = replaces != 0 ? replaces : record_after_entry(n);
+  // An operator who adds a replaced node again ends the exchange.
+  if (const NodeId stand_in = stand_in_for(change.c.nodes, n))
+    change.c.nodes.at(stand_in).replaces = replaces == 0 ? NodeId{0} : stand_in;
   change.view();
   change.changed();
 }
@@ -23,6 +28,7 @@ CommandResult members_changed(Change& change, const Group& g) {
 }
 
 CommandResult take_place_away(Change& change, Group& g, Node& n) {
+  n.replaces = record_after_exit(change.c, n);
   std::erase(g.members, n.id);
   g.passages.erase(n.id);
   replace_backup_writer(change, n.id);
@@ -59,12 +65,27 @@ Failure check_entrant(const Catalog& c, const Group& g, const Node& n) {
   return {};
 }
 
-CommandResult add_member(Change& change, Group& g, Node& n) {
+// Of two repairs that race, one wins.
+Failure check_replaced(const Catalog& c, const Group& g, NodeId id) {
+  if (Failure f = level_needed(c, kLevelWithSpares)) return f;
+  const Node* failed = c.node(id);
+  if (failed == nullptr || failed->group != g.id)
+    return {Error::bad_node_id, fmt::format("node {} is no member of node group {}", id, g.id)};
+  if (failed->state != NodeState::down) return {Error::bad_node_state, fmt::format("node {} is not down", id)};
+  if (const NodeId stand_in = stand_in_for(c.nodes, *failed))
+    return {Error::bad_node_state, fmt::format("node {} has stepped in for node {} already", stand_in, id)};
+  return {};
+}
+
+CommandResult add_member(Change& change, Group& g, Node& n, NodeId replaces) {
   if (g.passage(n.id) == Passage::leaving) return let_stay(change, g, n);
   if (n.group == g.id) return nothing_to_do(fmt::format("node {} is a member of node group {}", n.id, g.id), {g.id});
   if (Failure f = check_entrant(change.c, g, n)) return refuse(std::move(f));
+  if (replaces != 0) {
+    if (Failure f = check_replaced(change.c, g, replaces)) return refuse(std::move(f));
+  }
   NDB_PROBE("meta.member_added");
-  give_place(change, g, n, Passage::entering);
+  give_place(change, g, n, Passage::entering, replaces);
   n.state = NodeState::joining;
   return members_changed(change, g);
 }
@@ -132,7 +153,8 @@ CommandResult run(Change& change, const ChangeMembers& x) {
     return refuse(Error::single_user,
                   fmt::format("the cluster is in single user mode for node {}; leave it first", c.single_user));
   }
-  return (x.step == ChangeMembers::Step::add ? add_member : remove_member)(change, group->second, node->second);
+  if (x.step == ChangeMembers::Step::add) return add_member(change, group->second, node->second, x.replaces);
+  return remove_member(change, group->second, node->second);
 }
 
 }  // namespace ndb::meta::rules

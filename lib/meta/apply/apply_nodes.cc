@@ -71,11 +71,13 @@ CommandResult run(Change& change, const NodeJoins& x) {
                               x.node, n.group));
   }
   n.state = NodeState::joining;
+  n.failed_s = 0;
   n.incarnation++;
   n.raft_id = x.raft_id;
   n.address = x.address;
   n.port = x.port;
   n.workers = x.workers;
+  if (c.feature_level >= kLevelWithPlacement) n.host_memory = x.host_memory;
   n.generation = x.generation;
   c.next_backup = std::max(c.next_backup, x.backup + 1);
   change.view();
@@ -146,6 +148,7 @@ CommandResult run(Change& change, const NodeDown& x) {
                               x.node, n.group));
   }
   n.state = NodeState::down;
+  if (c.feature_level >= kLevelWithSpares) n.failed_s = x.failed_s;
   change.view();
   change.group(n.group);
   give_up_lost_copies(change, false);
@@ -206,6 +209,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   }
   NDB_PROBE("meta.restart_cluster");
   for (const auto& m : x.nodes) c.nodes[m.node].state = NodeState::in_sync;
+  for (auto& [id, n] : c.nodes) n.failed_s = 0;  // the log cannot record the last stops of a shutdown
   give_up_lost_copies(change, true);
   repeat_alterations(change);
   end_table_locks(change);

@@ -3,9 +3,11 @@
 #include "base/probe.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/ascii.h"
+#include "meta/declared.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/rebuild.h"
+#include "meta/widening.h"
 #include "meta/word_table.h"
 
 namespace ndb::meta::rules {
@@ -40,7 +42,8 @@ Table completed(const Change& change, const Table& old) {
   t.children = old.children;
   t.rules_view = change.index;
   t.former = t.id == old.id ? old.former : as_former(old, limits::kFormerVersionsKept);
-  t.revision = t.id == old.id ? old.revision : std::max(t.revision, next_revision(old));
+  const bool keeps_types = t.id == old.id && !widens_a_column(old, t);
+  t.revision = keeps_types ? old.revision : std::max(t.revision, next_revision(old));
   t.since = t.id == old.id ? old.since : change.c.durable_epoch;
   for (std::size_t i = 0; i < t.ordered.size(); i++) {
     OrderedIndex& index = t.ordered[i];
@@ -54,6 +57,20 @@ Table completed(const Change& change, const Table& old) {
   return t;
 }
 
+// Hidden tables repeat columns of their owner.
+void widen_hidden(const Table& t, Table* hidden) {
+  if (hidden->purpose == Purpose::copy) hidden->columns = t.columns;
+  for (const UniqueIndex& u : t.unique) {
+    if (u.table == hidden->id) hidden->columns = hidden_table(t, u).columns;
+  }
+  for (const OrderedIndex& i : t.ordered) {
+    if (i.directory == hidden->id) hidden->columns = directory_table(t, i).columns;
+  }
+  for (const FullTextIndex& i : t.fulltext) {
+    if (i.table == hidden->id) hidden->columns = word_table(t, i).columns;
+  }
+}
+
 void commit(Change& change, const Table& old, Job* job) {
   const Table t = completed(change, old);
   const std::vector<TableId> kept = t.hidden();
@@ -65,6 +82,7 @@ void commit(Change& change, const Table& old, Job* job) {
   for (const TableId id : kept) {
     Table hidden = *change.c.table(id);
     hidden.owner = t.id;
+    if (t.id == old.id && widens_a_column(old, t)) widen_hidden(t, &hidden);
     for (const UniqueIndex& u : t.unique) {
       const std::string name = hidden_table(t, u).name;
       if (u.table == id && change.c.table(name) == nullptr) hidden.name = name;
@@ -185,8 +203,9 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const St
   bool validates =
       std::ranges::any_of(target.checks, [&](const Check& k) { return std::ranges::count(t.checks, k) == 0; });
   const bool asked = x.table.revision == kNextRevision && c.feature_level >= kLevelWithDetails;
-  const bool rebuild = asked || needs_rebuild(t, target);
-  if (rebuild && !asked) target.revision = x.table.revision;
+  const bool rebuild = asked || needs_rebuild(widened(t, target, c.feature_level), target);
+  if (!asked && needs_rebuild(t, target)) target.revision = x.table.revision;
+  if (rebuild && c.feature_level >= kLevelWithInstantChanges) inherit_order(t, &target);
   Failure f = alteration_lock(c, target);
   if (!f) f = check_at_level(c, target);
   if (!f) f = resolve_foreign_keys(c, &target);
@@ -277,6 +296,8 @@ CommandResult run(Change& change, const AdvanceAlteration& x) {
   } else if (job.rows_pending) {
     if (job.phase != Phase::cleaning) job.rows_moved = x.rows;
     enter(change, job, std::max(job.phase, Phase::deciding), job.phase == Phase::copying);
+  } else if (is_held(change.c, job)) {
+    return refuse(Error::not_ready, fmt::format("job {} waits for its statement", x.job));
   } else if (job.phase == Phase::deciding && t.alteration.target->id != t.id) {
     enter(change, job, Phase::switched, false);
   } else if (job.phase != Phase::cleaning) {

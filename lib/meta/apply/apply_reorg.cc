@@ -8,6 +8,8 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/destinations.h"
+#include "meta/weights.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -55,7 +57,11 @@ void finish(Distribution* d) {
   }
 }
 
-void end(Job* j) {
+void end(Catalog& c, Job* j) {
+  for (const GroupId group : j->drain) {
+    if (j->error != Error::ok && holds_fragments(c, group)) c.groups.at(group).leaving = false;
+  }
+  j->destinations = {};
   j->tables.clear();
   j->queue = {};
   j->phase = Phase::none;
@@ -68,7 +74,8 @@ void end(Job* j) {
 bool lie_alike(const Catalog& c, const Table& a, const Table& b) {
   const Distribution &x = a.distribution, &y = b.distribution;
   return a.purpose == b.purpose && a.balance == b.balance && x.groups == y.groups && x.map == y.map &&
-         x.next == y.next && stays_with_other_rows(c, a) == stays_with_other_rows(c, b);
+         x.next == y.next && a.disk.tablespace == b.disk.tablespace &&
+         stays_with_other_rows(c, a) == stays_with_other_rows(c, b);
 }
 
 Result<Distribution> same_plan(const Table& t, const Table& planned) {
@@ -76,6 +83,26 @@ Result<Distribution> same_plan(const Table& t, const Table& planned) {
   d.groups = planned.distribution.groups;
   d.next = planned.distribution.next;
   return d;
+}
+
+// Nothing: the job has no destination for it that still holds.
+std::optional<Distribution> destined_plan(const Catalog& c, const Table& t, const Job& j) {
+  const Destination* to = find_destination(j.destinations, t.id);
+  if (to == nullptr || !is_reachable(c, t, *to, j.drain)) return {};
+  Distribution d = t.distribution;
+  d.groups = to->groups;
+  d.next = to->next;
+  return d;
+}
+
+// `previous`: the table before it in the lot, or null.
+Result<Distribution> plan_in_lot(const Catalog& c, const Table& t, const Job& j, const Table* previous,
+                                 const std::vector<Table>& lot) {
+  const bool is_alike = previous != nullptr && lie_alike(c, *previous, t);
+  if (is_alike && find_destination(j.destinations, previous->id) == find_destination(j.destinations, t.id))
+    return same_plan(t, lot.back());
+  if (auto destined = destined_plan(c, t, j)) return std::move(*destined);
+  return planned_distribution(c, t, j.drain, j.spread);
 }
 
 // Takes the next lot from the job's queue and plans it; tables that need no move any more are skipped.
@@ -92,9 +119,7 @@ Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
       j->total--;
       continue;
     }
-    auto planned = previous != nullptr && lie_alike(c, *previous, *t)
-                       ? same_plan(*t, lot.back())
-                       : planned_distribution(c, *t, j->drain, j->spread);
+    auto planned = plan_in_lot(c, *t, *j, previous, lot);
     if (!planned) return planned.failure();
     if (planned->next.empty()) {
       j->moved++;
@@ -120,7 +145,7 @@ void begin(Change& change, Job* j, std::vector<Table> lot) {
     change.table(std::move(t));
   }
   j->phase = lot.empty() ? Phase::none : Phase::prepare;
-  if (lot.empty()) end(j);
+  if (lot.empty()) end(change.c, j);
 }
 
 // An active job that already moves all of these tables as requested; nullptr: none.
@@ -138,7 +163,7 @@ const Job* job_that_does(const Catalog& c, std::vector<TableId> ids, const std::
 
 CommandResult start_moves(Change& change, const StartReorg& x) {
   Catalog& c = change.c;
-  auto tables = tables_to_move(c, x.tables, x.drain, x.spread);
+  auto tables = tables_of_job(c, x);
   if (!tables) return refuse(tables.failure());
   std::vector<TableId> ids = std::move(*tables);
   if (ids.empty()) {
@@ -164,6 +189,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   j.started_s = x.now_s;
   j.rows_to_move = x.rows_to_move;
   j.pace = x.pace;
+  j.destinations = x.destinations;
   if (c.next_job_to_run() == nullptr) {
     auto lot = next_lot(c, change.index, &j);
     if (!lot) return refuse(lot.failure());
@@ -177,7 +203,101 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   return done({id});
 }
 
+CommandResult start_moves_and_copies(Change& change, const StartReorg& x) {
+  const CommandResult moves = start_moves(change, x);
+  if (moves.error != Error::ok || postpones_copies(change.c, x)) return moves;
+  const CommandResult copies = follow_groups(change, x);
+  if (moves.changed) return moves;
+  if (copies.changed) return copies;
+  const bool is_open = copies.error != Error::ok || !copies.ids.empty();
+  return moves.ids.empty() && is_open && change.c.feature_level >= kLevelWithQueuedCopies ? copies : moves;
+}
+
+// A drain of all tables marks its groups. A group over which a request spreads loses its mark.
+CommandResult mark_and_start(Change& change, StartReorg x) {
+  Catalog& c = change.c;
+  const std::map<GroupId, Group> before = c.groups;
+  x.drain = groups_to_drain(c, x.drain);
+  for (auto& [id, group] : c.groups) {
+    const bool is_drained = std::ranges::count(x.drain, id) != 0;
+    if (!is_drained || x.tables.empty()) group.leaving = is_drained;
+  }
+  (void)use_leaving_groups(c);
+  const bool has_marked = c.groups != before;
+  CommandResult result = start_moves_and_copies(change, x);
+  if (result.error != Error::ok || !has_marked) return result;
+  change.changed();
+  result.changed = true;
+  return result;
+}
+
 }  // namespace
+
+std::vector<GroupId> groups_to_drain(const Catalog& c, const std::vector<GroupId>& requested) {
+  if (requested.empty()) return {};
+  std::vector<GroupId> all = requested;
+  bool leaves_one = false;
+  for (const auto& [id, group] : c.groups) {
+    if (std::ranges::count(requested, id) != 0) continue;
+    if (group.leaving) all.push_back(id);
+    if (!group.leaving) leaves_one = true;
+  }
+  return leaves_one ? all : requested;
+}
+
+Result<std::vector<TableId>> tables_of_job(const Catalog& c, const StartReorg& x) {
+  auto tables = tables_to_move(c, x.tables, x.drain, x.spread);
+  if (!tables) return tables;
+  std::set<TableId> further;
+  if (x.destinations) {
+    for (const Destination& to : *x.destinations) further.insert(to.tables.begin(), to.tables.end());
+  }
+  // Nothing but the queue shows that such a table is yet to move.
+  for (const auto& [id, job] : c.jobs) {
+    if (!job.destinations || job.drain != x.drain) continue;
+    for (std::size_t i = 0; i < job.queue.size(); i++) {
+      const Table* t = c.table(job.queue[i]);
+      if (t != nullptr && is_requested(*t, x)) further.insert(t->id);
+    }
+  }
+  for (const TableId id : *tables) further.erase(id);
+  std::ranges::copy_if(further, std::back_inserter(*tables), [&](TableId id) { return c.table(id) != nullptr; });
+  return tables;
+}
+
+std::string use_leaving_groups(Catalog& c) {
+  if (c.groups.empty() || !std::ranges::all_of(c.groups, [](const auto& g) { return g.second.leaving; })) return {};
+  for (auto& [id, group] : c.groups) group.leaving = false;
+  return "only drained node groups are left, so new tables use them again";
+}
+
+void spread_after(Change& change, std::uint64_t job) {
+  Catalog& c = change.c;
+  if (!c.jobs.contains(job)) return;
+  Job& ended = c.jobs.at(job);
+  const Table* t = c.table(ended.table);
+  if (!std::exchange(ended.spreads, false) || ended.state != JobState::done || t == nullptr) return;
+  StartReorg x;
+  x.tables = {t->name};
+  x.now_s = ended.started_s;
+  x.spread = Spread::only_groups;
+  for (const auto& [id, group] : c.groups) {
+    if (being_drained(c, id)) x.drain.push_back(id);
+  }
+  std::vector<Destination> destinations;
+  std::vector<TableId> tables = t->hidden();
+  tables.insert(tables.begin(), t->id);
+  for (const TableId id : tables) {
+    const Table& part = *c.table(id);
+    const auto d = planned_distribution(c, part, x.drain, x.spread);
+    if (!d || !d->next.empty() || is_partitioned(part)) continue;
+    const BucketMap next = weighted_map(d->groups, d->map, d->map, weights_for(c, part));
+    if (next != d->map && destinations.size() < kDestinationsMax)
+      destinations.push_back({{id}, origin_of(*d), d->groups, next});
+  }
+  x.destinations = Destinations(std::move(destinations));
+  (void)start_moves(change, x);  // if it is refused, the table works where it is
+}
 
 void forget_old_jobs(Catalog& c) {
   for (auto i = c.jobs.begin(); c.jobs.size() > limits::kJobsKept && i != c.jobs.end();) {
@@ -211,7 +331,7 @@ void roll_back(Change& change, std::uint64_t job, Error error, std::string detai
     change.table(std::move(t));
   }
   change.changed();
-  if (copied.empty()) return end(&j);
+  if (copied.empty()) return end(change.c, &j);
   j.tables = std::move(copied);
   j.queue = {};
   j.phase = Phase::settling;
@@ -247,13 +367,9 @@ void copy_again(Change& change, std::uint64_t job) {
 }
 
 CommandResult run(Change& change, const StartReorg& x) {
-  const CommandResult moves = start_moves(change, x);
-  if (moves.error != Error::ok || postpones_copies(change.c, x)) return moves;
-  const CommandResult copies = follow_groups(change, x);
-  if (moves.changed) return moves;
-  if (copies.changed) return copies;
-  const bool is_open = copies.error != Error::ok || !copies.ids.empty();
-  return moves.ids.empty() && is_open && change.c.feature_level >= kLevelWithQueuedCopies ? copies : moves;
+  if (Failure f = level_needed(change.c, kLevelWithPlacement))
+    return x.destinations ? refuse(std::move(f)) : start_moves_and_copies(change, x);
+  return all_or_nothing(change, [&](Change& trial) { return mark_and_start(trial, x); });
 }
 
 CommandResult run(Change& change, const ContinueReorg& x) {
@@ -269,7 +385,7 @@ CommandResult run(Change& change, const ContinueReorg& x) {
   if (!lot) {
     j.error = lot.error();
     j.detail = lot.failure().sentence();
-    end(&j);
+    end(change.c, &j);
     return done({x.job});
   }
   begin(change, &j, std::move(*lot));
@@ -307,7 +423,7 @@ CommandResult run(Change& change, const AdvanceReorg& x) {
     j.rows_moved += x.rows_moved;
   }
   j.tables.clear();
-  if (j.queue.empty()) end(&j);
+  if (j.queue.empty()) end(change.c, &j);
   return done({x.job});
 }
 

@@ -16,7 +16,8 @@ struct Change {
   Version index;
   RequestId request{};
   TableLockId lock = 0;
-  bool has_recorded = false;  // the rule has appended its events to the journal, step by step
+  const Weights* room = nullptr;  // Command::room, unless that is empty
+  bool has_recorded = false;      // the rule has appended its events to the journal, step by step
 
   void view() { c.view = index; }                // topology, a distribution or a node's state
   void changed() { c.changed_version = index; }  // tables, groups, jobs or the generation (I3)
@@ -80,6 +81,14 @@ void take_reserved_place(Change& change, Node& n);
 // A running backup begins again if this node writes a part of it; 0 = any node.
 void replace_backup_writer(Change& change, NodeId writer);
 
+// The groups of a request, and those that are leaving already, unless no group would be left then.
+std::vector<GroupId> groups_to_drain(const Catalog& c, const std::vector<GroupId>& requested);
+// In the order in which they move: tables_to_move(), and those with a destination.
+Result<std::vector<TableId>> tables_of_job(const Catalog& c, const StartReorg& x);
+// Clears the marks if all groups are leaving. Returns a warning about it, or nothing.
+std::string use_leaving_groups(Catalog& c);
+void spread_after(Change& change, std::uint64_t job);  // this alteration has ended (Job::spreads)
+
 void forget_old_jobs(Catalog& c);
 void remember(Catalog* c, const RequestId& id, CommandResult outcome);  // replaces an earlier one
 
@@ -87,7 +96,7 @@ void remember(Catalog* c, const RequestId& id, CommandResult outcome);  // repla
 template <class Rule>
 CommandResult all_or_nothing(Change& change, Rule rule) {
   Catalog copy = change.c;
-  Change trial{copy, change.index, change.request, change.lock};
+  Change trial{copy, change.index, change.request, change.lock, change.room};
   CommandResult result = rule(trial);
   if (result.changed) change.c = std::move(copy);
   return result;
@@ -162,9 +171,10 @@ Failure complete_change(Change& change, const Table& old, Job* job);
 Failure check_table_locks(const Catalog& c, const Command& command);  // before every command
 // The tables whose definitions or names the command changes.
 std::vector<std::string> tables_changed_by(const Catalog& c, const CommandBody& command);
-void settle_sql_servers(Change& change);    // after every change
-void revoke_server_leases(Change& change);  // at a restart from disk
-void end_table_locks(Change& change);       // the cluster was restored from its disks
+CommandResult run_held(Change& change, const Command& command);  // it names a holder
+void settle_sql_servers(Change& change);                         // after every change
+void revoke_server_leases(Change& change);                       // at a restart from disk
+void end_table_locks(Change& change);                            // the cluster was restored from its disks
 // The seal of this table has ended. Nothing: it was not sealed for an exchange.
 std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name);
 
@@ -221,6 +231,7 @@ CommandResult run(Change& change, const EndBackup& x);
 CommandResult run(Change& change, const RemoveBackup& x);
 // A running backup that has lost a writer, or has none in some node group, begins again. Called after every change.
 void keep_backup_complete(Change& change);
+CommandResult run(Change& change, const NoteProtection& x);
 CommandResult run(Change& change, const ChangePace& x);
 CommandResult run(Change& change, const ChangeSqlServers& x);
 CommandResult run(Change& change, const AlterTable& x);

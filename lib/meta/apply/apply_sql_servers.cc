@@ -42,17 +42,69 @@ CommandResult admit_server(Change& change, SqlServer server) {
   return done();
 }
 
+CommandResult hold_is_lost() { return refuse(Error::lease_expired, "the statement has lost its hold on the table"); }
+
+// The statement has locked the table on all servers. The registrar keeps it locked if the statement's server dies.
+CommandResult release_hold(Catalog& c, Version id) {
+  SqlServers& servers = c.sql_servers;
+  const auto hold = servers.holds.find(id);
+  if (hold == servers.holds.end() || !servers.is_valid(hold->second.holder.lease)) return hold_is_lost();
+  if (hold->second.job != 0) servers.switching.insert(hold->second.job);
+  servers.holds.erase(hold);
+  return done();
+}
+
+bool is_undone(const Catalog& c, const Hold& hold) {
+  if (hold.job == 0) return c.table(hold.table) == nullptr;
+  const auto job = c.jobs.find(hold.job);
+  return job == c.jobs.end() || !job->second.alters() || job->second.undoing;
+}
+
+CommandResult begin_held_work(Change& change, const CommandBody& body) {
+  if (const auto* x = std::get_if<CreateTable>(&body)) return run(change, *x);
+  if (const auto* x = std::get_if<ChangeTable>(&body)) return run(change, *x);
+  if (const auto* x = std::get_if<RedefineTable>(&body)) return run(change, *x);
+  return refuse(Error::bad_message, "only a new table or an alteration can be held");
+}
+
 }  // namespace
+
+CommandResult run_held(Change& change, const Command& command) {
+  Catalog& c = change.c;
+  if (Failure f = level_needed(c, kLevelWithHolds)) return refuse(std::move(f));
+  if (!c.sql_servers.is_valid(command.holder.lease)) return hold_is_lost();
+  if (c.sql_servers.holds.size() == kHoldsMax)
+    return refuse(Error::schema_busy, fmt::format("{} statements are filling tables already", kHoldsMax));
+  const Catalog before = c;
+  CommandResult begun = begin_held_work(change, command.body);
+  if (!begun.changed) return begun;
+  if (begun.ids.empty()) {
+    c = before;
+    return nothing_to_do("the change needs no job");
+  }
+  const std::uint64_t id = begun.ids.front();
+  c.sql_servers.holds[change.index] = std::holds_alternative<CreateTable>(command.body)
+                                          ? Hold{command.holder, static_cast<TableId>(id), 0}
+                                          : Hold{command.holder, c.jobs.at(id).table, id};
+  return begun;
+}
 
 CommandResult run(Change& change, const ChangeSqlServers& x) {
   using Step = ChangeSqlServers::Step;
   SqlServers& servers = change.c.sql_servers;
   if (Failure f = level_needed(change.c, kLevelWithSqlServers)) return refuse(std::move(f));
+  if (x.step == Step::release) return release_hold(change.c, x.id);
   if (x.term != servers.term) return refuse(Error::version_moved, "another node is the registrar by now");
   if (x.step == Step::join) return admit_server(change, x.server);
   if (x.step == Step::leave) {
     if (servers.members.erase(x.id) == 0) return nothing_to_do("the lease has ended");
     servers.ended = change.index;
+    return done();
+  }
+  if (x.step == Step::abandon) {
+    const auto hold = servers.holds.find(x.id);
+    if (hold == servers.holds.end() || hold->second.is_abandoned()) return nothing_to_do("nobody holds it");
+    hold->second.holder = {};
     return done();
   }
   const auto job = change.c.jobs.find(x.id);
@@ -75,6 +127,7 @@ void settle_sql_servers(Change& change) {
   if (c.feature_level < kLevelWithSqlServers) return;
   std::erase_if(servers.switching,
                 [&](std::uint64_t id) { return !c.jobs.contains(id) || !is_switching(c.jobs.at(id)); });
+  std::erase_if(servers.holds, [&](const auto& hold) { return is_undone(c, hold.second); });
   const Node* incumbent = c.node(servers.registrar);
   if (incumbent != nullptr && incumbent->state == NodeState::in_sync) return;
   const auto successor = std::ranges::find_if(c.nodes, [](const auto& entry) {

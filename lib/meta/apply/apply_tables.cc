@@ -6,6 +6,7 @@
 #include "meta/apply/apply_rules.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
+#include "meta/weights.h"
 #include "meta/word_table.h"
 #include "meta/recent.h"
 
@@ -152,7 +153,7 @@ Result<TableId> add_table(Change& change, Table t, GroupId only) {
   if (const std::uint64_t most = tables_max(c); c.tables.size() >= most) {
     return {Error::too_many_tables, fmt::format("the cluster takes at most {} tables (MaxNoOfTables)", most)};
   }
-  auto distribution = new_distribution(c, t, only);
+  auto distribution = first_distribution(c, t, only, change.room);
   if (!distribution) return distribution.failure();
   t.id = c.next_table;
   t.created = change.index;

@@ -7,7 +7,9 @@
 #include "meta/catalog_laws.h"
 #include "meta/client_tables.h"
 #include "meta/codec/codec.h"
+#include "meta/destinations.h"
 #include "meta/numbering.h"
+#include "meta/protection.h"
 
 namespace ndb::meta {
 namespace {
@@ -27,7 +29,8 @@ void encode(Writer& w, const Node& n, bool for_client) {
   w.u16(n.id);
   w.u8(static_cast<std::uint8_t>(n.type));
   w.bytes32(n.host);
-  flag(w, n.disabled);
+  const bool tells_of_failure = !for_client && (n.failed_s != 0 || n.replaces != 0);
+  codec::flags(w, n.disabled, tells_of_failure);
   codec::flags(w, n.no_group_wish, n.removed && !for_client);
   w.u32(n.wished_group);
   w.u32(n.group);
@@ -38,13 +41,17 @@ void encode(Writer& w, const Node& n, bool for_client) {
   w.u16(n.port);
   w.u8(n.workers);
   w.u64(n.generation);
+  if (!tells_of_failure) return;
+  w.u64(static_cast<std::uint64_t>(n.failed_s));
+  w.u16(n.replaces);
 }
 
 void decode(Reader& r, Node* n) {
   n->id = r.u16();
   n->type = number(r, NodeType::mgm);
   n->host = text(r);
-  n->disabled = flag(r);
+  bool tells_of_failure = false;
+  codec::flags(r, &n->disabled, &tells_of_failure);
   codec::flags(r, &n->no_group_wish, &n->removed);
   n->wished_group = decode_group_id(r);
   n->group = decode_group_id(r);
@@ -55,6 +62,10 @@ void decode(Reader& r, Node* n) {
   n->port = r.u16();
   n->workers = r.u8();
   n->generation = r.u64();
+  if (!tells_of_failure) return;
+  n->failed_s = static_cast<std::int64_t>(r.u64());
+  n->replaces = r.u16();
+  if (n->failed_s < 0 || (n->failed_s == 0 && n->replaces == 0)) r.fail();
 }
 
 void encode(Writer& w, const Group& g) {
@@ -183,6 +194,7 @@ void encode_header(Writer& w, const Catalog& c) {
     meta::encode(w, *change);
   }
   if (c.feature_level >= kLevelWithSqlServers) meta::encode(w, c.sql_servers);
+  if (c.feature_level >= kLevelWithProtection) meta::encode(w, protection_of(c));
 }
 
 // The format.
@@ -229,6 +241,10 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
     return job;
   });
   if (c->feature_level >= kLevelWithSqlServers) decode(r, &c->sql_servers);
+  if (c->feature_level < kLevelWithProtection) return format;
+  Protection protection;
+  decode(r, &protection);
+  c->protection = std::make_shared<const Protection>(std::move(protection));
   return format;
 }
 
@@ -249,6 +265,25 @@ void decode_generation(Reader& r, Catalog* c) {
   const auto number = static_cast<std::uint32_t>(g->number);
   if (number != g->number || c->generations.find(number) != nullptr) r.fail();
   if (!r.bad()) c->generations.put(number, std::move(g));
+}
+
+// What kLevelWithPlacement adds to nodes, groups and jobs, in their order.
+void encode_placement_state(Writer& w, const Catalog& c) {
+  for (const auto& [id, node] : c.nodes) w.u64(node.host_memory);
+  for (const auto& [id, group] : c.groups) flag(w, group.leaving);
+  for (const auto& [id, job] : c.jobs) {
+    flag(w, job.spreads);
+    meta::encode(w, job.destinations);
+  }
+}
+
+void decode_placement_state(Reader& r, Catalog* c) {
+  for (auto& [id, node] : c->nodes) node.host_memory = r.u64();
+  for (auto& [id, group] : c->groups) group.leaving = flag(r);
+  for (auto& [id, job] : c->jobs) {
+    job.spreads = flag(r);
+    meta::decode(r, &job.destinations);
+  }
 }
 
 void decode_requests(Reader& r, Catalog* c) {
@@ -299,6 +334,7 @@ void encode(Writer& w, const Catalog& c) {
   count(w, c.jobs.size());
   const bool newest = format_of(c) >= codec::kFormatWithBackups;
   for (const auto& [id, j] : c.jobs) codec::encode(w, j, newest);
+  if (c.feature_level >= kLevelWithPlacement) encode_placement_state(w, c);
   if (newest) {
     count(w, c.backup_jobs.size());
     for (const auto& [id, b] : c.backup_jobs) codec::encode(w, b);
@@ -329,6 +365,7 @@ void CatalogDecoder::read_jobs(Reader& r) {
     codec::decode(in, j, format_);
     return j->id;
   });
+  if (c_.feature_level >= kLevelWithPlacement) decode_placement_state(r, &c_);
   if (format_ < codec::kFormatWithBackups) return;
   decode_map(r, limits::kBackupsKept + 1, 95, &c_.backup_jobs, [](Reader& in, Backup* b) {
     codec::decode(in, b);
@@ -427,6 +464,11 @@ void encode_head_for_client(Writer& w, const Catalog& c, bool partial) {
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
   const RecentTables recent(c.tables);
   const bool partial = before != nullptr && recent.agrees_with(RecentTables(*before));
+  encode_changes_for_client(w, c, partial ? before : nullptr, recent);
+}
+
+void encode_changes_for_client(Writer& w, const Catalog& c, const Tables* before, const RecentTables& recent) {
+  const bool partial = before != nullptr;
   encode_head_for_client(w, c, partial);
   ClientTables changed(c, recent);
   std::vector<TableId> gone;

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
+#include "meta/declared.h"
 #include "meta/origin.h"
-#include "schema/change.h"
+#include "schema/instant.h"
 #include "schema/server_image.h"
 #include "sql/ddl/clauses.h"
 #include "sql/ddl/column_definition.h"
@@ -85,10 +86,10 @@ Failure AlterParser::open(const std::string& table) {
   const meta::Table* t = catalog_.table(table);
   if (t == nullptr) return {Error::no_such_table, "no such table: " + table};
   a_.table = catalog_.tables.at(t->id);
-  t_ = *t;
+  t_ = as_declared(*t);
   t_.added = 0;
   for (meta::Column& c : t_.columns) c.old_rows.reset();
-  while (origins_.size() < t_.columns.size()) origins_.push_back(static_cast<std::uint16_t>(origins_.size()));
+  origins_ = declared_columns(*t);
   return {};
 }
 
@@ -198,10 +199,14 @@ Failure AlterParser::rename(TokenReader& w) {
   if (t_.hidden_key() >= 0 && t_.column(a_.change->name) == t_.hidden_key()) return column(a_.change->name).failure();
   if (!w.take("TO")) return cannot("write ALTER TABLE name RENAME COLUMN name TO name");
   a_.change->new_name = w.name();
+  for (const std::string& name : {lowered(a_.change->name), a_.change->new_name}) {
+    if (Failure f = meta::check_column_name(name)) return f;
+  }
   return end(w);
 }
 
 Failure AlterParser::give_name(std::uint16_t column, const std::string& name) {
+  if (Failure f = meta::check_column_name(name)) return f;
   if (const int holder = t_.column(name); holder >= 0 && holder != column)
     return cannot(fmt::format("table '{}' has a column '{}' already", t_.name, name));
   for (meta::ForeignKey& key : t_.foreign) {
@@ -344,11 +349,16 @@ Failure AlterParser::convert(TokenReader& w) {
   return {};
 }
 
+// Here DROP COLUMN is a rebuild. Other changes leave the columns where an SQL server's instant changes have left them.
 Failure AlterParser::plan() {
+  const bool drops = origins_.size() < declared_columns(*a_.table).size();
   origins_.resize(t_.columns.size(), meta::kNewColumn);
   auto whole = schema::change_by_origins(*a_.table, t_, origins_, now_);
-  if (whole) a_.whole = std::move(*whole);
-  return whole.failure();
+  if (!whole) return whole.failure();
+  a_.whole = std::move(*whole);
+  if (drops || is_stored_as_declared(*a_.table)) return {};
+  if (auto kept = schema::keeping_places(*a_.table, a_.whole, catalog_.feature_level)) a_.whole = std::move(*kept);
+  return {};
 }
 
 // A table that is stuck takes any change: one may make it fit its image again.
@@ -364,7 +374,7 @@ Failure AlterParser::check_server_definition() {
 
 // INSTANT promises that no row is read, NOCOPY that none is rewritten.
 Failure AlterParser::check_algorithm() const {
-  const schema::Cost cost = schema::cost_of(*a_.table, a_.whole);
+  const schema::Cost cost = schema::cost_at_level(*a_.table, a_.whole, catalog_.feature_level);
   const bool rebuilds = cost == schema::Cost::rebuilds;
   if (context_.algorithm == Algorithm::any || cost == schema::Cost::instant ||
       (!rebuilds && context_.algorithm == Algorithm::nocopy))

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/utf8.h"
+#include "meta/declared.h"
 #include "sql/number.h"
 #include "sql/scratch.h"
 #include "store/charset.h"
@@ -204,6 +205,7 @@ bool ColumnReader::storage() {
 }  // namespace
 
 Result<ColumnDefinition> parse_column(const std::string& definition, const meta::Table& t, DefinitionContext& context) {
+  if (Failure f = meta::check_column_name(TokenReader(definition).name())) return f;
   return ColumnReader(definition, context).read(t);
 }
 

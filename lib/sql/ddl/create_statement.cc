@@ -1,6 +1,7 @@
 // Prints a table as the statement that creates it again.
 #include "base/text.h"
 #include "meta/databases.h"
+#include "meta/declared.h"
 #include "meta/names.h"
 #include "schema/index_comment.h"
 #include "schema/steps.h"
@@ -146,7 +147,8 @@ std::string changed_options(const meta::Table& t, const meta::Table& to) {
 
 }  // namespace
 
-std::string alter_statements(const meta::TableState& from, const meta::TableState& to) {
+std::string alter_statements(const meta::TableState& before, const meta::TableState& after) {
+  const meta::TableState from = as_declared(before), to = as_declared(after);
   if (!to) return "DROP TABLE " + statement_name(*from.table) + ";";
   std::vector<std::string> renames, clauses, together;
   meta::Table t = *from.table;
@@ -217,7 +219,8 @@ std::string create_statement(const meta::Table& t, const meta::Catalog* catalog,
     return catalog == nullptr ? quoted(name) : meta::written_name(*catalog, name, seen_from);
   };
   std::string columns;
-  for (const meta::Column& c : t.columns) {
+  for (const std::uint16_t number : declared_columns(t)) {
+    const meta::Column& c = t.columns[number];
     if (!c.hidden) columns += (columns.empty() ? "" : ", ") + column_text(t, c);
   }
   std::string out = "CREATE TABLE " + written(t.name, current) + " (" + columns + indexes_text(t);

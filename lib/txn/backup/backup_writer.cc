@@ -240,8 +240,9 @@ bool BackupWriter::copy_some(Replica& r) {
   const std::uint64_t next = r.rows.scan(cursor_, found_, r.rows.rows_in(pace_.piece_bytes, kScanRows));
   if (!r.rows.pin(found_, &pins_)) return false;
   cursor_ = next;
+  Writer room;
   for (const store::RowRef ref : found_) {
-    const Bytes image = r.rows.whole(ref, pins_, store::Demand::in_bulk);
+    const Bytes image = r.table.shape.blanked(r.rows.whole(ref, pins_, store::Demand::in_bulk), room);
     if (moving && !is_current(d, r.ref.fragment, r.table.shape.hash_of_image(image))) continue;
     if (rows_.empty()) {
       rows_.u32(r.ref.table);

@@ -5,6 +5,25 @@
 #include "meta/members.h"
 
 namespace ndb::txn {
+namespace {
+
+// A restore needs no before-images, so they are left out.
+Bytes blanked_changes(const store::RowShape& shape, Bytes changes, Writer& all) {
+  if (!shape.has_dropped()) return changes;
+  Writer room;
+  for (ChangeView c; next_change(changes, &c);) {
+    const Bytes key = c.head.kind == store::ChangeKind::remove ? c.key : Bytes();
+    const Bytes image = c.head.kind == store::ChangeKind::put ? shape.blanked(c.image, room) : Bytes();
+    c.head.key_bytes = static_cast<std::uint16_t>(key.size());
+    c.head.image_bytes = static_cast<std::uint32_t>(image.size());
+    all.put(c.head);
+    all.raw(key);
+    all.raw(image);
+  }
+  return all.view();
+}
+
+}  // namespace
 
 bool ChangeRecorder::backed_up(Replica& r) const {
   if (r.backup_number == backup_number_) return r.backed_up;
@@ -35,7 +54,8 @@ bool ChangeRecorder::copy(Replica& r, const RecordHead& head, Bytes body) {
   h.epoch = head.epoch;
   h.session = head.session;
   h.number = head.number;
-  log_.add(h, changes);
+  Writer room;
+  log_.add(h, blanked_changes(r.table.shape, changes, room));
   return rest.empty();
 }
 

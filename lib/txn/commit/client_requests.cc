@@ -9,6 +9,7 @@
 #include "txn/commit/operation_input.h"
 #include "txn/locks/fences.h"
 #include "txn/locks/table_gate.h"
+#include "txn/reads/sent_rows.h"
 #include "wire/short_rows.h"
 
 namespace ndb::txn {
@@ -285,8 +286,12 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
     const store::RowRef ref = r->rows.find_committed(key, op.hash);
     const store::Row* row = ref == 0 ? nullptr : r->rows.row(ref);
     const Bytes image = row == nullptr ? Bytes{} : row->remnant() ? read_remnant(*r, ref, op.hash, &cold) : row->view();
-    w.put(OpResult{ref == 0 ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(image.size())});
-    w.raw(image);
+    if (r->table.shape.has_dropped() && ref != 0) [[unlikely]] {
+      send_blanked_result(r->table.shape, image, w);
+    } else {
+      w.put(OpResult{ref == 0 ? Error::no_such_row : Error::ok, 0, static_cast<std::uint32_t>(image.size())});
+      w.raw(image);
+    }
     context_.traffic.count(*r, Op::read, op.hash, key);
   }
   if (cold.missing_bytes != 0) [[unlikely]] {

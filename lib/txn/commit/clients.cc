@@ -49,7 +49,7 @@ bool Clients::allows(const Client& client, env::Right right, TableId table) cons
   if (table == 0) return client.restricted->has(right, "");
   const meta::Table* t = context_.catalog->table(table);
   if (t != nullptr && t->owner != 0) t = context_.catalog->table(t->owner);
-  // A confined SQL server must know which tables have triggers (mariadb/objects/trigger_marks.h).
+  // A confined SQL server must know which tables have triggers (objects/marks.h).
   const bool lists_triggered = t != nullptr && t->database == "mysql" && t->name == "mysql.ndb_triggered";
   if (lists_triggered && right == env::Right::read && client.restricted->has(env::Right::write)) return true;
   return t == nullptr || has_right(*client.restricted, right, *t);  // a missing table has its own error

@@ -6,6 +6,8 @@
 #include "base/prefetch.h"
 #include "base/probe.h"
 #include "base/work.h"
+#include "meta/names.h"
+#include "txn/reads/sent_rows.h"
 #include "wire/short_rows.h"
 
 namespace ndb::txn {
@@ -56,6 +58,11 @@ Progress succeed(Branch& branch, Bytes image = {}) {
 
 // A read that finds no row does not fail.
 Progress found(Branch& branch, Bytes image) {
+  if (!image.empty() && branch.replica->table.shape.has_dropped()) [[unlikely]] {
+    send_blanked_result(branch.replica->table.shape, image, branch.results);
+    branch.results_count++;
+    return Progress::done;
+  }
   add_result(branch, image.empty() ? Error::no_such_row : Error::ok, image);
   return Progress::done;
 }
@@ -75,6 +82,9 @@ Progress fail(Branch& branch, Error e) {
 
 // wire::kExpected, for the last result.
 [[gnu::noinline]] Progress expect_row(Branch& branch, std::size_t result_at, Bytes expected) {
+  const store::RowShape& shape = branch.replica->table.shape;
+  Writer room;
+  if (shape.has_dropped() && shape.valid_image(expected)) expected = shape.blanked(expected, room);
   if (branch.results.view().substr(result_at + sizeof(OpResult)) == expected) return Progress::done;
   branch.results.truncate(result_at);
   branch.results_count--;
@@ -398,11 +408,25 @@ inline bool Operations::reserve(Branch& branch, const Touched& t, Bytes stored, 
   return true;
 }
 
+// For each insert. The copy that an ALTER TABLE fills leaves the last memory to those who have inserted since it began.
+inline bool Operations::crowds_others(const Replica& r) {
+  const meta::Table* t = r.table.table.get();
+  if (t->owner == 0 && !is_copy(*t)) {
+    inserted_in_ = context_.catalog->version;
+    return false;
+  }
+  if (!replicas_.claim().is_short(replicas_.memory_used())) return false;
+  if (t->owner != 0) t = context_.catalog->table(t->owner);
+  if (t == nullptr || !is_copy(*t) || inserted_in_ < t->created) return false;
+  const std::uint64_t taken = r.rows.bytes() * r.table.replicas.size();  // its other fragments fill likewise
+  return replicas_.is_crowded_by(taken, 0) && !replicas_.is_freeing();
+}
+
 // Adds an uncommitted row, and locks it. REQUIRES: no row has its key.
 inline Error Operations::create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
-  if (!replicas_.room_for_row(image)) return Error::memory_full;
+  if (!replicas_.room_for_row(image) || crowds_others(*branch.replica)) return Error::memory_full;
   if (rows.cold() != nullptr) [[unlikely]] {
     if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return e;
   }

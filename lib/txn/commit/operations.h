@@ -87,6 +87,7 @@ class Operations {
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
   void promise(Branch& branch, std::size_t here, std::size_t at_backup);  // bytes
   bool reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image);
+  bool crowds_others(const Replica& r);
   Error create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched);
   void apply_row(std::uint32_t id, store::Fragment& rows, Touched& t, Bytes image, Sequence sequence);
   void release_promises(Branch& branch);
@@ -116,6 +117,7 @@ class Operations {
   store::Pins pins_;    // of that operation
   std::vector<Loading> loading_;
   std::vector<store::Pins> loaded_;
+  Version inserted_in_ = 0;  // of the catalog, at the last insert into a table that is no ALTER TABLE's copy
 };
 
 }  // namespace ndb::txn

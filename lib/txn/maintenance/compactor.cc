@@ -63,9 +63,20 @@ bool Compactor::make_room() {
 }
 
 std::uint64_t Compactor::request_pass() {
-  requested_ = ended_ + (phase_ == Phase::idle ? 1 : 2);
+  requested_ = std::max(requested_, ended_ + (phase_ == Phase::idle ? 1 : 2));
   if (phase_ == Phase::idle) begin(true);
   return requested_;
+}
+
+// Otherwise the old groups would keep half-empty pages and indexes, and stay fuller than the new ones.
+void Compactor::catalog_changed() {
+  if (context_.catalog->running_job() != nullptr) {
+    frees_before_job_ = frees_before_job_.value_or(slab_.frees());
+    return;
+  }
+  const std::uint64_t freed = slab_.frees() - std::exchange(frees_before_job_, {}).value_or(slab_.frees());
+  if (freed <= slab_.memory().used_bytes() / limits::kPageBytes) return;
+  requested_ = request_pass() + 1;  // the second one frees the pages in which the first has joined segments
 }
 
 void Compactor::begin(bool drains) {
@@ -86,7 +97,7 @@ void Compactor::advance() {
   work::Doing doing("compacting memory");
   const bool small = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
   const store::Compaction compaction{slab_, work::meter.units + (small ? kCompactionUnitsSmall : kCompactionUnits),
-                                     replicas_.room_for_indexes(), small};
+                                     replicas_.room_for_indexes(), small, ended_ < requested_};
   const std::uint64_t frees = slab_.frees();
   while (phase_ != Phase::idle && !compaction.over())
     phase_ == Phase::choosing ? choose(compaction) : sweep(compaction);

@@ -33,6 +33,7 @@ class Compactor {
   bool make_room();
   // OPTIMIZE TABLE: a whole pass, however little it gains, as soon as the present one has ended. Returns its ticket.
   std::uint64_t request_pass();
+  void catalog_changed();  // the end of a reorganisation that has taken many rows away requests passes
   // Also true for the ticket of an earlier process.
   bool has_passed(std::uint64_t ticket) const { return ended_ >= std::min(ticket, requested_); }
 
@@ -54,6 +55,7 @@ class Compactor {
   std::uint64_t ended_ = 0, requested_ = 0;  // numbers of passes
   Time next_step_ = kNever;
   Time next_survey_ = 0;
+  std::optional<std::uint64_t> frees_before_job_;           // while a reorganisation runs
   std::tuple<std::uint64_t, std::uint64_t, bool> watched_;  // frees, used bytes and shortage, at the last watch()
   std::uint64_t surveyed_frees_ = 0;                        // Slab::frees() that the last pass has seen, or made itself
   std::uint64_t reclaimable_ = 0;                           // bytes, at the last watch()

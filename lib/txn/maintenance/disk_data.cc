@@ -59,6 +59,7 @@ void DiskData::on_message(const wire::Message& m, NodeId from) {
 // ---- steps
 
 void DiskData::collect() {
+  share_tablespaces();
   log_.collect(context_.now);
   log_.set_peer_congested(context_.now < pressure_until_);
   repair_.step();
@@ -75,7 +76,22 @@ void DiskData::collect() {
   pass_.step();
 }
 
+// Below that level, a peer's worker might have no room for what this one accepts.
+void DiskData::share_tablespaces() {
+  NodeMemory* node = replicas_.claim().shared();
+  if (node == nullptr || !knows_files_ || context_.catalog->feature_level < meta::kLevelWithPlacement) return;
+  const std::vector<meta::Tablespace>& spaces = objects_.spaces();
+  shared_bytes_.resize(std::clamp(spaces.size(), shared_bytes_.size(), node->on_disk.size()));
+  for (std::size_t i = 0; i < shared_bytes_.size(); i++) {
+    const std::uint64_t own = i < spaces.size() ? log_.space_bytes(spaces[i].id) : 0;
+    const std::uint64_t more = own - std::exchange(shared_bytes_[i], own);  // wraps if it is less
+    if (more != 0) node->on_disk[i].fetch_add(more, std::memory_order_relaxed);
+    if (i < spaces.size()) log_.share(spaces[i].id, workers_, node->on_disk[i].load(std::memory_order_relaxed) - own);
+  }
+}
+
 void DiskData::submit() {
+  share_tablespaces();
   log_.submit(context_.now);
   if (log_.congested() && context_.now >= tell_pressure_at_) tell_pressure();
   if (failed() && !std::exchange(told_failure_, true)) context_.log(env::Severity::critical, log_.failure().sentence());
@@ -143,10 +159,7 @@ wire::DiskReport DiskData::report() const {
     if (f.listed) r.files.push_back({id, state_of_file(f), f.taken_count * segment_bytes, f.live_bytes});
   }
   for (const meta::Tablespace& space : objects_.spaces()) {
-    const auto found = log_.spaces().find(space.id);
-    const std::uint64_t live = found == log_.spaces().end() ? 0 : found->second.live_bytes;
-    const std::uint64_t all = std::max<std::uint64_t>(log_.places().room(space.id).all * segment_bytes, 1);
-    r.spaces.push_back({space.id, live, static_cast<std::uint8_t>(std::min<std::uint64_t>(live * 100 / all, 100)),
+    r.spaces.push_back({space.id, log_.space_bytes(space.id), log_.percent_full(space.id),
                         log_.refuses(space.id, limits::kRowBytesMax)});
   }
   const store::ValueLog::Counters& c = log_.counters();

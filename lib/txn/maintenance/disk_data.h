@@ -37,6 +37,7 @@ class DiskData {
   wire::DiskReport report() const;
 
  private:
+  void share_tablespaces();
   void tell_pressure();
   void tell_trouble();
   std::string trouble() const;
@@ -51,7 +52,8 @@ class DiskData {
   Cleaner cleaner_;
   StoragePass pass_;
   std::uint32_t workers_ = 1;
-  meta::DiskObjects objects_;  // that the log knows
+  meta::DiskObjects objects_;                // that the log knows
+  std::vector<std::uint64_t> shared_bytes_;  // its parts of NodeMemory::on_disk
   bool knows_files_ = false;
   View looked_in_ = 0;  // the pass has looked for work in this view
   Time pressure_until_ = 0, tell_pressure_at_ = 0;

@@ -18,6 +18,13 @@ constexpr Time kTellNoMemory = 60 * kSecond;
 constexpr Time kHashOrderAfterUse = 3600 * kSecond;
 constexpr Time kHashOrderAfterConversion = 10 * kSecond;  // until all clients know of it
 constexpr Time kExpiryPeriod = kSecond;
+
+// The least that the entries take which a build has yet to make.
+std::uint64_t unbuilt_bytes(const store::Fragment& rows) {
+  constexpr std::uint64_t kLeastEntryBytes = 12;
+  const std::uint64_t built = rows.rows() * store::scan_progress(rows.ordered().building()) >> 32;
+  return (rows.rows() - built) * kLeastEntryBytes;
+}
 }  // namespace
 
 std::vector<std::uint64_t> IndexBuilder::orders_of(const meta::Table& table, const meta::OrderedIndex& index) {
@@ -100,7 +107,14 @@ void IndexBuilder::step() {
   next_piece_ = kNever;
   if (building_.empty()) return;
   work::Doing doing("building an ordered index");
-  if (!replicas_.room_for_writes()) {
+  const std::uint64_t served = context_.counters.reads + context_.counters.writes + context_.counters.scans;
+  if (std::exchange(served_, served) != served) beside_until_ = context_.now + kClientsRemembered;
+  const bool beside = context_.now < beside_until_;
+  Replica* r = replicas_.find(building_.back());
+  // Only an index whose remaining entries cannot fit leaves the last memory to the clients.
+  const std::uint64_t rest = r == nullptr ? 0 : unbuilt_bytes(r->rows);
+  const bool crowds = replicas_.is_crowded_by(0, rest) && replicas_.is_crowded_by(rest, 0);
+  if (crowds || !replicas_.room_for_writes()) {
     NDB_PROBE("txn.index_waits_for_memory");
     next_piece_ = context_.now + kPauseWithoutMemory;
     if (told_full_ != 0 && context_.now - told_full_ < kTellNoMemory) return;
@@ -110,10 +124,6 @@ void IndexBuilder::step() {
                                              "' waits: there is no room for it in DataMemory");
     return;
   }
-  const std::uint64_t served = context_.counters.reads + context_.counters.writes + context_.counters.scans;
-  if (std::exchange(served_, served) != served) beside_until_ = context_.now + kClientsRemembered;
-  const bool beside = context_.now < beside_until_;
-  Replica* r = replicas_.find(building_.back());
   if (r != nullptr && r->rows.cold() != nullptr && r->rows.cold()->lacks_indexed_columns()) {
     std::rotate(building_.begin(), building_.end() - 1, building_.end());  // a pass brings them to memory first
     next_piece_ = context_.now + kPauseForColumns;

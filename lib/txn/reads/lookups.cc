@@ -6,6 +6,7 @@
 #include "store/projection.h"
 #include "txn/reads/deferred_reads.h"
 #include "txn/reads/scans.h"
+#include "txn/reads/sent_rows.h"
 #include "wire/columns.h"
 #include "wire/lookup.h"
 
@@ -94,7 +95,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
     for (const store::Cursor::Found& row : part_.found) {
       work::add_bytes(row.image.size());
       if (!reads_here(source, row) || !filter->matches(row.image)) continue;
-      projection ? projection->pack(row.image, w) : w.bytes32(row.image);
+      send_row(r.table.shape, projection, row.image, w);
       returned++;
     }
     w.patch(length_at, static_cast<std::uint32_t>(w.size() - length_at - sizeof(std::uint32_t)));

@@ -6,6 +6,7 @@
 #include "base/work.h"
 #include "store/groups.h"
 #include "store/projection.h"
+#include "txn/reads/sent_rows.h"
 #include "wire/aggregation.h"
 #include "txn/reads/deferred_reads.h"
 #include "wire/columns.h"
@@ -48,6 +49,7 @@ bool is_locked_against(const wire::SkipLocked& asker, const Participant& partici
 
 // The rows that a request asks for, and their columns or their aggregates.
 struct Scans::Selection {
+  const store::RowShape* row_shape = nullptr;
   store::Filter filter;
   std::optional<store::Projection> projection;
   mutable std::optional<store::Groups> groups;  // of the rows so far
@@ -60,6 +62,7 @@ struct Scans::Selection {
   // `rest`: the request behind its head, without the number of a snapshot. Leaves the `places` bytes of a range in it.
   template <class Request>
   Error parse(const Request& q, std::size_t places, const store::RowShape& shape, Bytes* rest) {
+    row_shape = &shape;
     if ((q.flags & wire::kWithColumns) != 0) {
       Bytes bits;
       if (!wire::take_columns(rest, &bits)) return Error::bad_message;
@@ -81,7 +84,7 @@ struct Scans::Selection {
     rest->remove_prefix(q.filter_bytes);
     return Error::ok;
   }
-  void put(Bytes image, Writer& w) const { projection ? projection->pack(image, w) : w.bytes32(image); }
+  void put(Bytes image, Writer& w) const { send_row(*row_shape, projection, image, w); }
 
   // For a table with columns on disk: rows whose remnants have all that is needed are not read.
   store::CursorRows::Needs needs(const store::RowShape& shape) const {

@@ -7,6 +7,7 @@
 #include "base/work.h"
 #include "txn/reads/deferred_reads.h"
 #include "txn/locks/table_gate.h"
+#include "txn/reads/sent_rows.h"
 #include "wire/snapshot.h"
 
 namespace ndb::txn {
@@ -262,7 +263,7 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* misse
     const Bytes image = r.rows.image_as_of(key, hash, moment->epoch, missed);
     work::add(2);
     work::add_bytes(image.size());
-    result_.bytes32(image);
+    send_row(t.shape, std::nullopt, image, result_);
     context_.counters.reads++;
     context_.traffic.count(r, wire::Op::read, hash, key);
   } while (keys.left() > 0 && --left > 0 && result_.size() < limits::kScanBatchBytes && !context_.step_full());

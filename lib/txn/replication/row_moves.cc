@@ -36,7 +36,8 @@ std::uint64_t RowMoves::find_rows(Replica& r, std::uint64_t cursor, std::size_t 
   return cursor;
 }
 
-RowMoves::Taken RowMoves::take(FragmentRef from, FragmentId to, std::uint64_t cursor, std::size_t rows_max, Writer& w) {
+RowMoves::Taken RowMoves::take(FragmentRef from, std::span<const FragmentId> to, std::uint64_t cursor,
+                               std::size_t rows_max, Writer& w) {
   Taken taken;
   taken.next = cursor;
   taken.again = true;
@@ -48,7 +49,7 @@ RowMoves::Taken RowMoves::take(FragmentRef from, FragmentId to, std::uint64_t cu
   const std::uint64_t next = find_rows(*r, cursor, rows_max);
   std::erase_if(found_, [&](store::RowRef ref) {
     const std::uint16_t b = meta::bucket_of(r->rows.hash_of(ref));
-    return d.next.empty() || d.map[b] != from.fragment || d.next[b] != to;
+    return d.next.empty() || d.map[b] != from.fragment || !std::ranges::binary_search(to, d.next[b]);
   });
   if (!r->rows.pin(found_, &r->move_pins)) return taken;
   store::Pins pins = std::move(r->move_pins);
@@ -162,7 +163,7 @@ Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
   std::uint32_t n = 0;
   while (next_change(rest, &c)) {
     if (c.head.kind != ChangeKind::put || !r->table.shape.valid_image(c.image)) return Error::bad_row_image;
-    if (!replicas_.room_for_row(c.image)) return Error::memory_full;
+    if (!replicas_.room_for_row(c.image)) return lack_of_memory();
     n++;
   }
   if (!rest.empty()) return Error::bad_message;
@@ -173,6 +174,21 @@ Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
   replication_.append(*r, {.kind = RecordKind::rows, .changes = n, .tag = tag}, changes);
   context_.counters.moved_rows += n;
   return Error::ok;
+}
+
+// Rows in the stream take their memory only when they commit.
+Error RowMoves::check_headroom(FragmentRef to, std::size_t bytes) {
+  const Replica* r = primary(to);
+  if (r == nullptr || bytes == 0) return Error::ok;
+  const std::uint64_t coming = r->buffer.size() + bytes;
+  const std::uint64_t taken = r->rows.bytes() * r->table.replicas.size();  // its other fragments fill likewise
+  const store::ColdRows* cold = r->rows.cold();
+  if (cold == nullptr || cold->placement().space == 0)
+    return replicas_.is_crowded_by(taken, coming) ? lack_of_memory() : Error::ok;
+  if (replicas_.is_crowded_by(taken, 0)) return lack_of_memory();
+  const store::SpaceId space = cold->placement().space;
+  const std::uint64_t headroom = std::min(r->rows.disk_bytes(), limits::headroom_bytes(cold->log().limit_bytes(space)));
+  return cold->log().refuses(space, coming + headroom) ? Error::tablespace_full : Error::ok;
 }
 
 Error RowMoves::put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag) {

@@ -2,6 +2,7 @@
 // rules apply: a row is accessed under its lock, and changes travel in the stream.
 #pragma once
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "txn/context.h"
@@ -26,9 +27,9 @@ class RowMoves {
     std::uint32_t waiting = 0;  // rows locked by transactions: each is delivered through row_locked
     bool again = false;         // nothing was taken, try this cursor again later
   };
-  // Share-locks and copies those committed rows of the next range whose bucket moves to `to`. Appends them to `w` as
-  // changes.
-  Taken take(FragmentRef from, FragmentId to, std::uint64_t cursor, std::size_t rows_max, Writer& w);
+  // Share-locks and copies those committed rows of the next range whose bucket moves to one of `to` (ascending).
+  // Appends them to `w` as changes.
+  Taken take(FragmentRef from, std::span<const FragmentId> to, std::uint64_t cursor, std::size_t rows_max, Writer& w);
   void release(std::uint32_t branch) { participant_.release_rows(branch); }
   bool lock(FragmentRef ref, Bytes key, std::uint64_t hash);
   // The row is share-locked by `branch` (release), or gone (empty image); !ok: time-out or lost, try again.
@@ -42,6 +43,7 @@ class RowMoves {
 
   // ---- the new fragment: appends to its stream; row_moved(tag, ok) is called when the record is committed
   Error put(FragmentRef to, Bytes changes, std::uint64_t tag);
+  Error check_headroom(FragmentRef to, std::size_t bytes);  // reorg::RowAccess
   Error put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag);
   std::function<void(FragmentRef, std::uint64_t tag, bool ok)> row_moved;
   void record_ended(FragmentRef ref, std::uint64_t tag, bool committed) const {
@@ -63,6 +65,7 @@ class RowMoves {
     Replica* r = replicas_.find(ref);
     return r != nullptr && r->role == Role::primary ? r : nullptr;
   }
+  Error lack_of_memory() const { return replicas_.is_freeing() ? Error::not_ready : Error::memory_full; }
   std::uint64_t find_rows(Replica& r, std::uint64_t cursor, std::size_t rows_max);
 
   Context& context_;

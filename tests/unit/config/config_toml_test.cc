@@ -55,6 +55,7 @@ bool free_parameter(const Parameter& p) {
                                 "HostName",
                                 "NoOfReplicas",
                                 "NodeGroup",
+                                "Spare",
                                 "ServerPort",
                                 "PortNumber",
                                 "Disabled",

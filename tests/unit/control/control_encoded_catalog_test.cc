@@ -40,6 +40,23 @@ TEST_CASE("a client's catalog is encoded in many steps, and copied in pieces of 
   CHECK((pieces.view() == whole.view()));
 }
 
+TEST_CASE("a client of this release gets only the changes, also when a table becomes unreadable for earlier ones") {
+  Catalog client = with_many_tables(), now = client;
+  Table commented = *now.table("t7");
+  commented.comment = "release 1.0.1 has no comments";
+  now.tables.put(commented);
+  control::EncodedCatalog divided(now, &client.tables, true), plain(now, &client.tables, false);
+  CHECK_FALSE(divided.prepare_some());
+  REQUIRE(plain.prepare_some());
+  Writer w;
+  plain.copy(0, plain.size(), w);
+  Reader r(w.view());
+  REQUIRE(decode_for_client(r, &client));
+  CHECK(client.tables.size() == now.tables.size());
+  CHECK(client.tables.differences(now.tables) == 1);
+  CHECK(client.table("t7")->comment == commented.comment);
+}
+
 TEST_CASE("a snapshot is decoded in short steps, and shares the tables that a member knows") {
   const Catalog old = GENERATE(true, false) ? with_many_tables() : Catalog();
   Catalog now = with_many_tables();

@@ -124,8 +124,10 @@ bool finds_it_full(int fd, off_t end) {
   const char* part = full_disk_of;
   struct stat s {};
   char path[512] = "";
-  return part != nullptr && ::fstat(fd, &s) == 0 && end > s.st_blocks * 512 &&
-         ::readlink(("/proc/self/fd/" + std::to_string(fd)).c_str(), path, sizeof path - 1) > 0 &&
+  if (part == nullptr || ::fstat(fd, &s) != 0) return false;
+  // The blocks of a fragmented file include those of its map, so by their count it could grow for ever.
+  const off_t held = std::min<off_t>(s.st_blocks * 512, (s.st_size + 4095) / 4096 * 4096);
+  return end > held && ::readlink(("/proc/self/fd/" + std::to_string(fd)).c_str(), path, sizeof path - 1) > 0 &&
          std::strstr(path, part) != nullptr;
 }
 }  // namespace

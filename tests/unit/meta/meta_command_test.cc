@@ -1,4 +1,5 @@
 #include "base/prng.h"
+#include "meta/protection.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -30,6 +31,17 @@ ChangeConfig config_change() {
   image.nodes[1].wished_group = 3;
   config.generation.image = std::make_shared<const StoredConfig>(image);
   return config;
+}
+
+NoteProtection some_expectation() {
+  const Expectation expected{true, "/backups", "store:b", "store:b", 3600, 7};
+  return {std::make_shared<ProtectionNote>(ProtectionNote{ProtectionNote::Kind::expectation, expected})};
+}
+
+std::vector<Command> as_commands(const std::vector<CommandBody>& bodies) {
+  std::vector<Command> all;
+  for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
+  return all;
 }
 
 std::vector<Command> one_of_each() {
@@ -97,10 +109,9 @@ std::vector<Command> one_of_each() {
       LockTables{1, 2, {{"t", TableLockMode::alter}, {"u", TableLockMode::write}}},
       UnlockTables{1, 2},
       ExchangeTable{"t", table_named("u")},
-      ChangeSqlServers{ChangeSqlServers::Step::join, 1, 2, {3, 4, 5, 6, 7, 8, "db1", 9, 10, 1}}};
-  std::vector<Command> all;
-  for (const CommandBody& body : bodies) all.push_back({{11, 12}, 13, body});
-  return all;
+      ChangeSqlServers{ChangeSqlServers::Step::join, 1, 2, {3, 4, 5, 6, 7, 8, "db1", 9, 10, 1}},
+      some_expectation()};
+  return as_commands(bodies);
 }
 
 // A catalog with something of everything in it.

@@ -5,6 +5,7 @@
 
 #include "base/prng.h"
 #include "meta/names.h"
+#include "meta/protection.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -171,6 +172,7 @@ class Chaos {
   CommandBody statement(const Catalog& c, TableLockId* under) {
     if (c.feature_level < kLevelWithTableLocks) return RaiseLevel{kLevelWithTableLocks};
     if (c.version % 23 == 0) return sql_servers(c);
+    if (c.version % 23 == 1) return protection(c);
     if (!c.seals.empty() && random_.chance(0.5)) return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view};
     if (!c.locks.empty() && random_.chance(0.8)) return under_lock(c, under);
     const Table* old = c.table(table());
@@ -184,6 +186,14 @@ class Chaos {
     x.change.table.columns[1].name = random_.chance(0.5) ? "v" : "w";
     if (random_.chance(0.3)) x.change.origins[1] = kNewColumn;
     return x;
+  }
+  CommandBody protection(const Catalog& c) {
+    if (c.feature_level < kLevelWithProtection && random_.chance(0.3)) return RaiseLevel{kLevelWithProtection};
+    ProtectionNote note{static_cast<ProtectionNote::Kind>(random_.below(4))};
+    note.expectation.max_age_s = random_.below(3);
+    note.archiver.written = {random_.below(9), random_.below(9), 1};
+    note.inspection.holes = {{random_.below(9), random_.below(9), 1}};
+    return NoteProtection{std::make_shared<ProtectionNote>(std::move(note))};
   }
   CommandBody sql_servers(const Catalog& c) {
     if (c.feature_level < kLevelWithSqlServers) return RaiseLevel{kLevelWithSqlServers};

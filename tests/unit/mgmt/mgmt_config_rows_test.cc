@@ -106,6 +106,9 @@ TEST_CASE("every rule of configurations: the stated sentence, and nothing has ch
 // NDB's own ways of changing: a file that is read again, and a whole packed configuration.
 TEST_CASE("every rule of configurations holds for a file that is reloaded, too") {
   ServerWorld w("[system]\nName=tests\n" + kCluster);
+  // The id of a data node that is down and in no group may go to an API node.
+  for (NodeId id : {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}}) w.let_in(id);
+  w.run(500 * kMillisecond);
   for (const Row& row : rows()) {
     if (!row.has("error") && !row.has("illegal")) continue;
     INFO(row.name);

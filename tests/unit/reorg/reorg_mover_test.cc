@@ -4,6 +4,7 @@
 
 #include "reorg/mover.h"
 #include "engine/fragment.h"
+#include "store/change.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -14,11 +15,15 @@ namespace {
 // A fragment without rows that counts how often, and for how much, it is asked; a range after the other.
 struct FakeRows : RowAccess {
   std::vector<std::size_t> takes, drops;
+  std::vector<std::pair<std::uint64_t, std::size_t>> scans;  // the cursor, and for how many targets
   std::uint64_t served_now = 0;
   bool all_move = false;
   std::uint32_t locked_rows = 0;  // of each range
   bool is_primary(FragmentRef) const override { return true; }
-  Taken take(FragmentRef, FragmentId, std::uint64_t cursor, std::size_t rows_max, Writer&) override {
+  Taken take(FragmentRef, std::span<const FragmentId> to, std::uint64_t cursor, std::size_t rows_max,
+             Writer& w) override {
+    scans.emplace_back(cursor, to.size());
+    for (const FragmentId f : to) w.put(store::Change{store::ChangeKind::put, 0, 0, 0, f});  // bucket f goes there
     takes.push_back(rows_max);
     Taken t;
     t.hold = static_cast<std::uint32_t>(takes.size());
@@ -99,7 +104,7 @@ struct Moving {
     }
   }
   void serve_and_pump() {
-    rows.served_now++;
+    rows.served_now += 1000;
     mover.pump(now);
   }
 };
@@ -140,7 +145,7 @@ TEST_CASE("a mover waits for a bounded number of locked rows") {
   CHECK(m.rows.takes.size() == 2);
 }
 
-TEST_CASE("beside clients a mover takes one small batch, and the next when it has arrived and after a pause") {
+TEST_CASE("beside many clients a mover takes one small batch, and the next when it has arrived and after a pause") {
   Moving m;
   m.enter({meta::Phase::doubling, meta::Phase::copying});
   m.serve_and_pump();
@@ -165,6 +170,36 @@ TEST_CASE("beside clients a mover takes one small batch, and the next when it ha
   m.mover.pump(m.now);
   CHECK(m.rows.takes.size() == 5);
   CHECK(m.rows.takes.back() >= 512);
+}
+
+TEST_CASE("beside few clients a mover takes large batches without a pause") {
+  Moving m;
+  m.enter({meta::Phase::doubling, meta::Phase::copying});
+  m.rows.served_now++;
+  m.mover.pump(m.now);
+  const std::size_t at_once = m.rows.takes.size();
+  CHECK(at_once < kBatchesMax);
+  m.answer();
+  m.mover.pump(m.now);
+  CHECK(m.rows.takes == std::vector<std::size_t>(2 * at_once, kBatchRows));
+}
+
+TEST_CASE("one scan serves all targets, and only a target that has failed gets rows again") {
+  Moving m({{3, 4}, {5, 6}});
+  m.enter({meta::Phase::doubling, meta::Phase::copying});
+  m.mover.pump(m.now);
+  using Scans = decltype(m.rows.scans);
+  CHECK(std::exchange(m.rows.scans, {}) == Scans{{0, 2}, {1, 2}, {2, 2}, {3, 2}});
+  CHECK(m.links.told.size() == 8);
+  const std::string sent(m.links.out.view());
+  m.links.out.truncate(sent.size() / 8 * 7);
+  m.answer();
+  CHECK(m.rows.released == 3);  // the last range has one batch left
+  m.links.out.raw(sent.substr(sent.size() / 8 * 7));
+  m.answer(Error::redo_full);
+  CHECK(m.rows.released == 4);
+  m.mover.pump(m.now += kSecond);
+  CHECK(m.rows.scans == Scans{{3, 1}, {4, 2}, {5, 2}, {6, 2}});
 }
 
 TEST_CASE("cleaning keeps the same pace beside clients") {

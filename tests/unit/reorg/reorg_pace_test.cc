@@ -16,7 +16,7 @@ struct Clients : RowAccess {
     operations += static_cast<std::uint64_t>(requests);
   }
   bool is_primary(FragmentRef) const override { return true; }
-  Taken take(FragmentRef, FragmentId, std::uint64_t, std::size_t, Writer&) override { return {}; }
+  Taken take(FragmentRef, std::span<const FragmentId>, std::uint64_t, std::size_t, Writer&) override { return {}; }
   void release(std::uint32_t) override {}
   bool lock_again(FragmentRef, Bytes, std::uint64_t) override { return true; }
   Error put(FragmentRef, Bytes, std::uint64_t) override { return Error::ok; }

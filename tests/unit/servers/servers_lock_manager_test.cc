@@ -143,3 +143,14 @@ TEST_CASE("a blocker that has since claimed the table itself makes no cycle") {
   o.blockers.clear();
   CHECK(o.state(first) == State::granted);
 }
+
+TEST_CASE("a parent's gate also waits for the claimant's own server") {
+  Office o;
+  const Resource gate = Resource::gate_of("d.Parent");
+  o.blockers[1] = {{gate, 11}};
+  const ClaimId claim = o.ask(1, {gate});
+  CHECK(o.state(claim) == State::blocked);
+  CHECK(o.locks.round_for(1).locks == std::vector{Resource::gate_of("d.parent")});
+  o.blockers.clear();
+  CHECK(o.state(claim) == State::granted);
+}

@@ -38,7 +38,12 @@ ndb_sql_role: application  # of its certificate; REORGANIZE PARTITION needs oper
 ndb_sql_tables: ["*"]  # which an application may read, write and define, such as shop.*
 ndb_sql_tls_dir: /etc/mysql/ndb-tls
 
-# How long a data node may take to restart, in seconds.
+# The hosts of the group proxies run HAProxy. The playbook reboot drains each SQL server there, for at most so many seconds.
+ndb_drain_timeout: 1800
+ndb_proxy_socket: /run/haproxy/admin.sock
+ndb_proxy_server: "sql/{{ inventory_hostname }}"
+
+# How long a data node or a host may take to restart, in seconds.
 ndb_restart_timeout: 1800
 
 # How long the cluster has to stay healthy after a change of its configuration.
@@ -49,6 +54,8 @@ ndb_raise_feature_level: false
 
 # The playbook backup does nothing if a backup is younger than this, in seconds.
 ndb_backup_max_age: 3600
+# ndb-mgm check warns if the newest verified backup is older than this.
+# ndb_backup_expected_age: 26h
 # ndb_backup_keep: 7
 # ndb_backup_dir: /mnt/backups
 # ndb_backup_passphrase: "{{ vault_ndb_backup_passphrase }}"

@@ -25,11 +25,5 @@
         enabled: true
         state: "{{ 'restarted' if ndb_sql_configured is changed or ndb_sql_newer.rc != 0 or ndb_sql_newer.stdout else 'started' }}"
 
-    - name: Wait until it has reached the cluster
-      ansible.builtin.command: mariadb --batch -e "SHOW ENGINE NDB STATUS"
-      register: ndb_sql_status
-      until: "': connected' in ndb_sql_status.stdout"
-      retries: 60
-      delay: 1
-      changed_when: false
-      when: not ansible_check_mode
+    - name: Wait for the server
+      ansible.builtin.import_tasks: wait.yml

@@ -1,0 +1,186 @@
+#include "backup_run.h"
+
+#include "admin/status.h"
+#include "archive/archive_files.h"
+#include "backup_remote.h"
+
+namespace ndb::cli {
+namespace {
+
+class NightlyJob {
+ public:
+  NightlyJob(Tool& tool, Notebook& notebook, const RunOptions& options)
+      : tool_(tool), notebook_(notebook), options_(options), own_(tool, notebook) {
+    if (!options.remote.empty()) remote_.emplace(tool, notebook, options.remote);
+  }
+
+  Result<RunResult> run() {
+    find_spools();
+    Failure failure = make_and_verify(false);
+    if (failure && has_backup_ && is_own_damage(failure)) {
+      tool_.note("warning: " + failure.sentence() + "; another backup follows");
+      failure = make_and_verify(true);
+    }
+    if (failure) return failure;
+    if (remote_) mend_earlier_copies(*remote_);
+    if (Failure unpruned = options_.keep != 0 ? prune() : Failure{}) return unpruned;
+    return result_;
+  }
+
+ private:
+  // The directories of this host's archivers.
+  void find_spools() {
+    const auto status = read_status(tool_);
+    if (!status) return;  // the next step says why
+    for (const view::ArchiverState& archiver : status->recovery.archivers) {
+      if (archiver.host == os::host_name() && archive::ArchiveFiles(archiver.directory).exists())
+        spools_.insert(archiver.directory);
+    }
+  }
+
+  Failure make_and_verify(bool again) {
+    auto backup = options_.make(again);
+    if (!backup) return backup.failure();
+    has_backup_ = true;
+    result_.backup = std::move(*backup);
+    const BackupRow& made = result_.backup;
+    // An encrypted cluster encrypts its backups without being asked.
+    const bool can_open = !made.encrypted || !options_.passphrases.empty();
+    if (remote_) {
+      if (Failure failure = upload_and_verify(*remote_, can_open)) return failure;
+    } else if (Failure failure = can_open ? own_.verify(made, options_.passphrases) : own_.check(made)) {
+      return failure;
+    }
+    return verify_own_archives();
+  }
+
+  Failure upload_and_verify(RemoteStore& remote, bool can_open) {
+    constexpr int kUploadsMax = 2;
+    Failure failure;
+    for (int attempt = 0; attempt < kUploadsMax; attempt++) {
+      const auto upload = remote.upload(own_, result_.backup);
+      if (!upload) return upload.failure();
+      result_.has_uploaded = result_.has_uploaded || upload->is_new;
+      failure = can_open ? remote.verify(upload->manifest, options_.passphrases) : remote.check(upload->manifest);
+      if (!failure) return verify_and_mend_archive(remote, upload->manifest);
+      if (!archive::is_damage(failure)) break;
+    }
+    return failure;
+  }
+
+  // The epoch of the good backup before the new one, from which on no verification has read the archive.
+  Epoch previous_epoch(const std::string& remote) {
+    const std::string place = notebook_.begin(remote, !remote.empty()).place;
+    Epoch previous = 0;
+    for (const meta::Copy& copy : notebook_.known().copies) {
+      if (copy.remote == place && copy.is_good() && copy.epoch < result_.backup.epoch) previous = copy.epoch;
+    }
+    return previous != 0 ? previous : result_.backup.epoch;
+  }
+
+  // A hole before the new backup costs earlier points in time, and another backup would not help.
+  Failure verify_own_archives() {
+    BackupRow from = result_.backup;
+    from.epoch = previous_epoch({});
+    const std::vector<std::string> earlier = own_.verify_archives(from, options_.passphrases);
+    const std::vector<std::string> later = own_.verify_archives(result_.backup, options_.passphrases);
+    if (!later.empty()) return {Error::verify_failed, later.front()};
+    for (const std::string& hole : earlier) tool_.note("warning: " + hole);
+    return {};
+  }
+
+  Failure mend_archive(RemoteStore& remote) {
+    for (const std::string& spool : spools_) {
+      if (Failure failure = remote.mend_archive(spool, options_.passphrases)) return failure;
+    }
+    return {};
+  }
+
+  Failure verify_and_mend_archive(RemoteStore& remote, const archive::Manifest& backup) {
+    archive::Manifest from = backup;
+    from.epoch = previous_epoch(archive::Remote::normalised(options_.remote));
+    if (Failure failure = mend_archive(remote)) return failure;
+    for (std::size_t holes = 0; holes <= meta::kSpansMax; holes++) {
+      auto reach = remote.verify_archive(from, options_.passphrases);
+      if (reach && reach->damage && !spools_.empty()) {
+        if (Failure failure = mend_archive(remote)) return failure;
+        reach = remote.verify_archive(from, options_.passphrases);
+      }
+      if (!reach) tool_.note("warning: cannot verify the archive: " + reach.failure().sentence());
+      if (!reach || !reach->has_hole()) return {};
+      const std::string gap =
+          fmt::format("the archive in '{}' has a gap after epoch {}", options_.remote, reach->span.epoch);
+      if (reach->resumes > backup.epoch && from.epoch == backup.epoch) return {Error::verify_failed, gap};
+      const bool begins_later = reach->span.time_ms == 0 && !reach->damage;
+      if (!begins_later) tool_.note("warning: " + gap);
+      from.epoch = holes + 1 < meta::kSpansMax ? std::min(reach->resumes, backup.epoch) : backup.epoch;
+    }
+    return {};
+  }
+
+  // Those that would stay, and that the remote is known to lack.
+  void mend_earlier_copies(RemoteStore& remote) {
+    const auto all = read_backups(tool_);
+    if (!all) return;
+    const std::string place = notebook_.begin(archive::Remote::normalised(options_.remote), true).place;
+    std::uint64_t whole = 0;
+    for (const BackupRow& backup : *all) {
+      if (!backup.kept() || backup.tables) continue;
+      if (++whole > options_.keep && options_.keep != 0) return;
+      const meta::Copy* copy = notebook_.known().copy(place, backup.id);
+      if (copy == nullptr || copy->is_good() || copy->state == meta::CopyState::pruned) continue;
+      if (own_.check(backup)) continue;
+      const auto upload = remote.upload(own_, backup);
+      if (!upload)
+        tool_.note(fmt::format("warning: backup {} is not in the remote: {}", backup.id, upload.failure().sentence()));
+      result_.has_uploaded = result_.has_uploaded || static_cast<bool>(upload);
+    }
+  }
+
+  Failure prune_remote(RemoteStore& remote) {
+    const auto cluster = own_.cluster();
+    if (!cluster) return cluster.failure();
+    const auto backups = remote.list(hex((*cluster)->catalog()->cluster_id), false);
+    if (!backups) return backups.failure();
+    const auto pruned = remote.prune(*backups, options_.keep, false);
+    if (!pruned) return pruned.failure();
+    for (const archive::Manifest& backup : pruned->backups) result_.removed.backups.push_back(backup.id);
+    result_.removed.archive_files += pruned->archive_files;
+    return {};
+  }
+
+  Failure prune() {
+    if (Failure failure = remote_ ? prune_remote(*remote_) : Failure{}) return failure;
+    std::set<std::string> directories = spools_;
+    if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));
+    Removed& all = result_.removed;
+    for (const std::string& directory : directories) {
+      const std::uint64_t keep = std::min<std::uint64_t>(options_.keep, limits::kBackupsKept - 1);
+      const auto removed = prune_cluster(tool_, own_, {keep, directory, true, {}});
+      if (!removed) return removed.failure();
+      for (const std::uint64_t id : removed->backups) {
+        if (std::ranges::count(all.backups, id) == 0) all.backups.push_back(id);
+      }
+      all.archive_files += removed->archive_files;
+      all.is_held_up = all.is_held_up || removed->is_held_up;
+    }
+    return {};
+  }
+
+  Tool& tool_;
+  Notebook& notebook_;
+  const RunOptions& options_;
+  OwnBackups own_;
+  std::optional<RemoteStore> remote_;
+  std::set<std::string> spools_;
+  bool has_backup_ = false;
+  RunResult result_;
+};
+
+}  // namespace
+
+Result<RunResult> run_backup(Tool& tool, Notebook& notebook, const RunOptions& options) {
+  return NightlyJob(tool, notebook, options).run();
+}
+
+}  // namespace ndb::cli

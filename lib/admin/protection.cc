@@ -1,0 +1,67 @@
+#include "admin/protection.h"
+
+#include <cstdlib>
+#include <filesystem>
+
+#include "view/json_records.h"
+
+namespace ndb::admin {
+namespace {
+
+constexpr Time kRestartPatience = 60 * kSecond;  // with a management server that has answered before
+
+}  // namespace
+
+std::string place_of_directory(const std::string& directory) {
+  if (directory.empty()) return {};
+  std::error_code ignored;
+  return (std::filesystem::absolute(directory, ignored) / "").lexically_normal().parent_path();
+}
+
+bool keeps_no_protection(const Failure& failure) {
+  return Client::unknown_command(failure) || failure.text.find("feature level") != std::string::npos;
+}
+
+Result<view::KnownProtection> read_protection(Client& client) {
+  const auto reply = client.ask("ndb get protection");
+  if (!reply) return reply.failure();
+  return view::parse_record<view::KnownProtection>(reply->bulk);
+}
+
+Result<bool> state_expectation(Client& client, const view::KnownProtection& known, const meta::Expectation& expectation,
+                               const ChangeOptions& options) {
+  const view::ClusterNote note{known.cluster, {meta::ProtectionNote::Kind::expectation, expectation}};
+  const auto reply = client.change("ndb expect backups", {}, options, view::json_of_record(note));
+  if (!reply) return reply.failure();
+  return reply->value(options.dry_run ? "would_change" : "changed") == "1";
+}
+
+meta::Inspection Notebook::begin(const std::string& place, bool is_remote) {
+  if (!has_given_up_) {
+    if (!cluster().empty())
+      (void)client_.ask("ndb check connection", {}, kRestartPatience);  // the next question says why
+    auto known = read_protection(client_);
+    if (known) known_ = std::move(*known);
+    if (!known) warn(known.failure());
+  }
+  return {meta::name_of_place(view::printable(place)), is_remote, known_.version};
+}
+
+void Notebook::tell(const meta::Inspection& found) {
+  if (has_given_up_) return;
+  const view::ClusterNote note{cluster(), {.kind = meta::ProtectionNote::Kind::inspection, .inspection = found}};
+  (void)client_.ask("ndb check connection", {}, kRestartPatience);  // the change says why
+  const Failure failure = client_.change("ndb note protection", {}, {}, view::json_of_record(note)).failure();
+  if (failure) warn(failure);
+}
+
+void Notebook::warn(const Failure& failure) {
+  has_given_up_ = cluster().empty() || failure.error == Error::unreachable || failure.error == Error::not_authorised;
+  if (keeps_no_protection(failure)) return;
+  // A remote can be used on a host that knows of no cluster.
+  const bool was_named = !client_.connectstring.empty() || std::getenv("NDB_CONNECTSTRING") != nullptr;
+  if (failure.error == Error::unreachable && !was_named) return;
+  client_.note("warning: 'ndb-mgm check' will not know the result: " + failure.sentence());
+}
+
+}  // namespace ndb::admin

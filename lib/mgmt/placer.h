@@ -1,0 +1,36 @@
+// Chooses the maps of families by the sizes of their buckets and the memory of the node groups. Pure.
+//
+// Every family would like to follow the groups' weights, because that suits the rows that are yet to come. So it frees
+// only as many buckets from this as the balance needs:
+//
+//   none, if that is even enough
+//   the heavy buckets of tied families
+//   all their buckets with rows
+//   those of large tables with even rows, too, if only that evens the groups out
+//
+// A cluster whose tables need no other fragments is left alone unless a plan clearly improves it.
+#pragma once
+#include <vector>
+
+#include "mgmt/families.h"
+
+namespace ndb::mgmt {
+
+struct PlacementGoal {
+  meta::Weights memory;              // the DataMemory of the groups that are to hold rows
+  std::map<GroupId, double> copies;  // what the copies of fully replicated tables will take of it
+  bool evens_workers = true;
+};
+
+// It keeps its group fuller than the others.
+struct LargeBucket {
+  std::size_t family = 0;
+  std::uint16_t bucket = 0;
+  bool is_on_disk = false;
+};
+
+// Sets Family::next. REQUIRES: Family::usual is on the goal's groups, unless the family is fixed.
+std::vector<LargeBucket> place_families(const meta::Catalog& c, const PlacementGoal& goal,
+                                        std::vector<Family>* families);
+
+}  // namespace ndb::mgmt

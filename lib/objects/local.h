@@ -1,0 +1,59 @@
+// The objects that an SQL server keeps in its own files and tables: views, triggers, routines, events and accounts.
+//
+// Servers share an object's state, and not the statement that has made it. So a copy is exact, needs no other object to
+// exist, and no password passes through SQL.
+#pragma once
+#include "meta/catalog.h"
+#include "objects/name.h"
+
+namespace ndb::objects {
+
+using Objects = std::map<ObjectName, std::string>;                       // with their states
+using ObjectChanges = std::map<ObjectName, std::optional<std::string>>;  // nothing: it goes
+
+inline std::optional<std::string> state_in(const Objects& objects, const ObjectName& name) {
+  const auto found = objects.find(name);
+  return found != objects.end() ? std::optional(found->second) : std::nullopt;
+}
+
+// Those of one family. All calls come from one thread.
+class LocalFamily {
+ public:
+  virtual ~LocalFamily() = default;
+  virtual Result<Objects> read(const meta::Catalog& catalog) = 0;  // all that could be shared
+  virtual Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) = 0;
+  // False: its database or its table does not exist.
+  virtual bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const = 0;
+  // What the changes of the cluster's tables mean for these objects.
+  virtual ObjectChanges following(const Objects&, const meta::Catalog&) { return {}; }
+  // The part of a state that other servers must get.
+  virtual std::string essence(Bytes state) const { return std::string(state); }
+  // ... and the part whose change makes a local object a new one.
+  virtual std::string version(Bytes state) const { return essence(state); }
+  virtual std::vector<ObjectName> needs(Bytes) const { return {}; }  // these are shared with it
+  virtual std::string body(Bytes) const { return {}; }               // the SQL that names what it uses
+
+  bool are_alike(const std::optional<std::string>& a, const std::optional<std::string>& b) const {
+    return a == b || (a && b && essence(*a) == essence(*b));
+  }
+};
+
+// Runs the shared events. The defaults suit a server without a scheduler.
+class Scheduler {
+ public:
+  virtual ~Scheduler() = default;
+  virtual void note_change(const ObjectName&) {
+  }                         // it was written, or has become shared or local; it need not be an event
+  virtual void follow() {}  // those changes
+  virtual void run_due_events() {}
+  virtual bool admit(const ObjectName&) { return true; }  // a run that the server's own scheduler has started
+  virtual std::uint64_t take_last_local_run(const ObjectName&) { return 0; }  // its due time, or 0
+  virtual ObjectNames ending() const { return {}; }  // their last run was here, so the server disables or drops them
+};
+
+struct LocalFamilies {
+  LocalFamily &triggers, &views, &routines, &events, &accounts;
+  Scheduler& scheduler;
+};
+
+}  // namespace ndb::objects

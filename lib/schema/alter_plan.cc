@@ -1,0 +1,184 @@
+#include "schema/alter_plan.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "meta/sql_servers.h"
+
+namespace ndb::schema {
+namespace {
+
+class AlterPlanner {
+ public:
+  explicit AlterPlanner(const AlterFacts& facts) : facts_(facts) {}
+
+  AlterPlan plan() const {
+    AlterPlan plan = choose_route();
+    plan.refusal = plan.route == Route::copy ? refusal_of_copy(plan) : refusal_in_place(plan.route);
+    plan.waits = waits_on(plan.route);
+    if (plan.route == Route::copy && facts_.subject != Subject::engine) plan.gate = gate_of(plan);
+    if (plan.route != Route::online && plan.route != Route::rebuild) return plan;
+    // The primary's writes must all succeed here, also one that has made the primary give the change up.
+    if (facts_.awaits_primary) plan.begins_late = facts_.restricts_rows || facts_.level < meta::kLevelWithHolds;
+    plan.gate = gate_of(plan);
+    return plan;
+  }
+
+ private:
+  using Algorithm = AlterFacts::Algorithm;
+  using KeyColumns = AlterFacts::KeyColumns;
+  using Lock = AlterFacts::Lock;
+  using Refusal = AlterPlan::Refusal;
+  using Route = AlterPlan::Route;
+  using Subject = AlterFacts::Subject;
+  using Waits = AlterPlan::Waits;
+
+  bool can_copy() const { return facts_.level >= meta::kLevelWithTableLocks; }
+  bool insists_on_online() const { return facts_.lock == Lock::none || facts_.algorithm == Algorithm::inplace; }
+  bool leaves_choice() const { return facts_.lock != Lock::none && facts_.algorithm == Algorithm::any; }
+
+  // ---- the route
+
+  AlterPlan choose_route() const {
+    if (facts_.subject == Subject::engine) return {Route::copy, "only a copy can change the engine"};
+    if (facts_.subject == Subject::moved_partition) return {Route::copy, "partitions are not stored apart"};
+    if (facts_.subject == Subject::emptied_partition) return {Route::deletion, "partitions are not stored apart"};
+    if (facts_.subject == Subject::memory) return {Route::reorganise, "the data nodes compact the whole table"};
+    if (facts_.algorithm == Algorithm::copy) return {Route::copy, "the statement asks for a copy"};
+    if (facts_.subject == Subject::name) return {Route::instant, "only the name changes"};
+    if (facts_.subject == Subject::placement) return {Route::reorganise, "the rows spread over all node groups"};
+    if (facts_.subject == Subject::dropped_partition) return drop_partition();
+    const auto doubt = std::ranges::find_if(facts_.doubts, [this](const Doubt& d) { return needs_copy(d.kind); });
+    if (doubt != facts_.doubts.end()) return copy_or_test(doubt->reason);
+    if (facts_.ignores && facts_.cost != Cost::instant) return copy_or_test("only a copy can leave rows out");
+    return in_place();
+  }
+
+  bool needs_copy(Doubt::Kind doubt) const {
+    // Whoever insists on an online change gets an error for a value that does not fit, whatever the sql_mode.
+    if (doubt == Doubt::Kind::misfit) return !facts_.is_strict && !insists_on_online();
+    if (doubt == Doubt::Kind::difference) return prefers_exact_copy();
+    if (doubt == Doubt::Kind::counter) return !insists_on_online();
+    if (doubt == Doubt::Kind::unchecked) return leaves_choice();
+    return true;
+  }
+
+  bool prefers_exact_copy() const {
+    if (insists_on_online() || !facts_.may_copy_implicitly) return false;
+    // NOCOPY and INSTANT refuse a rebuild anyway, and their error should name the algorithm that is the default.
+    if (facts_.cost != Cost::rebuilds && !leaves_choice()) return false;
+    return can_copy() && facts_.key_columns == KeyColumns::untouched;
+  }
+
+  const Doubt* obstacle() const {
+    const auto found = std::ranges::find(facts_.doubts, Doubt::Kind::obstacle, &Doubt::kind);
+    return found == facts_.doubts.end() ? nullptr : &*found;
+  }
+
+  AlterPlan in_place() const {
+    AlterPlan plan{Route::instant, "no row changes"};
+    if (facts_.cost == Cost::reads_rows) plan = {Route::online, "the rows are indexed, tested or moved where they are"};
+    if (facts_.cost == Cost::rebuilds) plan = {Route::rebuild, "the rows get another format or place"};
+    for (const Doubt& doubt : facts_.doubts) {
+      if (doubt.kind == Doubt::Kind::difference) plan.warnings.push_back("the change is online, and " + doubt.reason);
+    }
+    return plan;
+  }
+
+  AlterPlan drop_partition() const {
+    if (obstacle() != nullptr) return {Route::copy, obstacle()->reason};
+    if (facts_.has_children) return {Route::copy, "deleting the rows would run the actions of foreign keys"};
+    if (can_copy() && facts_.level < meta::kLevelWithSqlServers)
+      return {Route::copy, "below feature level 11, only a copy stops the running statements of other servers"};
+    if (can_copy() && facts_.affords_copy && facts_.may_copy_implicitly && leaves_choice())
+      return {Route::copy, "only a copy drops the rows and the partition in one commit"};
+    return {.route = Route::deletion, .reason = "a copy is too large, or ruled out", .tests_rows = !can_copy()};
+  }
+
+  // Release 1.1 had no copy, and made such changes online. Migrations that were written for it must keep working.
+  AlterPlan copy_or_test(const std::string& reason) const {
+    AlterPlan plan{Route::copy, reason};
+    if (facts_.ignores) return plan;
+    if (obstacle() == nullptr && must_do_without_copy()) {
+      plan = in_place();
+      plan.route = std::max(plan.route, Route::online);
+      plan.reason = "MariaDB cannot copy the table, so it tests the rows first";
+      plan.tests_rows = true;
+      return plan;
+    }
+    plan.hides_key_columns = facts_.key_columns == KeyColumns::keep_values;
+    if (can_copy() && !facts_.was_never_online)
+      plan.overrides_clauses = insists_on_online() && facts_.algorithm <= Algorithm::inplace;
+    return plan;
+  }
+
+  bool must_do_without_copy() const {
+    if (!can_copy()) return true;
+    if (facts_.key_columns != KeyColumns::may_lose_values) return false;
+    return insists_on_online() && !facts_.adds_server_rule;
+  }
+
+  // ---- what rules it out
+
+  Refusal refusal_of_copy(const AlterPlan& plan) const {
+    if (!plan.overrides_clauses && facts_.algorithm >= Algorithm::inplace) return Refusal::algorithm;
+    if (!plan.overrides_clauses && facts_.lock == Lock::none) return Refusal::lock;
+    if (!can_copy()) return Refusal::level;
+    return facts_.may_copy_implicitly || facts_.algorithm == Algorithm::copy ? Refusal::none : Refusal::implicit_copy;
+  }
+
+  Refusal refusal_in_place(Route route) const {
+    if (facts_.subject == Subject::name)  // MariaDB's rule
+      return facts_.lock == Lock::none || facts_.lock == Lock::shared ? Refusal::lock : Refusal::none;
+    if (route == Route::deletion) return facts_.lock == Lock::none ? Refusal::lock : Refusal::none;
+    if (route == Route::instant || facts_.subject == Subject::memory) return Refusal::none;
+    const Algorithm cheapest = route == Route::online ? Algorithm::nocopy : Algorithm::inplace;
+    return facts_.algorithm > cheapest ? Refusal::algorithm : Refusal::none;
+  }
+
+  // ---- the locks
+
+  Waits waits_on(Route route) const {
+    if (route == Route::reorganise && facts_.subject == Subject::placement) return Waits::nobody;
+    if (route == Route::instant || route == Route::reorganise) return Waits::all_briefly;
+    if (facts_.lock == Lock::exclusive) return Waits::all;
+    if (route == Route::copy || route == Route::deletion) return Waits::writers;
+    return facts_.lock == Lock::shared ? Waits::writers : Waits::all_briefly;
+  }
+
+  // A job or a copy waits for the transactions that have locked rows of a parent for their children: at its start, and
+  // before it replaces the table. If one of them then waited for the table, neither would go on.
+  AlterPlan::Gate gate_of(const AlterPlan& plan) const {
+    using enum AlterPlan::Gate;
+    if (!facts_.has_children || facts_.level < meta::kLevelWithHolds) return never;
+    if (facts_.awaits_primary) return never;  // its verdict may come behind such transactions
+    if (plan.waits != Waits::all_briefly) return throughout;
+    return plan.route == Route::rebuild ? at_commit : never;
+  }
+
+  const AlterFacts& facts_;
+};
+
+}  // namespace
+
+AlterPlan plan_alter(const AlterFacts& facts) { return AlterPlanner(facts).plan(); }
+
+bool depends_on_definition(const AlterFacts& facts) {
+  if (facts.algorithm == AlterFacts::Algorithm::copy) return false;
+  return facts.subject == AlterFacts::Subject::definition || facts.subject == AlterFacts::Subject::dropped_partition;
+}
+
+std::string describe(const AlterPlan& plan) {
+  constexpr const char* kRoutes[] = {"instant", "online", "rebuild", "copy", "deletion", "reorganise"};
+  constexpr const char* kWaits[] = {"nobody", "all, briefly", "writers", "all"};
+  constexpr const char* kGates[] = {"", ", and the writers of its children, briefly",
+                                    ", and the writers of its children"};
+  constexpr const char* kRefusals[] = {"", "ALGORITHM", "LOCK", "ndb_allow_copying_alter_table", "the feature level"};
+  const auto word = [](const auto& words, auto value) { return words[static_cast<std::size_t>(value)]; };
+  std::string text = fmt::format("route: {}; waiting: {}{}; reason: {}", word(kRoutes, plan.route),
+                                 word(kWaits, plan.waits), word(kGates, plan.gate), plan.reason);
+  if (plan.refusal != AlterPlan::Refusal::none) text += fmt::format("; refused by: {}", word(kRefusals, plan.refusal));
+  return text;
+}
+
+}  // namespace ndb::schema

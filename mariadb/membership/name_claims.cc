@@ -1,0 +1,315 @@
+#include "name_claims.h"
+
+#include <lock.h>
+#include <sp_head.h>
+#include <sql_parse.h>
+
+#include "base/text.h"
+#include "commands.h"
+#include "connections.h"
+#include "database_folders.h"
+#include "discovery.h"
+#include "errors.h"
+#include "local_objects.h"
+#include "local_tables.h"
+#include "object_statements.h"
+#include "os/files.h"
+#include "settings.h"
+#include "standing.h"
+#include "statement.h"
+#include "stop_points.h"
+#include "trigger_files.h"
+#include "used_tables.h"
+
+namespace ndb::mariadb {
+namespace {
+
+using TableNames = std::vector<TableName>;
+
+Failure refused_by_mariadb() { return {Error::cancelled, {}}; }  // the session has its error
+
+std::string name_for_lock(const LEX_CSTRING& name) {
+  const std::string text(view_of(name));
+  return lower_case_table_names != 0 ? lowered(text) : text;
+}
+
+void make_list_entry(const TableName& name, TABLE_LIST* entry) {
+  const LEX_CSTRING database = lex_string(name.database), table = lex_string(name.table);
+  entry->init_one_table(&database, &table, nullptr, TL_IGNORE);
+}
+
+// ---- what a name stands for
+
+bool is_cluster_table(const TableName& name) {
+  const auto catalog = dictionary().catalog();
+  return catalog && find_table(**catalog, name) != nullptr && !is_local_table(name);
+}
+
+bool is_shared_view(const TableName& name) { return standing().is_shared({"VIEW", name.database, name.table}); }
+
+bool is_shared_name(const TableName& name) { return is_cluster_table(name) || is_shared_view(name); }
+
+bool has_frm_file(const TableName& name) { return os::exists(path_of(name.database, name.table, reg_ext)); }
+
+// ---- locks
+
+// A database is a table without a name.
+servers::Resource resource_named(const TableName& name, servers::Mode mode) {
+  const auto catalog = dictionary().catalog();
+  if (const meta::Table* t = catalog ? find_table(**catalog, name) : nullptr) return servers::Resource::of(*t, mode);
+  return {servers::Space::table, name.cluster_database(), name.table, mode};
+}
+
+// The tables beyond the limit of one claim are locked one by one when they change.
+ClusterLock::Resources resources_named(const TableNames& names, servers::Mode mode) {
+  ClusterLock::Resources resources;
+  for (const TableName& name : names) {
+    if (resources.size() < meta::kLockedTablesMax) resources.push_back(resource_named(name, mode));
+  }
+  return resources;
+}
+
+// With their databases and the backup lock, in MariaDB's own order.
+Result<std::set<MDL_ticket*>> lock_at_home(THD* thd, const TableNames& names, enum_mdl_type type) {
+  std::deque<TABLE_LIST> entries;
+  TABLE_LIST* first = nullptr;
+  for (const TableName& name : names) {
+    TABLE_LIST& entry = entries.emplace_back();
+    make_list_entry(name, &entry);
+    entry.mdl_request.set_type(type);
+    entry.next_global = std::exchange(first, &entry);
+  }
+  SCOPE_VALUE(thd->lex->sql_command, SQLCOM_END);  // or it would make the test of CREATE TABLE
+  if (lock_table_names(thd, first, nullptr, thd->variables.lock_wait_timeout, 0)) return refused_by_mariadb();
+  std::set<MDL_ticket*> tickets;
+  for (const TABLE_LIST& entry : entries) tickets.insert(entry.mdl_request.ticket);
+  return tickets;
+}
+
+Failure claim_and_catch_up(THD* thd, ClusterLock::Resources resources) {
+  if (Failure failure = lock_for_change(thd, std::move(resources))) return failure;
+  return membership().await_duty(thd);
+}
+
+// After any other failure, the statement may still do what needs no cluster. It gets that failure if it needs more.
+bool has_waited_in_vain(const Failure& failure) {
+  return failure.error == Error::row_locked || failure.error == Error::cancelled || failure.error == Error::deadlock;
+}
+
+Failure claim_database(THD* thd) {
+  const std::string name = name_for_lock(thd->lex->name);
+  if (is_system_database(name) || !connections().in_contact() || thd->locked_tables_mode != LTM_NONE) return {};
+  if (check_access(thd, kind_of(*thd->lex).claims_with, name.c_str(), nullptr, nullptr, true, true)) return {};
+  if (lock_schema_name(thd, database_to_lock(name))) return refused_by_mariadb();
+  if (Failure failure = claim_and_catch_up(thd, {resource_named({name, {}}, servers::Mode::upgradable)}))
+    return has_waited_in_vain(failure) ? failure : Failure{};
+  if (thd->lex->sql_command != SQLCOM_DROP_DB)
+    Statement::of(thd).after_publication([unsettled = std::make_shared<UnsettledFolder>(name)] {});
+  return stop_point(thd, "names.claimed");
+}
+
+// Those of a statement about tables, views, sequences or a trigger.
+class NameClaim {
+ public:
+  explicit NameClaim(THD* thd);
+  Failure take();
+
+ private:
+  bool is(enum_sql_command command) const { return lex_.sql_command == command; }
+  bool is_about_trigger() const { return is(SQLCOM_CREATE_TRIGGER) || is(SQLCOM_DROP_TRIGGER); }
+  bool creates_table() const { return is(SQLCOM_CREATE_TABLE) || is(SQLCOM_CREATE_SEQUENCE); }
+  bool replaces_table() const;
+  bool replaces_view() const;
+  bool makes_shared_view() const;
+  bool is_temporary(const TABLE_LIST& named) const;
+  void add(const LEX_CSTRING& database, const LEX_CSTRING& table, privilege_t any_of, TableNames* role);
+  bool concerns_cluster() const;
+  Result<bool> finds_name_taken();
+  servers::Mode mode() const;
+  ClusterLock::Resources with_trigger(ClusterLock::Resources resources) const;
+  Failure lock_everywhere();
+  ObjectNames new_objects() const;
+  Failure follow_trigger(const std::string& table);
+
+  THD* thd_;
+  LEX& lex_;
+  TableNames subjects_, new_names_, all_;  // `new_names_`: what the subjects are renamed to
+};
+
+NameClaim::NameClaim(THD* thd) : thd_(thd), lex_(*thd->lex) {
+  const privilege_t needed = replaces_table() ? DROP_ACL : kind_of(lex_).claims_with;
+  for (const TABLE_LIST* named = lex_.query_tables; named != nullptr; named = named->next_global) {
+    const TABLE_LIST& subject = *named;
+    if (is(SQLCOM_RENAME_TABLE)) named = named->next_global;
+    if (!is_temporary(subject)) {
+      add(subject.db, subject.table_name, needed, &subjects_);
+      if (is(SQLCOM_RENAME_TABLE)) add(named->db, named->table_name, CREATE_ACL, &new_names_);
+      if (is(SQLCOM_ALTER_TABLE)) add(lex_.first_select_lex()->db, lex_.name, CREATE_ACL, &new_names_);
+    }
+    if (!has_trait(lex_, kChangesAllNamed)) break;
+  }
+}
+
+bool NameClaim::is_temporary(const TABLE_LIST& named) const {
+  if (is(SQLCOM_CREATE_VIEW) || is(SQLCOM_DROP_VIEW) || is_about_trigger()) return false;
+  if (creates_table()) return lex_.tmp_table();
+  if ((is(SQLCOM_DROP_TABLE) || is(SQLCOM_DROP_SEQUENCE)) && lex_.tmp_table()) return true;
+  return named.db.str != nullptr && thd_->find_tmp_table_share(&named) != nullptr;
+}
+
+// MariaDB has yet to check the privileges, and a statement without them must keep nobody waiting.
+void NameClaim::add(const LEX_CSTRING& database, const LEX_CSTRING& table, privilege_t any_of, TableNames* role) {
+  const TableName name{name_for_lock(database), name_for_lock(table)};
+  if (name.database.empty() || name.table.empty()) return;
+  for (ulonglong bit = 1; bit <= any_of; bit <<= 1) {
+    if ((bit & any_of) == NO_ACL) continue;
+    TABLE_LIST entry;
+    make_list_entry(name, &entry);
+    if (check_single_table_access(thd_, static_cast<privilege_t>(bit), &entry, true)) continue;
+    role->push_back(name);
+    all_.push_back(name);
+    return;
+  }
+}
+
+// A replica may add OR REPLACE.
+bool NameClaim::replaces_table() const {
+  if (!creates_table() || lex_.create_info.if_not_exists()) return false;
+  return lex_.create_info.or_replace() || thd_->slave_thread;
+}
+
+bool NameClaim::replaces_view() const { return is(SQLCOM_CREATE_VIEW) && lex_.create_view->mode != VIEW_CREATE_NEW; }
+
+bool NameClaim::makes_shared_view() const {
+  if (!is(SQLCOM_CREATE_VIEW) || !settings::shares_objects(thd_)) return false;
+  return !is_system_database(subjects_.front().database) && ties_of(lex_.query_tables->next_global).empty();
+}
+
+// An absent name counts, since another server may be creating it.
+bool NameClaim::concerns_cluster() const {
+  if (subjects_.empty()) return false;
+  if (std::ranges::any_of(all_, is_shared_name)) return true;
+  if (!connections().in_contact()) return false;
+  if (is(SQLCOM_CREATE_VIEW)) return makes_shared_view();
+  if (may_choose_cluster_engine(thd_)) return true;
+  const auto is_absent = [](const TableName& name) {
+    return !is_system_database(name.database) && !has_frm_file(name);
+  };
+  return !creates_table() && std::ranges::any_of(subjects_, is_absent);
+}
+
+// As in MariaDB, a CREATE TABLE that finds its table waits neither for its users nor for a backup.
+Result<bool> NameClaim::finds_name_taken() {
+  if (!creates_table() || replaces_table()) return false;
+  const TableName& name = subjects_.front();
+  const MDL_savepoint before = thd_->mdl_context.mdl_savepoint();
+  MDL_request request;
+  MDL_REQUEST_INIT(&request, MDL_key::TABLE, name.database.c_str(), name.table.c_str(), MDL_SHARED_UPGRADABLE,
+                   MDL_TRANSACTION);
+  if (thd_->mdl_context.acquire_lock(&request, static_cast<double>(thd_->variables.lock_wait_timeout)))
+    return refused_by_mariadb();
+  SCOPE_EXIT([&] { thd_->mdl_context.rollback_to_savepoint(before); });
+  return has_frm_file(name) || is_cluster_table(name);
+}
+
+// A statement that replaces something excludes its readers later. It has sources to open first, and the registrar
+// would not see it wait for those.
+servers::Mode NameClaim::mode() const {
+  const bool has_readers = has_trait(lex_, kExcludesReaders) && std::ranges::any_of(subjects_, is_shared_name);
+  return has_readers ? servers::Mode::exclusive : servers::Mode::upgradable;
+}
+
+// No table's name ends with a blank.
+ClusterLock::Resources NameClaim::with_trigger(ClusterLock::Resources resources) const {
+  if (!is_about_trigger()) return resources;
+  const TableName trigger{subjects_.front().database, std::string(view_of(lex_.spname->m_name)) + " "};
+  resources.push_back(resource_named(trigger, servers::Mode::upgradable));
+  return resources;
+}
+
+Failure NameClaim::lock_everywhere() {
+  const auto tickets =
+      lock_at_home(thd_, all_, has_trait(lex_, kAltersTable) ? MDL_SHARED_UPGRADABLE : MDL_SHARED_NO_READ_WRITE);
+  if (!tickets) return tickets.failure();
+  // An ALTER has nothing to commit after MariaDB's part, and if it fails, MariaDB releases all locks on its name.
+  if (!has_trait(lex_, kAltersTable) && !is(SQLCOM_ALTER_SEQUENCE)) {
+    for (MDL_ticket* ticket : *tickets) keep_for_change(thd_, ticket);
+  }
+  ClusterLock::Resources resources = with_trigger(resources_named(all_, mode()));
+  std::set<std::string> databases;
+  for (const TableName& name : all_) {
+    if (databases.insert(name.database).second)
+      resources.push_back(resource_named({name.database, {}}, servers::Mode::intent));
+  }
+  if (Failure failure = claim_and_catch_up(thd_, std::move(resources))) return failure;
+  await_objects_of(thd_, all_);
+  return lock_for_change(thd_, resources_named(all_, mode()));  // the last holder may have created one
+}
+
+ObjectNames NameClaim::new_objects() const {
+  const TableName& first = subjects_.front();
+  if (makes_shared_view()) return {{"VIEW", first.database, first.table}};
+  if (is(SQLCOM_CREATE_TRIGGER) && settings::shares_objects(thd_) && is_cluster_table(first))
+    return {{"TRIGGER", first.database, std::string(view_of(lex_.spname->m_name))}};
+  ObjectNames views;
+  if (!is(SQLCOM_RENAME_TABLE) || std::ranges::none_of(subjects_, is_shared_view)) return views;
+  for (const TableName& name : new_names_) views.insert({"VIEW", name.database, name.table});
+  return views;
+}
+
+// DROP TRIGGER has looked its table up before the claim.
+Failure NameClaim::follow_trigger(const std::string& table) {
+  end_change(thd_);
+  TABLE_LIST& named = *lex_.query_tables;
+  named.alias.str = named.table_name.str = thd_->strdup(table.c_str());
+  named.alias.length = named.table_name.length = table.size();
+  NDB_CHECK(named.table_name.str != nullptr);
+  named.mdl_request.key.mdl_key_init(MDL_key::TABLE, named.db.str, named.table_name.str);
+  return NameClaim(thd_).take();
+}
+
+Failure NameClaim::take() {
+  if (!concerns_cluster()) return {};
+  if (thd_->locked_tables_mode != LTM_NONE) {
+    // It has its subjects, or MariaDB refuses it. Nothing else stops it here, so a failure waits for its commit.
+    const auto resources = with_trigger(resources_named(new_names_, servers::Mode::upgradable));
+    if (!resources.empty() && !claim_and_catch_up(thd_, resources)) expect_objects(thd_, new_objects());
+    return {};
+  }
+  if (const Result<bool> is_taken = finds_name_taken(); !is_taken || *is_taken) return is_taken.failure();
+  if (Failure failure = lock_everywhere())
+    return has_waited_in_vain(failure) || std::ranges::any_of(all_, is_cluster_table) ? failure : Failure{};
+  const TableName& first = subjects_.front();
+  if (is(SQLCOM_DROP_TRIGGER)) {
+    const auto table = table_of_trigger(first.database, std::string(view_of(lex_.spname->m_name)));
+    if (!table && !lex_.if_exists()) return server_error(ER_TRG_DOES_NOT_EXIST);
+    if (table && !same_in_mariadb(*table, first.table)) return follow_trigger(*table);
+  }
+  if (replaces_view() && is_cluster_table(first) && !has_frm_file(first))  // MariaDB would complain about that file
+    return server_error(ER_WRONG_OBJECT, first.database.c_str(), first.table.c_str(), "VIEW");
+  if (is(SQLCOM_DROP_TABLE) || is(SQLCOM_DROP_SEQUENCE) || replaces_table()) {
+    if (Failure failure = protect_triggers(thd_, subjects_)) return failure;
+  }
+  if (is(SQLCOM_RENAME_TABLE) && std::ranges::any_of(subjects_, is_shared_view)) {
+    if (Failure failure = std::ranges::any_of(subjects_, is_cluster_table) ? intend_rename(thd_) : Failure{})
+      return failure;
+  }
+  expect_objects(thd_, new_objects());
+  return stop_point(thd_, "names.claimed");
+}
+
+}  // namespace
+
+Failure claim_names(THD* thd) {
+  if (opt_bootstrap) return {};
+  return has_trait(*thd->lex, kDefinesDatabase) ? claim_database(thd) : NameClaim(thd).take();
+}
+
+Failure claim_contents(THD* thd, const TableNames& names) {
+  if (Failure failure = lock_at_home(thd, names, MDL_EXCLUSIVE).failure()) return failure;
+  TableNames shared;
+  std::ranges::copy_if(names, std::back_inserter(shared), is_shared_name);
+  return lock_for_change(thd, resources_named(shared, servers::Mode::exclusive));
+}
+
+}  // namespace ndb::mariadb

@@ -1,0 +1,192 @@
+#include "object_server.h"
+
+#include "compat/object_state.h"
+
+namespace ndb::simtest {
+
+ObjectServer::ObjectServer(ObjectModel& model)
+    : model_(model),
+      prng_(model.run.prng.next()),
+      process_(model.run.cluster.add_client(*this, kClientLimit)),
+      thread_(model.run, process_, [this] { share(); }) {
+  for (unsigned bit = 1; bit < objects::kAllFamilies; bit *= 2)
+    home_.families[bit].fails = [this] { return !model_.run.quiet && prng_.chance(0.15); };
+  model.run.world.start(process_);
+}
+
+bool ObjectServer::is_settled() const {
+  return statement_.step == Step::idle && is_current() && !pulls_.has_work() && !home_.sessions.passing.any();
+}
+
+ObjectHistory::State ObjectServer::state_of(const objects::ObjectName& name) const {
+  return state_in(home_.families.at(name.family()).states, name);
+}
+
+void ObjectServer::lost() {
+  thread_.kill();
+  agent_.reset();
+  pulls_ = {};
+  duty_ = {};
+  ticket_ = 0;
+  statement_ = {};
+  next_refresh_ = 0;
+  if (model_.flaw == ObjectFlaw::loses_ledger) home_.files.clear();
+}
+
+Time ObjectServer::act(Time now, client::ClientMachine& m) {
+  constexpr Time kLook = 10 * kMillisecond;
+  if (now >= next_refresh_) {
+    m.refresh();
+    next_refresh_ = within_ms(1000);
+  }
+  if (!m.catalog() || !objects::ObjectStore::exists(objects::ObjectStore::Of::accounts, *m.catalog()))
+    return now + kLook;
+  catalog_ = m.catalog();
+  if (!agent_) {
+    agent_ = std::make_unique<servers::Agent>(meta::SqlServer{.identity = prng_.next(), .host = "sql"}, prng_.next());
+    thread_.start();
+  }
+  agent_->step(m, now);
+  do_duty();
+  run_statement();
+  use_objects();
+  return std::min(agent_->step(m, now), now + kLook);
+}
+
+// ---- the thread
+
+Failure ObjectServer::check_contact() const {
+  return connection_.lock()->serving_nodes() > 0 ? Failure{} : Failure{Error::unreachable, {}};
+}
+
+Failure ObjectServer::await_current() {
+  for (const Time end = now() + 5 * kSecond; !is_current() && now() < end;) thread_.yield();
+  return is_current() ? Failure{} : Failure{Error::unreachable, {}};
+}
+
+void ObjectServer::share() {
+  using namespace objects;
+  const auto cluster = thread_.connect();
+  connection_ = cluster;
+  objects::Ledger ledger(home_);
+  ObjectStore store(ObjectStore::Of::objects, *this);
+  objects::Scheduler scheduler;
+  auto& own = home_.families;
+  const LocalFamilies local{own[objects::kTriggers], own[objects::kViews],    own[objects::kRoutines],
+                            own[objects::kEvents],   own[objects::kAccounts], scheduler};
+  ObjectSharer sharer(*this, home_, local, ledger, store, {});
+  for (Time next_beat = 0;; thread_.yield()) {
+    if (pulls_.has_work()) {
+      const auto [ticket, began] = std::pair(pulls_.newest(), now());
+      sharer.pull(pulls_.reads_stores() ? ObjectSharer::Pull::announced : ObjectSharer::Pull::tables);
+      pulls_.finish(ticket, began);
+    }
+    if (statement_.step == Step::expecting) {
+      if (model_.flaw != ObjectFlaw::expects_nothing) sharer.expect(statement_.report);
+      statement_.step = Step::changing;
+    }
+    if (statement_.step == Step::pushing) push(sharer);
+    if (now() < next_beat) continue;
+    if (check_contact()) cluster->refresh();
+    sharer.tend();
+    next_beat = now() + 100 * kMillisecond;
+  }
+}
+
+// Some statements are a replica's, which cannot fail.
+void ObjectServer::push(objects::ObjectSharer& sharer) {
+  statement_.report.can_be_undone = prng_.chance(0.8);
+  const objects::PushResult result = sharer.push(statement_.report);
+  if (result.fate == objects::PushResult::Fate::is_undone && result.failure.error != Error::outcome_unknown)
+    statement_.change->outcome = ObjectHistory::Change::Outcome::refused;
+  if (!result.written.contains(statement_.name)) return end_statement();
+  statement_.publication = agent_->claim({.kind = servers::Claim::Kind::publication, .has_objects = true});
+  statement_.step = Step::publishing;
+}
+
+// ---- the sessions
+
+void ObjectServer::do_duty() {
+  if (ticket_ == 0) {
+    if (agent_->duty().number == duty_.number) return;
+    ticket_ = pulls_.request(agent_->duty().objects != duty_.objects, now());
+    duty_ = agent_->duty();
+  }
+  if (!pulls_.is_done(ticket_)) {
+    if (now() < pulls_.late_at(true)) return;
+    pulls_.stop_waiting(ticket_);
+  }
+  ticket_ = 0;
+  agent_->fulfil(duty_.number, {});
+}
+
+bool ObjectServer::admits(const objects::ObjectName& name) const {
+  if (!is_current() && model_.flaw != ObjectFlaw::ignores_lease) return false;
+  if ((pulls_.awaited() & name.family()) != 0) return false;
+  const auto subject = name.family() == objects::kTriggers ? objects::ObjectName::triggers_of("main", "t") : name;
+  return model_.flaw == ObjectFlaw::ignores_doubts || !home_.sessions.passing.covers(subject, true);
+}
+
+void ObjectServer::use_objects() {
+  const objects::ObjectName& name = model_.names[prng_.below(model_.names.size())];
+  if (!admits(name)) return;
+  model_.uses++;
+  if (!model_.history.allows(name, state_of(name)))
+    model_.run.world.fail(fmt::format("objects: {} uses {} in a state that is outdated or was refused",
+                                      model_.run.world.name(process_), name.title()));
+}
+
+void ObjectServer::begin_statement() {
+  const objects::ObjectName name = model_.names[prng_.below(model_.names.size())];
+  const servers::Resource family{.space = servers::Space::objects, .name = std::to_string(name.family())};
+  statement_ = {.step = Step::locking, .name = name, .lock = agent_->claim({.connection = 1, .resources = {family}})};
+  statement_.report = {.families = name.family(),
+                       .creates = name.family(),
+                       .statement = ++model_.statements,
+                       .named = {name},
+                       .may_name = [name](const objects::ObjectName& other) { return other == name; },
+                       .shares_new = true,
+                       .can_be_undone = true};
+}
+
+void ObjectServer::change_object() {
+  const objects::ObjectName& name = statement_.name;
+  Writer row;
+  compat::put_row({{"table", "t"}, {"number", std::to_string(statement_.report.statement)}}, row);
+  ObjectHistory::State state(row.view());
+  if (state_of(name) && prng_.chance(0.5)) state.reset();
+  statement_.change = &model_.history.begin(name, state, model_.run.world.now());
+  home_.families[name.family()].put(name, state);
+  statement_.step = Step::changed;
+  statement_.next = within_ms(prng_.chance(0.2) ? 2000 : 20);
+}
+
+void ObjectServer::run_statement() {
+  using State = servers::Verdict::State;
+  const Step step = statement_.step;
+  if (now() < statement_.next) return;
+  if (step == Step::idle && is_current() && !model_.run.quiet) begin_statement();
+  if (step == Step::changing) change_object();
+  if (step == Step::changed) statement_.step = Step::pushing;
+  if (step == Step::locking) {
+    const State lock = agent_->verdict(statement_.lock).state;
+    if (lock != State::granted && lock != State::refused) return;
+    if (lock == State::refused || !admits(statement_.name)) return end_statement();
+    statement_.step = Step::expecting;
+  }
+  if (step != Step::publishing) return;
+  if (agent_->verdict(statement_.publication).state != State::granted && model_.flaw != ObjectFlaw::returns_early)
+    return;
+  statement_.change->outcome = ObjectHistory::Change::Outcome::made;
+  statement_.change->returned = model_.run.world.now();
+  model_.changes++;
+  end_statement();
+}
+
+void ObjectServer::end_statement() {
+  agent_->release(statement_.lock);
+  if (statement_.publication != 0) agent_->release(statement_.publication);
+  statement_ = {.next = within_ms(400)};
+}
+
+}  // namespace ndb::simtest

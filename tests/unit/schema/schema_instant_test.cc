@@ -1,0 +1,191 @@
+// Changes of columns that keep the table and its rows.
+#include "client/filled_columns.h"
+#include "meta/apply/apply_rules.h"
+#include "meta/declared.h"
+#include "meta/joined_columns.h"
+#include "meta/recent.h"
+#include "meta/widening.h"
+#include "meta/word_table.h"
+#include "schema/instant.h"
+#include "schema/server_image.h"
+#include "store/text.h"
+#include "unit/meta/meta_story.h"
+
+using namespace ndb;
+using namespace ndb::meta;
+using namespace ndb::meta::test;
+
+namespace {
+
+using Names = std::vector<std::string>;
+
+Story story_with(const Table& t, std::uint8_t level = kNewestLevel) {
+  Story s = small_cluster();
+  s.c.feature_level = level;
+  s.ok(CreateTable{t});
+  return s;
+}
+
+Table of_integers(const Names& names) {
+  Table t;
+  t.name = "t";
+  for (const std::string& name : names) t.columns.push_back({.name = name, .nullable = false, .default_value = "7"});
+  t.primary_key = {static_cast<std::uint16_t>(t.column("id"))};
+  return t;
+}
+
+Table change_instantly(Story& s, const Table& wanted) {
+  const Table old = *s.c.table("t");
+  const auto kept = schema::keeping_places(old, *schema::change_by_names(old, wanted), s.c.feature_level);
+  REQUIRE(kept);
+  REQUIRE(s.ok(ChangeTable{"t", kept.value_or(TableChange{})}).ids.empty());
+  Table t = *s.c.table("t");
+  REQUIRE(t.id == old.id);
+  REQUIRE(rules::as_defined(as_declared(t)) == wanted);
+  REQUIRE(schema::signature_of(t, true) == schema::signature_of(wanted, true));
+  return t;
+}
+
+Column enum_of(const Names& members) {
+  return {.name = "e", .type = Type::varchar, .length = 2, .domain = Domain::enumeration, .members = members};
+}
+
+}  // namespace
+
+TEST_CASE("columns are dropped, added and moved in place, and no old value returns") {
+  Story s = story_with(of_integers({"id", "a", "b"}));
+  Writer old_row;
+  const std::vector values{store::Value::of_int(1), store::Value::of_int(2), store::Value::of_int(3)};
+  REQUIRE(store::RowShape::make(*s.c.table("t"))->encode(values, old_row) == Error::ok);
+  const auto row_after = [&](const Names& names) {
+    const Table t = change_instantly(s, of_integers(names));
+    std::string row;
+    for (const std::uint16_t c : declared_columns(t))
+      row += std::to_string(store::RowShape::make(t)->get(old_row.view(), c).i);
+    return row;
+  };
+  CHECK(row_after({"b", "id", "a"}) == "312");
+  CHECK(row_after({"id", "a", "b"}) == "123");
+  CHECK(is_stored_as_declared(*s.c.table("t")));
+  CHECK(row_after({"c", "id", "b"}) == "713");
+  CHECK(row_after({"b", "a", "id"}) == "371");
+
+  const Table t = *s.c.table("t");
+  const std::vector<store::Value> all = client::with_all_columns(t, values);
+  CHECK((all.size() == 5 && all[0].i == 3 && all[2].i == 1 && all[4].i == 2));
+  CHECK(client::with_all_columns(t, std::span(values).first(2)).empty());
+  CHECK(schema::cost_of(t, *schema::change_to_declared(t)) == schema::Cost::rebuilds);
+  CHECK_FALSE(schema::keeping_places(t, *schema::change_to_declared(t), kLevelWithInstantChanges - 1));
+}
+
+TEST_CASE("a dropped column of each type has a default, and is blanked with it") {
+  const auto type = static_cast<Type>(GENERATE(range(1, static_cast<int>(Type::blob) + 1)));
+  const bool is_added = GENERATE(false, true);
+  INFO(name_of(type));
+  Column c{.name = "c", .type = type, .length = is_long(type) ? 0u : 20u, .precision = 9, .nullable = false};
+  c.default_value = type == Type::year ? "2001" : "1";
+  if (type == Type::time) c.default_value = "01:02:03";
+  if (type == Type::date) c.default_value = "2001-02-03";
+  if (type == Type::datetime || type == Type::timestamp) c.default_value = "2001-02-03 04:05:06";
+  Table with = of_integers({"id"});
+  with.columns.push_back(c);
+  Story s = story_with(is_added ? of_integers({"id"}) : with);
+  const auto row_of_defaults = [](const Table& t) {
+    std::vector values(2, store::Value::of_int(1));
+    std::string scratch;
+    const std::string text = t.columns[1].default_value.value_or("none");
+    REQUIRE(store::value_from_text(t.columns[1], text, &values[1], &scratch) == Error::ok);
+    Writer image;
+    REQUIRE(store::RowShape::make(t)->encode(values, image) == Error::ok);
+    return std::string(image.view());
+  };
+  const std::string old_row = row_of_defaults(change_instantly(s, with));
+  const Table t = change_instantly(s, of_integers({"id"}));
+  Writer room;
+  CHECK(row_of_defaults(t) != old_row);
+  CHECK(store::RowShape::make(t)->blanked(old_row, room) == row_of_defaults(t));
+}
+
+TEST_CASE("a row is blanked whether it is full, older than the definition or newer") {
+  const auto shape_with = [](std::uint16_t added) {
+    Table t = of_integers({"id"});
+    t.columns.insert(t.columns.end(), {{.name = "body", .type = Type::blob}, {.name = "$dropped column 2"}});
+    t.columns.resize(2u + added, {.name = "more", .old_rows = "four"});
+    t.added = added;
+    return *store::RowShape::make(t);
+  };
+  const auto row_with = [&](const store::Value& dropped) {
+    const std::string body(limits::kRowBytesMax - 22, 'b');
+    Writer image;
+    const store::Value one = store::Value::of_int(1);
+    REQUIRE(shape_with(2).encode(std::vector{one, store::Value::of_bytes(body), dropped, one}, image) == Error::ok);
+    return std::string(image.view());
+  };
+  const std::string full = row_with(store::Value::of_int(42));
+  REQUIRE(full.size() == limits::kRowBytesMax);
+  Writer room;
+  CHECK((shape_with(1).blanked(full, room) == row_with({})));
+  CHECK((shape_with(9).blanked(full, room) == row_with({})));
+}
+
+TEST_CASE("a table without room for another dropped column is rebuilt") {
+  Table t = table_named("t"), next = t;
+  t.columns[1].length = next.columns[1].length = 20'000;
+  next.columns[1].name = "w";
+  CHECK_FALSE(schema::keeping_places(t, *schema::change_by_names(t, next), kNewestLevel));
+}
+
+TEST_CASE("a wider column needs no job from level 12 on, and its hidden tables follow") {
+  const std::uint8_t level = GENERATE(kLevelWithKeyOrder, kLevelWithInstantChanges);
+  Table t = table_named("t");
+  t.columns[1].nullable = false;
+  t.primary_key = {1};
+  t.unique = {{"u", {0}}};
+  t.ordered = {{.name = "g", .parts = {{0}}, .global = true}};
+  if (level == kLevelWithInstantChanges) t.fulltext = {{"f", {1}}};
+  Story s = story_with(t, level);
+  t.columns[1].length = 200;
+  const bool is_instant = s.ok(RedefineTable{t}).ids.empty();
+  REQUIRE(is_instant == (level == kLevelWithInstantChanges));
+  if (!is_instant) return;
+  const Table& now = *s.c.table("t");
+  CHECK(s.c.table(now.unique[0].table)->columns.back().length == 200);
+  CHECK(s.c.table(now.ordered[0].directory)->columns.back().length == 200);
+  CHECK(s.c.table(now.fulltext[0].table)->columns == word_table(now, now.fulltext[0]).columns);
+  t.columns[1].length = 2000;  // sort keys would outgrow the buffers of programs with the old definition
+  CHECK(needs_rebuild(widened(now, t, level), t));
+}
+
+TEST_CASE("only last members that leave the invalid value alone widen an ENUM") {
+  CHECK(is_widening(enum_of({"a"}), enum_of({"a", "b"})));
+  CHECK_FALSE(is_widening(enum_of({"a"}), enum_of({"b", "a"})));
+  CHECK_FALSE(is_widening(enum_of({"a", "b"}), enum_of({"a"})));
+  CHECK_FALSE(is_widening(enum_of({"a"}), enum_of({"a", ""})));
+  CHECK(is_widening(enum_of({""}), enum_of({"", "N"})));
+  CHECK_FALSE(is_widening(enum_of({""}), enum_of({"", "?"})));
+}
+
+TEST_CASE("the declared order outlasts comments of indexes, and a rebuild by a program that does not know it") {
+  Story s = story_with(of_integers({"id", "a", "b", "c"}));
+  Table t = change_instantly(s, of_integers({"c", "a", "id", "b"}));
+  REQUIRE(schema::store_index_comments({{"i", "note"}}, &t.server_image));
+  t.columns.erase(t.columns.begin() + 1);
+  s.ok(RedefineTable{t});
+  const Table& next = *s.c.table("t")->alteration.target;
+  CHECK(next.names(declared_columns(next)) == Names{"c", "id", "b"});
+  CHECK(schema::index_comments(next).at("i") == "note");
+}
+
+TEST_CASE("a table needs the highest level of anything in it") {
+  Table t = table_named("t");
+  CHECK(level_needed_by(t) == 0);
+  t.comment = "note";
+  CHECK(level_needed_by(t) == kLevelWithDetails);
+  t.fulltext = {{"f", {1}}};
+  CHECK(level_needed_by(t) == kLevelWithFullText);
+  t.foreign = {{"k", {1}, "p", {"e"}}};
+  make_numbered(&t, t.foreign[0]);
+  Table next = table_named("t");
+  next.former = Definition(t);
+  CHECK(level_needed_by(next) == kLevelWithNumberedKeys);
+}
