@@ -3,7 +3,7 @@
 #include "errors.h"
 
 #include "client/side_table.h"
-#include "key_names.h"
+#include "schema/mariadb_dialect.h"
 #include "meta/declared.h"
 #include "schema/key_order.h"
 #include "schema/server_image.h"
@@ -101,13 +101,13 @@ bool Binding::bind_keys() {
     bound.primary = name == schema::kPrimaryKey && t.hidden_key() < 0;
     if (bound.primary) order = schema::key_order(t, schema::keys_of(t).front());
     for (std::size_t i = 0; i < t.unique.size(); i++) {
-      if (!same_name(shown_name(t, t.unique[i]), name)) continue;
+      if (!same_name(schema::shown_name(t, t.unique[i]), name)) continue;
       bound.unique = static_cast<int>(i);
       order = schema::key_order(t, t.unique[i]);
     }
     if ((bound.primary || bound.unique >= 0) && (key.algorithm == HA_KEY_ALG_HASH || is_long_unique(key))) continue;
     for (const meta::OrderedIndex& index : t.ordered) {
-      if (same_name(shown_name(index), name)) order = &index;
+      if (same_name(schema::shown_name(index), name)) order = &index;
     }
     if (order == nullptr) return false;
     bound.is_being_built = !order->ready;

@@ -1,5 +1,5 @@
 // Runs a client's machine on sockets. While its program does something else, a ticker renews its leases. The ticker
-// never steps the machine, so nothing that the program can see changes between its calls.
+// steps the machine only if data nodes keep snapshots or locks for it.
 #include <mutex>
 #include <optional>
 

@@ -41,14 +41,16 @@ struct ClientOptions {
   Time node_patience = kNever;
   // For each host, the name or address of this one from which it is called; the key "" stands for all other hosts.
   std::map<std::string, std::string> bind_addresses{};
-  wire::ClientName name{};  // for operators
+  wire::ClientName name{};     // for operators
+  bool outlives_nodes = true;  // false: a transaction fails with its data node, and planned work waits for it
 };
 
 // Counted since the start.
 struct ClientCounts {
   std::uint64_t sent = 0, answered = 0, retries = 0, outcomes_asked = 0, catalogs = 0, catalog_answers = 0,
                 links_lost = 0;
-  std::uint64_t scan_waits = 0;  // for the rows of a scan or of look-ups, which `sent` does not count
+  std::uint64_t scan_waits = 0;                   // for the rows of a scan or of look-ups, which `sent` does not count
+  std::uint64_t replays = 0, failed_replays = 0;  // of transactions
 };
 
 struct Context {

@@ -34,7 +34,7 @@ void Core::SharedMachine::step(Time now, const env::Event& event, env::Outbox& o
 
 void Core::SharedMachine::step_if_idle() {
   const Lock lock(core_.idle_mutex_);
-  if (!core_.closing_) core_.poll();
+  if (!core_.closing_) core_.catch_up();
 }
 
 Core::~Core() {
@@ -149,6 +149,18 @@ void Core::poll() {
   leave(lock);
 }
 
+// A replay takes several round trips, and other clients wait for it. The caller may serve further connections.
+void Core::catch_up() {
+  constexpr Time kCatchUpMax = 20 * kMillisecond;
+  poll();
+  for (const Time deadline = now() + kCatchUpMax; now() < deadline;) {
+    Lock lock(mutex_);
+    if (pumping_ || waiters_ != nullptr || !trouble_.empty() || !machine_.is_awaited()) return;
+    pump(lock, kMillisecond);
+    leave(lock);
+  }
+}
+
 void Core::test_conditions() {
   Lock lock(mutex_);
   send(lock);
@@ -180,6 +192,7 @@ void Core::take_results() {
     a.bytes = r->bytes;
     a.findings = r->findings;
     a.postponed = r->postponed;
+    a.obstacle = r->obstacle;
   }
 }
 

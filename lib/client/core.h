@@ -31,6 +31,7 @@ struct Answer {
   Bytes bytes;                         // in the machine, until the next send() or release()
   const Findings* findings = nullptr;  // the same
   Bytes postponed{};                   // the same
+  const char* obstacle = nullptr;
 };
 
 // What a transaction remembers of a request until its answer.
@@ -185,6 +186,7 @@ class Core {
   void wake_driver(Lock& lock);
   bool await(Lock& lock, Condition condition, Time deadline, bool may_stop);
   void pump(Lock& lock, Time most);
+  void catch_up();
   void leave(Lock& lock);
   void take_results();
   bool collect();

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "client/replays.h"
 #include "wire/client_rights.h"
 
 namespace ndb::client {
@@ -32,11 +33,13 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
     transactions_.tick(now, paused, out);
     scans_.tick(now, paused, out);
     links_.follow_certificate(out);
+    note_need_for_steps();
   }
   do {
     transactions_.flush(now, out);
     scans_.flush(now, out);
   } while (transactions_.continue_searches());
+  if (transactions_.wants_flush()) note_need_for_steps();  // as after the first transaction that may be replayed
   calls_.flush(now, out);
   if (snapshots_.busy() || now >= snapshots_.due()) flush_snapshots(now, out);
   if (!snapshots_.busy()) out.wake_at(snapshots_.due());
@@ -55,8 +58,15 @@ void ClientMachine::flush_snapshots(Time now, env::Outbox& out) {
   context_.epoch = std::max(context_.epoch, snapshots_.least_epoch());
   out.epoch = std::max(out.epoch, context_.epoch);
   if (calls_.wants_flush()) calls_.flush(now, out);
-  needs_steps_.store(snapshots_.busy() || snapshots_.due() != kNever, std::memory_order_relaxed);
+  note_need_for_steps();
 }
+
+void ClientMachine::note_need_for_steps() {
+  const bool is_holder = snapshots_.busy() || snapshots_.due() != kNever || transactions_.replays().is_claimant();
+  needs_steps_.store(is_holder, std::memory_order_relaxed);
+}
+
+bool ClientMachine::is_awaited() const { return transactions_.replays().is_awaited(); }
 
 void ClientMachine::catalog_changed(Time now, env::Outbox& out) {
   transactions_.catalog_changed();
@@ -138,6 +148,13 @@ void ClientMachine::on_message(Time now, Peer& p, const wire::Message& m, env::O
       if (auto told = wire::read_client_rights(m.body))
         context_.rights = std::make_shared<env::Identity>(std::move(*told));
       return;
+    case wire::Type::view_news: {
+      const View view = Reader(m.body).u64();
+      transactions_.replays().on_view_news(now, view);
+      return fetcher_.ask_node(p.node, view, now, out);
+    }
+    case wire::Type::lost_notice:
+      return transactions_.replays().on_lost_notice(now, p, m, out);
     case wire::Type::refused:
       return links_.on_refused(now, p, m.body, out);
     default:

@@ -21,9 +21,9 @@
 //    the machine first asks for the outcome, and only repeats the transaction, as a new one, when that is `aborted`; so
 //    no write happens twice. A one-shot whose commit is learnt in this way has RequestResult::answered = false: the
 //    results of its operations are not known.
-//  * Later requests of an open transaction are never repeated: the owner gets the error, a temporary one
-//    (is_temporary(error)) when running the whole transaction again may help. Only for its commit does the machine ask
-//    for the outcome.
+//  * An open transaction that loses a data node is replayed (replays.h), and its owner notices only a delay. Otherwise
+//    its later requests are never repeated: the owner gets the error, a temporary one (is_temporary(error)) when
+//    running the whole transaction again may help. Only for its commit does the machine ask for the outcome.
 //  * outcome_unknown means that no node could tell until the deadline. Such a transaction may still be committed, when
 //    its request lies in a link that is cut and heals, until its outcome is asked for with its id: ask_again().
 //  * A node's newer view, a stale_view, silence for kClientPatience or a lost link make it fetch the catalog again,
@@ -77,10 +77,11 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
            context_.refresh_now;
   }
 
-  // Snapshots are held for it, so it has to be stepped about every 100 ms even if its owner waits for nothing. A host
-  // then calls step_if_idle(). Both may be called from any thread.
+  // Snapshots or locks are held for it, so it has to be stepped about every 100 ms even if its owner waits for nothing.
+  // A host then calls step_if_idle(). Both may be called from any thread.
   bool needs_steps() const { return needs_steps_.load(std::memory_order_relaxed); }
   virtual void step_if_idle() {}
+  bool is_awaited() const;  // data nodes hold others back until it has replayed its transactions
 
   // --- the catalog
   std::shared_ptr<const meta::Catalog> catalog() const { return context_.catalog; }  // null until one is known
@@ -126,6 +127,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   std::uint32_t requests(Handle h) const { return transactions_.requests(h); }  // calls of send() so far
   // The next request begins by undoing what followed the first `kept` of them. REQUIRES: it had kWithSteps.
   void roll_back(Handle h, std::uint32_t kept) { transactions_.roll_back(h, kept); }
+  void settle(Handle h, std::uint32_t requests) { transactions_.settle(h, requests); }  // no roll_back() keeps fewer
   // The next transaction with a result, each request once; nullptr = none now.
   const RequestResult* take() { return transactions_.take(); }
   // After a result with TxnState::unknown: asks for the outcome by the same id, until a deadline of its own. The result
@@ -159,6 +161,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   void on_frame(Time now, const env::Event& e, env::Outbox& out);
   void on_message(Time now, Peer& p, const wire::Message& m, env::Outbox& out);
   void flush_snapshots(Time now, env::Outbox& out);
+  void note_need_for_steps();
   bool anything_open() const override {
     return transactions_.in_use() > 0 || scans_.any_open() || calls_.any_open() || snapshots_.busy();
   }

@@ -11,7 +11,8 @@ class Portion {
   // The operations to send next, out of all `count` of the request. They and the rows that they may read have at most
   // `most` bytes, unless it is a single one.
   Bytes cut(Bytes operations, std::uint32_t count, const Routing& routing, std::size_t most);
-  std::uint16_t operations() const { return operations_; }  // of the last cut()
+  std::uint16_t operations() const { return operations_; }                        // of the last cut()
+  Bytes of(Bytes operations) const { return operations.substr(begin_, bytes_); }  // the same
   bool first() const { return done_ == 0; }
   bool last() const { return last_; }
 

@@ -3,6 +3,7 @@
 #include "client/own_node_id.h"
 #include "client/replaced_columns.h"
 #include "client/side_table.h"
+#include "wire/replay.h"
 
 namespace ndb::client {
 
@@ -310,6 +311,7 @@ void Transaction::start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent
   if (wait_policy_ != nullptr)
     m.set_weight(handle_, wait_policy_->is_spared ? kMoreThanAny : wait_policy_->lock_weight);
   if (is_retried_) m.set_retried(handle_);
+  if (!marks_.empty()) m.settle(handle_, marks_.front().requests);
   if (writes_) sent->on_disk = disk_tables_in(m, handle_);
   for (Reader r((flags & wire::kCommit) != 0 ? Bytes() : m.collected(handle_)); r.left() > 0;) {
     const auto op = r.get<wire::Operation>();
@@ -353,6 +355,7 @@ Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
                   : a.error == Error::ok               ? Error::txn_aborted
                                                        : a.error,
                   a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
+  if (a.obstacle != nullptr && wire::is_loss(failure.error)) failure.text = failure.sentence() + ": " + a.obstacle;
   if (failure.error == Error::tablespace_full) failure.text = full_sentence(*Cluster(core_).catalog(), sent.on_disk);
   if (failure.error == Error::unreachable)
     failure = blame_node_id(std::move(failure), Cluster(core_).catalog().get(), core_->machine().options().node);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "client/replays.h"
 #include "wire/steps.h"
 
 namespace ndb::client {
@@ -48,11 +49,21 @@ bool misses_derived_row(const meta::Catalog& c, Bytes operations, std::size_t do
 }  // namespace
 
 Transactions::Transactions(Context& context, Links& links, Scans& scans, Calls& calls)
-    : context_(context), links_(links), scans_(scans), calls_(calls) {
+    : context_(context), links_(links), scans_(scans), calls_(calls), replays_(std::make_unique<Replays>(*this)) {
   NDB_CHECK(context_.options.slots > 0 && context_.options.slots <= limits::kClientSlotsMax);
   for (std::uint32_t i = context_.options.slots; i-- > 0;) free_.push_back(i);
   slots_.resize(context_.options.slots);
   in_doubt_.resize(limits::kClientWritesMax);
+}
+
+Transactions::~Transactions() = default;
+Transactions::Slot::Slot() = default;
+Transactions::Slot::~Slot() = default;
+
+void Transactions::catalog_changed() {
+  rules_.reset();
+  rebuilt_.clear();
+  replays_->catalog_changed();
 }
 
 Handle Transactions::open(std::uint64_t tag, Intent intent) {
@@ -69,8 +80,9 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.weight = 0;
   s.stage = Stage::plain;
   s.races = 0;
-  s.step = s.undo_from = 0;
+  s.step = s.undo_from = s.settled = 0;
   s.verdict = Error::ok;
+  s.loss = Error::node_failure;
   s.durable_when = 0;
   s.judged = s.rules_view = 0;
   s.intent = in_effect(intent);
@@ -88,6 +100,7 @@ Handle Transactions::open(std::uint64_t tag, Intent intent) {
   s.result.handle = h;
   s.result.id = {};
   s.result.tag = tag;
+  s.result.obstacle = nullptr;
   return h;
 }
 
@@ -165,7 +178,7 @@ Transactions::Slot* Transactions::slot_of_request(std::uint32_t request, Handle*
   *h = request & ((1u << kSlotBits) - 1);
   if (*h >= slots_.size() || !slots_[*h]) return nullptr;
   Slot* s = slots_[*h].get();
-  return request_of(*s, *h) == request ? s : nullptr;
+  return request_of(*s, *h) == (request & ~wire::kReplayable) ? s : nullptr;
 }
 
 bool Transactions::draw_number(Slot& s) {
@@ -173,6 +186,10 @@ bool Transactions::draw_number(Slot& s) {
     s.number = next_read_number_++;
     return true;
   }
+  return draw_write_number(s);
+}
+
+bool Transactions::draw_write_number(Slot& s) {
   for (std::uint32_t i = 0; i < limits::kClientWritesMax; i++) {
     const std::uint64_t n = next_number_++;
     if (in_doubt_[n % limits::kClientWritesMax]) continue;
@@ -197,7 +214,7 @@ constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a la
   if (std::exchange(s.label.number, s.number) != s.number) wire::write_record(w, s.label, s.route.worker, 0);
 }
 
-[[gnu::always_inline]] inline void Transactions::write_request(Slot& s, Handle h, Writer& w) {
+[[gnu::always_inline]] inline void Transactions::write_request(Slot& s, Handle h, Time now, Writer& w) {
   if (s.label.user.connection != 0) write_label(s, w);
   const Bytes operations =
       s.portion.cut(s.request.view().substr(kHead), s.operations, *context_.routing, context_.options.portion_bytes);
@@ -205,7 +222,10 @@ constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a la
   const std::uint8_t flags = flags_of(s);
   wire::Execute head{request_of(s, h), flags, 0, s.portion.operations(), s.number};
   if (is_patient(s)) head.reserved = s.attempts == 0 ? wire::kPatient : wire::kPatient | wire::kPrepareLate;
-  if ((~flags & (wire::kBegin | wire::kCommit)) != 0) head.reserved |= flags_of_part(s);
+  if ((~flags & (wire::kBegin | wire::kCommit)) != 0) {
+    head.reserved |= flags_of_part(s);
+    head.request |= replays_->note_message(s, flags, operations, now);
+  }
   const std::size_t steps = (flags & wire::kWithSteps) != 0 ? sizeof(wire::Steps) : 0;
   const auto n = static_cast<std::uint32_t>(kHead + operations.size() + steps + (s.rules_view != 0 ? sizeof(View) : 0));
   char* p = wire::add_message(w, wire::Type::execute, s.route.worker, 0, n);
@@ -226,7 +246,7 @@ inline void Transactions::transmit(Slot& s, Handle h, Time now, env::Outbox& out
                        s.stage == Stage::plain && (s.flags & kGathered) == (wire::kBegin | wire::kCommit) &&
                        !may_wait_for_disk(*context_.catalog, s.table);
   if (!gathers && !gatherer.empty()) gatherer.release(now, out.link(s.link));
-  write_request(s, h, gathers ? gatherer.buffer() : out.link(s.link));
+  write_request(s, h, now, gathers ? gatherer.buffer() : out.link(s.link));
   if (!gathers) return;
   if (gatherer.empty()) gathering_.push_back(s.link);
   gatherer.added(request_of(s, h), s.writes);
@@ -257,6 +277,13 @@ void Transactions::release_gathered(Time now, env::Outbox& out) {
 
 // Encodes the slot's request into its node's link. False: it cannot be sent now (the slot pauses), or it was finished.
 bool Transactions::try_send(Slot& s, Handle h, Time now, env::Outbox& out) {
+  if (s.is_replaying) [[unlikely]] {
+    if ((s.flags & wire::kAbort) == 0 && s.stage != Stage::ending) {
+      s.state = SlotState::replaying;
+      return true;
+    }
+    replays_->close_log(s, h);
+  }
   if ((s.begun || s.inside) && s.link == 0) {  // the link of an open transaction has died, and the transaction with it
     request_lost(s, h, now);
     return true;
@@ -318,11 +345,18 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   context_.saw_view(head.view);
   Handle h;
   Slot* slot = slot_of_request(head.request, &h);
-  if (slot == nullptr || slot->state != SlotState::sent) return;
+  if (slot == nullptr) return;
   Slot& s = *slot;
+  if (s.state != SlotState::sent) {
+    if (s.is_replaying) replays_->on_attempt_reply(s, h, now, head, body.substr(sizeof head));
+    return;
+  }
   context_.counts.answered++;
   if (s.stage == Stage::direct) return on_direct_reply(s, h, head, body.substr(sizeof head));
   gatherers_[s.link].answered(now, head.request);
+  if (s.is_logged && replays_->on_reply(s, h, now, head, body.substr(sizeof head))) return;
+  // The table existed when the request was first sent, before a replay.
+  if (head.error == Error::no_such_table && s.is_logged && s.replay->losses != 0) head.error = Error::stale_view;
   const bool undone = head.state == wire::TxnState::undone;
   if (head.error == Error::lock_wait_timeout) s.gives_up = true;
   if (head.error == Error::no_such_row && s.stage == Stage::writing &&
@@ -409,7 +443,7 @@ void Transactions::request_lost(Slot& s, Handle h, Time now) {
   } else if (repeatable(s) && (s.flags & wire::kAbort) == 0) {
     drop_number(s);
     request_failed(s, h, now, Error::node_failure);
-  } else {
+  } else if (!replays_->begin(s, h, now, Error::node_failure)) {
     s.finished = true;
     finish(s, h, (s.flags & wire::kAbort) != 0 ? Error::ok : s.why_lost(), wire::TxnState::aborted, false);
   }
@@ -423,6 +457,7 @@ void Transactions::pause(Slot& s, Time now, SlotState next) {
 }
 
 void Transactions::expire(Slot& s, Handle h) {
+  if (s.is_logged) replays_->close_log(s, h);
   s.finished = true;
   if (s.only_asks || (s.commit_sent && (s.writes || s.begun))) {
     finish(s, h, Error::outcome_unknown, wire::TxnState::unknown, false);
@@ -442,7 +477,9 @@ void Transactions::finish(Slot& s, Handle h, Error e, wire::TxnState state, bool
   s.result.undone = state == wire::TxnState::undone;
   if (s.result.undone) state = wire::TxnState::open;
   s.result.error = state == wire::TxnState::aborted && s.verdict != Error::ok ? s.verdict : e;
-  if (s.number != 0) s.result.id = {context_.options.session, s.number};
+  if (s.is_logged && state != wire::TxnState::open) replays_->close_log(s, h);
+  // While it is open, its owner knows it by its first number.
+  if (s.number != 0) s.result.id = {context_.options.session, state == wire::TxnState::open ? s.origin : s.number};
   if (answered || state != wire::TxnState::aborted) s.inside = false;  // else its node may still have it: release()
   if (state != wire::TxnState::open) {
     s.finished = true;
@@ -509,6 +546,7 @@ void Transactions::release(Handle h) {
 }
 
 void Transactions::recycle(Slot& s, Handle h) {
+  if (s.is_logged) replays_->close_log(s, h);
   drop_number(s);
   s.state = SlotState::free;
   s.reported = false;
@@ -518,6 +556,8 @@ void Transactions::recycle(Slot& s, Handle h) {
 }
 
 void Transactions::flush(Time now, env::Outbox& out) {
+  if (replays_have_work_) [[unlikely]]
+    replays_->flush(now, out);
   ready_now_.swap(ready_);
   for (Handle h : ready_now_) {
     Slot& s = *slots_[h];
@@ -531,11 +571,13 @@ void Transactions::flush(Time now, env::Outbox& out) {
   }
   ready_now_.clear();
   release_gathered(now, out);
+  if (replays_have_work_) [[unlikely]]
+    out.wake_at(now);
 }
 
 // A wait for a lock uses up no deadline. The node ends only the waits of the request that it has, so this is repeated.
 void Transactions::watch_lock_wait(Slot& s, Time now, env::Outbox& out) {
-  if (!s.gives_up && now - s.sent_at < s.lock_wait) {
+  if (!s.gives_up && now - s.sent_at - replays_->excused_wait(s.sent_at) < s.lock_wait) {
     s.deadline = std::max(s.deadline, deadline_after(now, context_.options.deadline / 2));
   } else if (out.backlog(s.link) <= limits::kFrameBytesFull) {
     save(wire::add_message(out.link(s.link), wire::Type::execute, s.route.worker, 0, kHead),
@@ -545,6 +587,7 @@ void Transactions::watch_lock_wait(Slot& s, Time now, env::Outbox& out) {
 
 void Transactions::tick(Time now, bool paused, env::Outbox& out) {
   earliest_try_ = kNever;
+  replays_->tick();
   const bool all = std::exchange(context_.retry_now, false);
   for (Handle h = 0; h < slots_.size(); h++) {
     if (!slots_[h]) continue;
@@ -575,7 +618,7 @@ void Transactions::tick(Time now, bool paused, env::Outbox& out) {
 void Transactions::link_lost(Time now, env::LinkId link, NodeId node, bool lease_expired) {
   if (link < gatherers_.size()) gatherers_[link] = Gatherer();
   for (Handle h = 0; h < slots_.size(); h++) {
-    if (!slots_[h]) continue;
+    if (!slots_[h] || slots_[h]->is_replaying) continue;
     Slot& s = *slots_[h];
     const bool open_there = ((s.begun && !s.finished) || s.inside) && s.route.node == node;
     const bool not_sent = s.state == SlotState::building || s.state == SlotState::ready ||
@@ -590,8 +633,10 @@ void Transactions::link_lost(Time now, env::LinkId link, NodeId node, bool lease
       pause(s, now, SlotState::must_ask);
     } else if (open_there && s.link == link && not_sent) {
       s.link = 0;  // noticed by its next send(), or attempt
+      replays_->begin(s, h, now, Error::node_failure);
     }
   }
+  replays_->on_link_lost(now, link, lease_expired);
 }
 
 // Asking for the outcome of a commit whose answer was lost.
@@ -650,6 +695,8 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
       pause(s, now, SlotState::must_ask);
     return;
   }
+  s.link = 0;  // it leads to the node that was asked
+  if (replays_->begin(s, h, now, Error::node_failure)) return;
   if (s.begun || s.only_asks) {  // its earlier requests cannot be repeated here
     s.finished = true;
     finish(s, h, s.why_lost(), wire::TxnState::aborted, false);

@@ -17,6 +17,8 @@
 namespace ndb::client {
 
 class RebuiltTable;
+class Replays;
+struct SlotReplay;
 
 using Handle = std::uint32_t;  // a slot
 inline constexpr Handle kNoHandle = UINT32_MAX;
@@ -35,6 +37,7 @@ struct RequestResult {
   TxnId id;                            // when something was sent
   const Findings* findings = nullptr;  // if the request had a plan; valid as long as `bytes`
   Bytes postponed{};  // the same. Operations of vouch() that have results, but were not sent: the owner adds them again
+  const char* obstacle = nullptr;  // why the transaction could not be replayed, if it is lost
 };
 
 // Walks RequestResult::bytes.
@@ -62,6 +65,7 @@ class ResultReader {
 class Transactions {
  public:
   Transactions(Context& context, Links& links, Scans& scans, Calls& calls);
+  ~Transactions();
 
   // ---- for the owner of the machine
   Handle open(std::uint64_t tag, Intent intent);
@@ -81,13 +85,14 @@ class Transactions {
   std::string take_back(Handle h, std::size_t kept);
   std::uint32_t requests(Handle h) const { return slots_[h]->step; }
   void roll_back(Handle h, std::uint32_t kept);
+  void settle(Handle h, std::uint32_t requests) { slots_[h]->settled = requests; }
   const RequestResult* take();
   void ask_again(Handle h);
   void release(Handle h);
   std::uint32_t in_use() const { return in_use_; }
 
   // ---- for the machine
-  bool wants_flush() const { return !ready_.empty(); }
+  bool wants_flush() const { return !ready_.empty() || replays_have_work_; }
   bool wants_tick() const { return earliest_try_ != kNever; }
   void flush(Time now, env::Outbox& out);
   // Repeats that are due, late answers, deadlines. `paused`: nobody has stepped the machine, so answers may lie unread.
@@ -95,13 +100,13 @@ class Transactions {
   void on_execute_reply(Time now, Bytes body);
   void on_outcome_reply(Time now, Bytes body);
   void link_lost(Time now, env::LinkId link, NodeId node, bool lease_expired = false);
-  void catalog_changed() {
-    rules_.reset();
-    rebuilt_.clear();
-  }
+  void catalog_changed();
   bool continue_searches();  // true: there is more to flush
+  Replays& replays() const { return *replays_; }
 
  private:
+  friend class Replays;
+
   Intent in_effect(Intent asked) const {
     return context_.options.replays && asked != Intent::restore ? Intent::replay : asked;
   }
@@ -115,6 +120,7 @@ class Transactions {
     pausing,    // to be sent again at next_try
     must_ask,   // the outcome is to be asked for at next_try
     asking,     // the outcome has been asked for
+    replaying,  // its request waits for the replay of the earlier ones
     complete,   // released by the owner while in flight, and answered now
   };
   static constexpr std::size_t kHead = sizeof(wire::Execute);  // of a request; then its operations
@@ -134,6 +140,9 @@ class Transactions {
     unsigned news = 0;  // wire::DirectNews
   };
   struct Slot {
+    Slot();
+    ~Slot();
+
     SlotState state = SlotState::free;
     std::uint8_t flags = 0;
     bool begun = false;        // its first request was answered with `open`
@@ -146,6 +155,12 @@ class Transactions {
     bool needs_plan = false;
     bool gives_up = false;  // the request waits for no further lock
     bool is_retried = false;
+    bool is_logged = false;            // `replay` has all locks and writes that the nodes have acknowledged
+    bool is_replaying = false;         // meanwhile `number`, `link` and `route` are those of the present attempt
+    Error loss = Error::node_failure;  // what its owner hears if it has no link any more
+    std::uint32_t settled = 0;         // requests that the owner will not undo
+    std::uint64_t origin = 0;          // its `number` before any replay
+    std::unique_ptr<SlotReplay> replay;
     std::uint32_t weight = 0;        // in a deadlock, besides its changes
     std::uint8_t missed_tables = 0;  // refusals of the request with no_such_table, in the client's own view
     Time lock_wait = kNodesLockWait;
@@ -188,7 +203,7 @@ class Transactions {
     std::string postponed;
     Writer locked_rows;  // the reads that ended the last request, with their rows as payloads
 
-    Error why_lost() const { return number != 0 && number == expired ? Error::lease_expired : Error::node_failure; }
+    Error why_lost() const { return number != 0 && number == expired ? Error::lease_expired : loss; }
     bool undoable() const { return (flags & (wire::kWithSteps | wire::kCommit | wire::kAbort)) == wire::kWithSteps; }
     void clear_request() {
       request.truncate(kHead);
@@ -198,7 +213,7 @@ class Transactions {
   };
 
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
-  void write_request(Slot& s, Handle h, Writer& w);
+  void write_request(Slot& s, Handle h, Time now, Writer& w);
   void write_label(Slot& s, Writer& w);
   bool is_patient(const Slot& s) const {
     return s.lock_wait != kNodesLockWait && context_.catalog->feature_level >= meta::kLevelWithIsolation;
@@ -211,6 +226,7 @@ class Transactions {
   void request_lost(Slot& s, Handle h, Time now);
   void request_failed(Slot& s, Handle h, Time now, Error e);
   bool draw_number(Slot& s);  // false: too many writes without a known outcome
+  bool draw_write_number(Slot& s);
   void drop_number(Slot& s);
   void pause(Slot& s, Time now, SlotState next);
   void finish(Slot& s, Handle h, Error e, wire::TxnState state, bool answered);
@@ -253,6 +269,8 @@ class Transactions {
   Links& links_;
   Scans& scans_;
   Calls& calls_;
+  std::unique_ptr<Replays> replays_;
+  bool replays_have_work_ = false;                                  // for the next flush()
   std::shared_ptr<Rules> rules_;                                    // of the catalog, once they are needed
   std::vector<Gatherer> gatherers_;                                 // by link
   std::vector<env::LinkId> gathering_;                              // those that may hold requests

@@ -1,5 +1,6 @@
 // Requests that go around their coordinator (wire/direct.h). Writes that the owner has vouched for stay behind, and
 // return to it as RequestResult::postponed.
+#include "client/replays.h"
 #include "client/transactions.h"
 #include "wire/operation_list.h"
 
@@ -50,6 +51,7 @@ bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
   const Route route = s.branches.route_of(operations, earlier, *context_.routing);
   const Peer* peer = route.node == 0 || earlier.size() > kPostponedBytesMax ? nullptr : links_.up(route, now, out);
   if (peer == nullptr || peer->silent || out.backlog(peer->link) > limits::kFrameBytesFull) return false;
+  if (!Replays::admits_direct(s, operations.size())) return false;
 
   s.uses++;
   const TableId table = load<wire::Operation>(operations.data()).table;
@@ -59,6 +61,7 @@ bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
   wire::Execute head{request_of(s, h), 0, wire::kDirect, static_cast<std::uint16_t>(s.operations - s.vouched),
                      s.number};
   if (opens) head.flags = wire::kBegin;
+  if (s.is_logged) head.request |= wire::kReplayable;
   write_direct(out.link(peer->link), route.worker, head, target, operations);
   if (opens)
     write_direct(out.link(s.link), s.route.worker, {head.request, wire::kBegin, wire::kReport, 0, s.number}, target);
@@ -100,6 +103,10 @@ void Transactions::on_direct_reply(Slot& s, Handle h, const wire::ExecuteReply& 
   s.postponed = wire::first_operations(collected(h), s.vouched);
   s.branches.note_work(direct.target.fragment, collected(h).substr(s.postponed.size()), direct.target.step,
                        (direct.news & wire::kBranchHasChanges) != 0);
+  if (s.is_logged) {
+    const Bytes executed = s.reply.view().substr(s.vouched * sizeof(wire::OpResult));
+    replays_->note_answer(s, collected(h).substr(s.postponed.size()), executed, {direct.target.step, 0});
+  }
   s.result.results = static_cast<std::uint16_t>(s.operations);
   s.result.postponed = s.postponed;
   note_locked_rows(s);

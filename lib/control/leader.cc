@@ -18,7 +18,7 @@ bool returned_empty(const meta::Node& node, const Peers& peers) {
 }
 
 const char* disk_fault_in(const wire::Heartbeat& h) {
-  return h.doing == wire::kRedoRunsOut ? "its disk is full" : "its disk does not answer";
+  return wire::lacks_room(h.doing) ? "its disk is full" : "its disk does not answer";
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ std::uint64_t Leader::heard(Time now, wire::Heartbeat h, const Member& member) {
       w.incarnation = h.incarnation;
     }
     if (wire::tells_of_hung_disk(h.doing)) w.disk_late_at = now;
-    const bool is_relieved = h.doing != wire::kRedoRunsOut || has_peer_with_room(*catalog, *node);
+    const bool is_relieved = !wire::lacks_room(h.doing) || has_peer_with_room(*catalog, *node);
     w.disk_lost = wire::asks_to_leave(h.doing) && is_relieved && can_do_without(now, *catalog, *node);
     // No lease after a verdict: other members may have applied it already.
     if (w.verdict.none() && !w.disk_lost && !cut_off_.contains(h.node)) {

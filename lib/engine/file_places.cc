@@ -11,6 +11,7 @@ namespace ndb::store {
 
 namespace {
 constexpr Time kCreateAgain = 2 * kSecond;
+constexpr int kCreationsTried = 3;
 
 bool lacks_places(const FilePlaces::File& f) { return f.open && f.taken.size() < f.wanted; }
 }  // namespace
@@ -48,6 +49,7 @@ void FilePlaces::recount() {
     if (!f.open) continue;
     const std::uint64_t places = lacks_places(f) && !f.failure ? f.wanted : f.taken.size();
     rooms_[f.space].incomplete |= static_cast<bool>(f.failure);
+    rooms_[f.space].is_stuck |= f.failure && f.failures >= kCreationsTried;
     rooms_[f.space].all += places;
     rooms_[f.space].share += f.wanted;
     rooms_[f.space].cannot_extend |= f.cannot_extend;
@@ -146,6 +148,7 @@ void FilePlaces::created(FileId file, Failure failure, Time now) {
     return recount();
   }
   f.failure = std::move(failure);
+  f.failures = f.failure ? std::min(f.failures + 1, kCreationsTried) : 0;
   if (f.failure) {
     NDB_PROBE("disk.file_not_created");
     f.retry_at = now + kCreateAgain;

@@ -38,6 +38,7 @@ class FilePlaces {
     Time retry_at = 0;
     std::uint64_t extension = 0;  // places beyond its share that are being added
     bool cannot_extend = false;   // the last attempt has failed
+    int failures = 0;             // in a row, to create it
   };
   struct Location {
     File* file = nullptr;
@@ -47,6 +48,7 @@ class FilePlaces {
   struct Room {
     std::uint64_t all = 0, free = 0;
     bool incomplete = false;  // a file could not be created
+    bool is_stuck = false;    // for seconds, which is enough for the node to leave its group
     std::uint64_t share = 0;  // `all` without the extensions
     bool cannot_extend = false;
   };

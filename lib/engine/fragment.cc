@@ -147,6 +147,13 @@ void Fragment::serve_snapshots(VersionPool& pool, Epoch epoch) {
   kept_->versions.serve_snapshots(epoch);
 }
 
+void Fragment::inherit_version(VersionPool& pool, const OldVersions::Portable& version, Bytes image) {
+  if (pool.snapshots().empty()) return;
+  if (kept_ == nullptr) pool.make(shape_, &kept_);
+  kept_->versions.inherit(version, image, ordered_);
+  pool.keep_within_budget();
+}
+
 Bytes Fragment::image_as_of(Bytes key, std::uint64_t hash, Epoch epoch, bool* missed) const {
   const OldImage* old = kept_ == nullptr ? nullptr : kept_->versions.find(key, hash, {.epoch = epoch});
   if (old != nullptr && old->whole == nullptr) return old->image;

@@ -113,6 +113,7 @@ class Fragment {
   void remove_reader(OldVersions::Handle handle);
   // While a snapshot is open, this has to precede the changes of each transaction.
   void serve_snapshots(VersionPool& pool, Epoch epoch);
+  void inherit_version(VersionPool& pool, const OldVersions::Portable& version, Bytes image);
   // The row that a snapshot of this epoch sees; empty = none. If it has to be read first, *missed is set, and the
   // value log's pins have it.
   Bytes image_as_of(Bytes key, std::uint64_t hash, Epoch epoch, bool* missed = nullptr) const;

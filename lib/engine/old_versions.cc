@@ -149,6 +149,40 @@ void OldVersions::add_entry(Index& index, std::string key, Version& version) {
   version.entries.emplace_back(&index, entry);
 }
 
+void OldVersions::each_from(Bytes key, const std::function<bool(const Portable&, const OldImage&)>& each) const {
+  for (auto at = by_hash_.entries.lower_bound(Place{key, {}}); at != by_hash_.entries.end(); ++at) {
+    work::add(1);
+    if (!each({at->key, at->version->since.epoch, at->epoch}, at->version->old)) return;
+  }
+}
+
+// This replica's own first version of the row may claim to be all that earlier snapshots see, so it is corrected.
+void OldVersions::inherit(const Portable& version, Bytes image, const OrderedIndexes& indexes) {
+  serves_snapshots_ = true;
+  if (!snapshots_.newest_in(version.since, version.epoch)) return;
+  const auto later = by_hash_.entries.lower_bound(Place{version.key, {version.epoch}});
+  if (later != by_hash_.entries.end() && later->key == version.key) {
+    if (later->number == version.epoch) return;  // from another replica
+    ReadPoint& since = later->version->since;
+    since = {std::max<Moment>(since.moment, 1), std::max(since.epoch, version.epoch)};
+  }
+  const std::uint64_t used_before = used_bytes_;
+  Versions added;
+  Version& v = added.emplace_back(Version{version.epoch, {1, version.since}, version.epoch, {std::string(image)}});
+  add_entry(by_hash_, std::string(version.key), v);
+  SortBuffer buffer;
+  if (!image.empty()) {
+    indexes.each_order(
+        [&](const auto& order) { add_entry(index_of(order), std::string(order->sort_key(image, buffer)), v); });
+  }
+  work::add_bytes(image.size());
+  used_bytes_ += kVersionOverhead + image.size();
+  snapshots_.note_need(version.since, version.epoch, used_bytes_ - used_before);
+  highest_epoch_ = std::max(highest_epoch_, version.epoch);
+  lowest_sequence_ = 0;
+  pin_or_free(added);
+}
+
 bool OldVersions::sort_some(std::size_t most) {
   if (sortings_.empty()) return false;
   Sorting& sorting = sortings_.back();

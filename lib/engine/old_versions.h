@@ -23,6 +23,7 @@
 // row cost a snapshot a few comparisons. VersionPool bounds the memory. One thread.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -101,6 +102,17 @@ class OldVersions {
   bool serves_snapshots() const { return serves_snapshots_; }
   // A committed row is about to change. No row of the fragment has a higher sequence number than `highest`.
   void replace(const Replacement& change, Sequence highest, const OrderedIndexes& indexes);
+
+  // ---- for a replica that was filled after a snapshot began
+  struct Portable {
+    Bytes key;                   // of the row; only another OldVersions of the table can read it
+    Epoch since = 0, epoch = 0;  // snapshots from the first up to before the second see it
+  };
+  // Visits the versions in the order of their keys, from this key on, until `each` returns false.
+  void each_from(Bytes key, const std::function<bool(const Portable&, const OldImage&)>& each) const;
+  // Adds another replica's version, if a snapshot needs it. REQUIRES: that one holds all changes that this replica had
+  // when the snapshot joined here.
+  void inherit(const Portable& version, Bytes image, const OrderedIndexes& indexes);
 
   // ---- a new order, which replace() finds among the indexes from now on
   void begin_sorting(const std::shared_ptr<const SortOrder>& order) { sortings_.push_back({order, now()}); }
@@ -184,8 +196,9 @@ class OldVersions {
   std::list<Registration> readers_;  // the oldest first
   Versions waiting_;                 // ascending by number
   std::map<Epoch, Versions> pinned_;
-  Versions unpinned_;  // an older snapshot may need them, too
-  Moment next_ = 0;
+  Versions unpinned_;                                   // an older snapshot may need them, too
+  static constexpr Moment kFirstOwn = Moment{1} << 62;  // an inherited version has its epoch as its number
+  Moment next_ = kFirstOwn;
   Sequence lowest_sequence_ = UINT64_MAX;  // of all changes; a row with a lower one has not changed
   Epoch unsorted_before_ = 0;
   Index by_hash_;

@@ -308,7 +308,7 @@ void ValueLog::borrow_places(SpaceId id, Time now) {
 bool ValueLog::refuses(SpaceId id, std::uint64_t more_bytes) const {
   const Fill fill = fill_of(id);
   if (fill.live_bytes + more_bytes <= fill.all_bytes / 5 * 4) return false;
-  return !growing_.contains(id) || places_.room(id).incomplete;
+  return !growing_.contains(id) || places_.room(id).is_stuck;
 }
 
 Error ValueLog::admit(SpaceId id, std::uint64_t more_bytes) const {

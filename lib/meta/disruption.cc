@@ -1,6 +1,7 @@
 #include "meta/disruption.h"
 
 #include "base/text.h"
+#include "wire/replay.h"
 
 namespace ndb::meta {
 namespace {
@@ -11,14 +12,6 @@ WritePath write_path_of(const Table& t) {
   const Phase phase = t.distribution.phase;
   if (phase == Phase::switched) return WritePath::new_then_old;
   return phase >= Phase::doubling && phase <= Phase::deciding ? WritePath::old_then_new : WritePath::single;
-}
-
-bool takes_operations(const Table* t) {
-  return t != nullptr && t->purpose != Purpose::retired && t->alteration.phase != Phase::switched;
-}
-
-bool keeps_branches(const Table& before, const Table* after) {
-  return takes_operations(after) && write_path_of(before) == write_path_of(*after);
 }
 
 // A fragment in memory stays for the snapshots that read it.
@@ -84,6 +77,14 @@ Disruption of_tables(const CommandBody& body, const Catalog& before, const Catal
 
 }  // namespace
 
+bool takes_operations(const Table* t) {
+  return t != nullptr && t->purpose != Purpose::retired && t->alteration.phase != Phase::switched;
+}
+
+bool keeps_branches(const Table& before, const Table* after) {
+  return takes_operations(after) && write_path_of(before) == write_path_of(*after);
+}
+
 bool is_used_alike(TableId table, const Catalog& before, const Catalog& after) {
   const Table *old = before.table(table), *now = after.table(table);
   if (old == now) return true;
@@ -104,6 +105,9 @@ std::optional<Disruption> disruption_by(const Command& command, const Catalog& c
   if (result.error != Error::ok || after.view == catalog.view) return std::nullopt;
   Disruption d = is_of_group ? of_group(body, catalog, after) : of_tables(body, catalog, after);
   if (d.scope == wire::DrainScope{}) return std::nullopt;
+  // A change of a definition waits for its table's transactions, as under one server's metadata lock.
+  const bool moves_rows = is_of_group || is_command_of<StartReorg, AdvanceReorg, AbortReorg>(body);
+  d.scope.allows_replays = moves_rows && catalog.feature_level >= wire::kLevelWithReplays;
   return d;
 }
 

@@ -8,6 +8,10 @@ namespace ndb::meta {
 // A transaction that has used the table under one catalog has done just what it would have done under the other.
 bool is_used_alike(TableId table, const Catalog& before, const Catalog& after);
 
+bool takes_operations(const Table* t);  // null: it is dropped
+// The branches of a transaction that has used the table are still where its rows are locked.
+bool keeps_branches(const Table& before, const Table* after);
+
 struct Disruption {
   wire::DrainScope scope;
   std::string work;  // "the stop of node 2"

@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "node/disk_report.h"
 #include "node/node.h"
+#include "wire/replay.h"
 #include "wire/trouble.h"
 
 namespace ndb::node {
@@ -74,10 +76,24 @@ void Node::give_up_files() {
   }
 }
 
+// A tablespace adds a file when it is half full. A node that has left has no rows, but would need that room again.
+static bool lacks_next_file(const wire::DiskReport& report, const meta::Catalog& catalog, bool has_left) {
+  if (report.trouble.find(" space left") == std::string::npos) return false;
+  const auto must_grow = [&](const wire::DiskReport::Space& told) {
+    const auto is_its = [&](const auto& space) { return space.id == told.id && space.can_grow(); };
+    return told.percent >= 50 && std::ranges::any_of(catalog.disk.spaces(), is_its);
+  };
+  return has_left || std::ranges::any_of(report.spaces, must_grow);
+}
+
 // The leader gives the node up if its group can do without it. Null: the disk gives no reason.
 const char* Node::reason_to_leave() const {
   if (disk_watch_.disk_timed_out()) return wire::kDiskTimedOut;
-  return workers_.any([](const Status& s) { return s.redo_runs_out; }) ? wire::kRedoRunsOut : nullptr;
+  if (workers_.any([](const Status& s) { return s.redo_runs_out; })) return wire::kRedoRunsOut;
+  const meta::Catalog& catalog = *context_.catalog;
+  if (catalog.disk.spaces().empty() || catalog.feature_level < wire::kLevelWithReplays) return nullptr;
+  const bool has_left = stop_ != Stop::no && !in_sync();
+  return lacks_next_file(disk_report_of(workers_), catalog, has_left) ? wire::kDataFilesRunOut : nullptr;
 }
 
 // A node that was given up restarts when its disk works again. Its process could not close the files before, and as

@@ -6,6 +6,7 @@
 #include "meta/members.h"
 #include "node/disk_report.h"
 #include "node/node.h"
+#include "wire/replay.h"
 #include "wire/trouble.h"
 
 namespace ndb::node {
@@ -222,6 +223,13 @@ void Node::give_up_start() {
 
 // ---- heartbeats
 
+// The leader gives no lease to a node with a full disk that its group can do without. Such a node is healthy, so it uses
+// the rest of its lease for a planned stop.
+static bool is_given_up_for_room(const wire::Heartbeat& h, const meta::Catalog& catalog, Time lease_left) {
+  if (!wire::lacks_room(h.doing) || catalog.feature_level < wire::kLevelWithReplays) return false;
+  return lease_left > kSecond && lease_left < catalog.longest_lease() / 3 * 2;
+}
+
 // A leaving node serves no client any more: its successors do, from the log entry on, which it may be the last to see.
 void Node::extend_lease(Time until) {
   if (lease_returned_ || stop_ == Stop::gone) return;
@@ -294,6 +302,8 @@ void Node::heartbeat() {
   if (in_sync() && h.doing.empty() && peer_watch_.missed() != 0)
     h.doing = fmt::format("it does not hear node {}; check the network between them", peer_watch_.missed());
   if (const char* reason = reason_to_leave()) h.doing = reason;
+  if (in_sync() && stop_ == Stop::no && is_given_up_for_room(h, *context_.catalog, serve_until_ - context_.now))
+    begin_stop(kExitRestart, false);
   if (member_.leading()) {
     progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;

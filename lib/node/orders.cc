@@ -148,7 +148,8 @@ void Node::continue_stop() {
     }
     if (stop_ == Stop::flushing && workers_.heard(lease_mark_)) {
       meta::Command c;
-      c.body = meta::NodeDown{options_.node, context_.incarnation, "stopped", stop_forced_};
+      const char* why = stop_status_ == kExitRestart && reason_to_leave() != nullptr ? "its disk is full" : "stopped";
+      c.body = meta::NodeDown{options_.node, context_.incarnation, why, stop_forced_};
       stop_request_ = member_.draw_request_id();
       c.request = stop_request_;
       member_.propose(context_.now, std::move(c), context_.now + 2 * kSecond);

@@ -107,8 +107,8 @@ void WorkerPart::take_foreign(Bytes payload, env::LinkId link) {
   bool damaged = false;
   while (wire::next_message(payload, &run[n], &damaged)) {
     const auto type = static_cast<wire::Type>(run[n].type);
-    const bool is_request =
-        (type >= wire::Type::execute && type <= wire::Type::outcome) || type == wire::Type::transaction_user;
+    const bool is_request = (type >= wire::Type::execute && type <= wire::Type::outcome) ||
+                            type == wire::Type::transaction_user || type == wire::Type::replay;
     if (run[n].to != options_.worker || !is_request) {
       damaged = type != wire::Type::client_heartbeat;
       if (damaged) break;

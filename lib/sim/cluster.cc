@@ -171,15 +171,16 @@ bool Cluster::change_workers(NodeId id, std::uint8_t workers) {
   return true;
 }
 
-ProcessId Cluster::add_client(Actor& actor, Time deadline) {
+ProcessId Cluster::add_client(Actor& actor, Time deadline, bool outlives_nodes) {
   std::size_t n = clients_.size() + 1;
   ProcessSpec s = spec_for(fmt::format("client {}", n), host("c", n), 0, false);
-  s.make = [this, &actor, deadline](const StartInfo& info) {
+  s.make = [this, &actor, deadline, outlives_nodes](const StartInfo& info) {
     client::ClientOptions o;
     o.session = info.seed | 1;
     o.seed = info.seed;
     o.slots = 64;
     o.deadline = deadline;
+    o.outlives_nodes = outlives_nodes;
     if (settings_.slice_rows < limits::kSliceRowsMin && info.seed % 4 != 0) o.portion_bytes = 64u << info.seed % 4;
     for (std::uint32_t i = 0; i < settings_.management; i++)
       o.management.push_back({host("m", i + 1), kManagementPort});

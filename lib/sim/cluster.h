@@ -66,7 +66,7 @@ class Cluster {
   // Starts every process and waits for the first start of the cluster, without faults: false (and the world has failed)
   // when it takes longer than `limit`.
   bool start(Time limit);
-  ProcessId add_client(Actor& actor, Time deadline);
+  ProcessId add_client(Actor& actor, Time deadline, bool outlives_nodes = true);
   Operator& op() { return *operator_; }  // lives as long as the cluster: nothing kills the operator
   ProcessId operator_process() const { return operator_process_; }
 

@@ -93,6 +93,7 @@ enum class BranchState : std::uint8_t {
   logging,  // its write, prepare or decide record is not committed yet
   prepared,
   finishing,  // its commit record is not committed yet; the first slice of its changes is already visible
+  orphaned,   // its transaction is lost, and it keeps its locks for the replay
   undoing,    // its transaction is over, and later slices release the rest of its rows
 };
 
@@ -125,6 +126,10 @@ struct Branch {
   bool confirmed = false;     // it has only read, and has told its coordinator that it still has its locks
   bool unheard = false;       // its client has opened it, and its coordinator has sent nothing yet (wire/direct.h)
   bool abort_wanted = false;  // while logging: abort as soon as it is prepared
+  bool is_replayable = false;
+  std::uint64_t origin = 0;  // wire::Lineage
+  std::uint64_t base = 0;    // of the replay that has opened it, and had no orphan to take over
+  View held_in = 0;          // not 0: that replay has sent the request under way, so LockHistory judges it
   Anchor anchor;
   Time since = 0;  // of the last request
   Time asked = 0;  // prepared: when the anchor was asked
@@ -205,7 +210,8 @@ struct Branch {
     staged_upto = charged_rows = charged_changes = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;
-    abort_wanted = unheard = confirmed = false;
+    abort_wanted = unheard = confirmed = is_replayable = false;
+    origin = base = held_in = 0;
     weight = 0;
     epoch = relayed_in = 0;
     coordinator_node = 0;

@@ -190,6 +190,10 @@ struct Context {
   class TableGate* gate = nullptr;
   class HeldMessages* held = nullptr;
   class Fences* fences = nullptr;
+  class LockHistory* lock_history = nullptr;  // null unless it is recording
+  // Replicas with a later Replica::precedence_view admit only replays. It is at its maximum if there are none.
+  View replayed_view = kAllReplayed;
+  static constexpr View kAllReplayed = UINT64_MAX;
   DeferredReads* deferred = nullptr;  // for requests that wait for a data file, or for a commit
   WorkerCounters counters;
   TrafficMeter traffic;

@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "txn/record.h"
 #include "wire/messages.h"
+#include "wire/replay.h"
 
 namespace ndb::txn {
 
@@ -22,6 +23,11 @@ enum BranchFlags : std::uint8_t {
   // These two keep the order of locks (coordinator_order.cc), from meta::kLevelWithLockOrder on.
   kBranchAttempt = 64,   // stop before the first operation that would wait for a lock, or fail; it gets no result
   kBranchRetract = 128,  // no operations, but a u16: keep so many of the last attempt, and retract the others
+};
+// In BranchExecute::anchor.reserved, from wire::kLevelWithReplays on.
+enum ReplayFlags : std::uint16_t {
+  kBranchReplayable = 1,   // wire::kReplayable
+  kBranchWithLineage = 2,  // wire::Lineage follows the head; otherwise the transaction is its own origin
 };
 struct BranchExecute {
   std::uint32_t coordinator;  // the coordinator's number for the transaction
@@ -83,6 +89,8 @@ inline constexpr std::uint16_t kBranchBound = 2;
 inline constexpr std::uint16_t kBranchRelayed = 4;
 // branch_ask: a client has opened this branch. It gets branch_abort if the transaction is over, and else no answer.
 inline constexpr std::uint16_t kBranchUnheard = 8;
+// branch_abort: the transaction has met no conflict, and its client may replay it. The branch becomes an orphan.
+inline constexpr std::uint16_t kBranchKept = 16;
 // In place of the participant's number for such a branch, which the coordinator does not know yet.
 inline constexpr std::uint32_t kUnnumberedBranch = UINT32_MAX;
 
@@ -207,6 +215,11 @@ struct RowWanted {
   std::uint64_t image_hash;
 };
 #pragma pack(pop)
+
+// `rest`: what follows the head.
+inline wire::Lineage read_lineage(const BranchExecute& head, Reader& rest) {
+  return (head.anchor.reserved & kBranchWithLineage) != 0 ? rest.get<wire::Lineage>() : wire::Lineage{head.number};
+}
 
 inline constexpr std::uint64_t kFillWindow = 8;  // batches in flight
 inline constexpr std::size_t kFillBatchBytes = 64u << 10;

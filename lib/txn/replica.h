@@ -222,6 +222,11 @@ struct Replica {
     }
     return nullptr;
   }
+
+  // ---- replays (precedence.h, lock_history.h)
+  View primary_since = 0;    // 0: it has taken no other primary's place
+  View former_view = 0;      // the group's, before that: its predecessor has been the primary since then at least
+  View precedence_view = 0;  // the last one in which transactions had to lock its rows again
 };
 
 // Replicas that need something, each once. So a step costs what there is to do, however many replicas there are.

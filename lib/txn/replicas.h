@@ -66,7 +66,8 @@ class Replicas {
   // The same for one whose rows have moved away. Open snapshots may read it until they end or its memory is needed.
   void remove_later(std::unique_ptr<Replica> r);
   Replica* find_departed(FragmentRef ref, View view) const;  // that the fragment had in this view; null: none
-  void remove_departed(View upto);                           // those that had left by this view
+  bool has_departed() const { return !departed_.empty(); }
+  void remove_departed(View upto);  // those that had left by this view
   // Gives it the ordered indexes of its table. Those that it had, and its table has no longer, are freed.
   void define_ordered(Replica& r);
   void empty_ordered(Replica& r);  // its ordered indexes have to be built anew

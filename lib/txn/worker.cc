@@ -143,8 +143,16 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
   if (from == 0) {
     if (type == Type::transaction_user) clients_.on_user(link, m.body);
     if (type == Type::snapshot_users) snapshots_.on_users(link, m.body);
+    if (type == Type::replay) requests_.on_replay(m, link);
+    if (type == Type::lost_release) participant_.on_release(link, m.body);
+    if (type == Type::caught_up) {
+      clients_.on_caught_up(link, m.body);
+      precedence_.review();
+    }
     return;  // the rest is sent by data nodes only
   }
+  if (type == kHeirAsks) return snapshots_.inheritance().on_question(m, link, from);
+  if (type == kHeirIsAnswered) return snapshots_.inheritance().on_answer(m.body, from);
   switch (type) {
     case Type::stream:
     case Type::stream_ack:
@@ -201,6 +209,8 @@ void Worker::on_disk(std::uint64_t tag, int status) {
 
 void Worker::on_time() {
   work::Doing doing("chores");
+  if (context_.now >= precedence_.wake()) precedence_.review();
+  if (context_.now >= snapshots_.inheritance().wake()) snapshots_.inheritance().on_time();
   if (context_.now >= held_.wake()) held_.resume();
   if (context_.now >= drains_.wake()) drains_.look();
   participant_.expire_waits();
@@ -232,6 +242,7 @@ void Worker::on_time() {
   snapshots_.expire();
   replicas_.limit_versions();
   participant_.end_confirmed();
+  participant_.tend_orphans();
   if (replicas_.memory().has_surplus() || replicas_.versions().has_garbage()) context_.continue_soon();
   const bool idle = !takeover_.joining() && context_.open == 0;
   context_.next_round = idle ? limits::next_beat(context_.now) : context_.now + kSlowRound;
@@ -246,8 +257,8 @@ Time Worker::wake() const {
   const auto earliest = [](Time first, auto... others) { return ((first = std::min<Time>(first, others)), ...); };
   return earliest(context_.next_round, context_.continue_at, participant_.next_deadline(), replication_.wake(),
                   persistence_.wake(), index_builder_.wake(), compactor_.wake(), backup_.wake(), snapshots_.wake(),
-                  deadlocks_.wake(), held_.wake(), drains_.wake(), clients_.wake(), context_.deferred->wake(),
-                  disk_data_.in_use() ? disk_data_.wake() : kNever);
+                  deadlocks_.wake(), held_.wake(), drains_.wake(), precedence_.wake(), clients_.wake(),
+                  context_.deferred->wake(), disk_data_.in_use() ? disk_data_.wake() : kNever);
 }
 
 // ---- changes around it
@@ -265,6 +276,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   numbers_.view_changed();
   fill_sender_.view_changed();
   takeover_.view_changed(*before);
+  precedence_.view_changed(*before);
   dropped_.view_changed(*before);
   coordinator_.advance_views(*before);
   participant_.advance_views(*before);
@@ -287,6 +299,8 @@ void Worker::client_down(env::LinkId link) {
   disk_data_.client_down(link);
   scans_.client_down(link);
   snapshots_.client_down(link);
+  participant_.tend_orphans();
+  precedence_.review();
 }
 
 void Worker::node_up(NodeId node, env::LinkId link) {
@@ -305,6 +319,21 @@ void Worker::node_down(NodeId node) {
   participant_.node_down(node);
   fill_sender_.node_down(node);
   fill_receiver_.node_down(node);
+}
+
+// Without a drain, the whole cluster may be stopping, and nothing can be replayed.
+bool Worker::has_only_replayable() const {
+  const bool replays_follow = drains_.allows_replays();
+  const Pool<Coordination>& coordinations = coordinator_.coordinations();
+  for (const std::uint32_t n : coordinations) {
+    if (!replays_follow || !coordinations[n].is_replayable || coordinations[n].decided()) return false;
+  }
+  const Pool<Branch>& branches = participant_.branches();
+  for (const std::uint32_t id : branches) {
+    const Branch& branch = branches[id];
+    if (branch.state != BranchState::orphaned && !(replays_follow && branch.is_replayable)) return false;
+  }
+  return true;
 }
 
 Epoch Worker::durable_wanted() const {

@@ -13,6 +13,7 @@
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
 //   Snapshots ──▶ Keeper, Holds                                         one moment of the cluster, for clients
+//   Precedence ──▶ LockHistory                                          replays lock first at a new primary
 //   Deadlocks                                                           cycles of waits for locks, across workers
 //   Counters                                                            AUTO_INCREMENT numbers, for clients
 //   DroppedIndexes                                                      writes wait until all workers know of one
@@ -50,6 +51,7 @@
 #include "txn/monitoring/inspector.h"
 #include "txn/commit/held_messages.h"
 #include "txn/commit/participant.h"
+#include "txn/commit/precedence.h"
 #include "txn/redo/persistence.h"
 #include "txn/commit/record_effects.h"
 #include "txn/redo/redo_space.h"
@@ -109,10 +111,12 @@ class Worker {
   const meta::Catalog& catalog() const { return *context_.catalog; }
   const WorkerCounters& counters() const { return context_.counters; }
   Replica* replica(FragmentRef ref) const { return replicas_.find(ref); }
-  bool admits() const { return context_.serving() && !context_.stopping && roles_settled(); }  // new transactions
-  bool quiet() const { return context_.open == 0; }  // nothing open: safe to stop
+  bool admits() const { return context_.serving() && !context_.stopping && roles_settled(); }        // new transactions
+  bool quiet() const { return context_.open == 0 || (context_.stopping && has_only_replayable()); }  // safe to stop
   // The view of the oldest open transaction; the catalog's view when none is older.
-  View oldest_open() const { return context_.views.oldest(context_.catalog->view); }
+  View oldest_open() const {
+    return std::min(context_.views.oldest(context_.catalog->view), participant_.oldest_orphan());
+  }
   bool out_of_memory() const {
     return context_.out_of_memory;
   }  // for a change that must be applied: the node must stop
@@ -148,6 +152,7 @@ class Worker {
  private:
   void on_other_message(const wire::Message& m, env::LinkId link, NodeId from);
   bool has_all_rows() const { return roles_settled() && !out_of_memory() && fill_receiver_.filled(); }
+  bool has_only_replayable() const;
   void follow_view();
   void collect_reads();
 
@@ -175,7 +180,8 @@ class Worker {
   ClientRequests requests_;
   Snapshots snapshots_;
   DrainGate drains_{context_, clients_, coordinator_, snapshots_};
-  HeldMessages held_{context_, replicas_, clients_, drains_, std::bind_front(&Worker::on_message, this)};
+  HeldMessages held_{context_, replicas_, clients_, participant_, drains_, std::bind_front(&Worker::on_message, this)};
+  Precedence precedence_{context_, replicas_, clients_};
   Deadlocks deadlocks_{context_, participant_};
   Scans scans_;
   BackupWriter backup_;

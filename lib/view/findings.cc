@@ -103,7 +103,7 @@ class Collector {
       memory(n);
       disk(n);
     } else if (n.connected && wire::asks_to_leave(n.doing)) {
-      const bool is_full = n.doing == wire::kRedoRunsOut;
+      const bool is_full = wire::lacks_room(n.doing);
       std::string sentence = who + " is down because its disk " + (is_full ? "is full" : "does not answer");
       if (n.group) sentence += fmt::format(", node group {} has {}", *n.group, copies(*n.group));
       add(Severity::warning, n.id, std::move(sentence),

@@ -14,8 +14,9 @@ inline constexpr Time kBriefTransaction = 300 * kMillisecond;  // a gate first c
 struct DrainScope {
   std::vector<TableId> tables{};  // ascending
   GroupId group = kNoGroup;
-  View snapshots_since = 0;  // the work would end the snapshots of earlier views
-  NDB_FIELDS(tables, group, snapshots_since)
+  View snapshots_since = 0;     // the work would end the snapshots of earlier views
+  bool allows_replays = false;  // users that their clients can replay need not end (wire/replay.h)
+  NDB_FIELDS(tables, group, snapshots_since, allows_replays)
   friend bool operator==(const DrainScope&, const DrainScope&) = default;
 };
 

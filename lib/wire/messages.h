@@ -133,6 +133,12 @@ enum class Type : std::uint16_t {
   drain_orders = 170,
   drain_reports,
   drain_notes,
+  // --- client <-> worker: wire/replay.h
+  replay = 180,
+  caught_up,
+  lost_release,
+  view_news,
+  lost_notice,
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -164,6 +170,9 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::client_name, "client_name", env::Right::observe, ""},
     {Type::transaction_user, "transaction_user", env::Right::observe, ""},
     {Type::snapshot_users, "snapshot_users", env::Right::observe, ""},
+    {Type::replay, "replay", env::Right::read, "as execute"},
+    {Type::caught_up, "caught_up", env::Right::read, ""},
+    {Type::lost_release, "lost_release", env::Right::read, ""},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);
@@ -344,7 +353,7 @@ inline bool is_about_catalog(Error e) {  // the refusals for kResends
 }
 
 struct Execute {
-  std::uint32_t request;  // echoed in the reply; chosen by the client
+  std::uint32_t request;  // echoed in the reply; chosen by the client, except for kReplayable (wire/replay.h)
   std::uint8_t flags;
   std::uint8_t reserved;  // WaitFlags
   std::uint16_t operations;

@@ -11,9 +11,13 @@ inline constexpr const char* kEpochTimedOut = "commits do not become durable: it
 inline constexpr std::string_view kDiskIsFull = "its disk is full";  // several values begin like this
 inline constexpr const char* kRedoRunsOut =
     "its disk is full: checkpoints wait for room, and its redo log is nearly used up";
+inline constexpr const char* kDataFilesRunOut = "its disk is full: a tablespace cannot add its next data file";
 
-inline bool asks_to_leave(std::string_view doing) { return doing == kDiskTimedOut || doing == kRedoRunsOut; }
-inline bool stops_writes(std::string_view doing) { return asks_to_leave(doing) || doing == kEpochTimedOut; }
+inline bool lacks_room(std::string_view doing) { return doing == kRedoRunsOut || doing == kDataFilesRunOut; }
+inline bool asks_to_leave(std::string_view doing) { return doing == kDiskTimedOut || lacks_room(doing); }
+inline bool stops_writes(std::string_view doing) {
+  return doing == kDiskTimedOut || doing == kRedoRunsOut || doing == kEpochTimedOut;
+}
 inline bool tells_of_hung_disk(std::string_view doing) { return doing == kDiskHangs || doing == kDiskTimedOut; }
 
 }  // namespace ndb::wire

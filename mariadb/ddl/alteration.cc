@@ -6,7 +6,7 @@
 #include "foreign_key_changes.h"
 #include "foreign_keys.h"
 #include "innodb_options.h"
-#include "key_names.h"
+#include "schema/stored_names.h"
 #include "meta/declared.h"
 #include "meta/joined_columns.h"
 #include "meta/names.h"
@@ -148,7 +148,7 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   if (Failure f = keep_constraints(statement)) return f;
   if (Failure f = check_keys_on_generated_columns(altered, target_)) return f;
   order_ties(statement);
-  keep_stored_names(old_, &target_);
+  schema::keep_stored_names(old_, &target_);
   add_supporting_indexes(&target_, &old_);
   auto image = stored_image(target_, altered, &old_);
   if (!image) return image.failure();

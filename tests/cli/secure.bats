@@ -156,8 +156,11 @@ setup() {
   [ "$(intruder hoard "$NODE_PORT" "$CA/application" 8 63000000)" -eq 0 ]
   [ "$(intruder hoard "$NODE_PORT" "$CA/monitor" 400 1000000)" -le 300 ]
   cert client pest --role=monitor
-  for _ in $(seq 70); do refused 'lacks the right' as pest ndb-nodegroup drop 0; done
-  [ "$(grep -c '"who":"pest"' "$DIR/ndb_10_audit.log")" -eq 60 ]
+  began=$SECONDS
+  for _ in $(seq 130); do refused 'lacks the right' as pest ndb-nodegroup drop 0; done
+  minutes=$(((SECONDS - began + 1) / 60 + 2)) # that the refusals may have touched; each admits 60 records
+  records=$(grep -c '"who":"pest"' "$DIR/ndb_10_audit.log")
+  ((records >= 60 && records <= 60 * minutes))
   refused printf ndb-sql -e "ALTER TABLE turns ADD CHECK (printf('%.*c', n, 'x') != '')"
 }
 

@@ -11,14 +11,18 @@ setup() {
   ndb-config set DrainTimeout=600000 >/dev/null
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t SELECT seq, 0 FROM seq_1_to_100"
 }
+add_bulk() { on 1 'CREATE TABLE bulk (id INT PRIMARY KEY, pad VARCHAR(1000))'; }
 teardown() { close_session; }
+
+# It makes a transaction too large for a replay.
+BULK='INSERT INTO bulk SELECT seq, repeat(seq MOD 10, 1000) FROM seq_1_to_5000; DELETE FROM bulk'
 
 why_says() { ndb-mgm why | grep -E "$1"; }
 
 # waits_for_session COMMAND..: it names the session's transaction and waits for it, while other sessions go on.
 waits_for_session() {
   local connection
-  connection=$(say "BEGIN; UPDATE t SET n = n + 1 WHERE id < 20; SELECT connection_id()")
+  connection=$(say "BEGIN; $BULK; UPDATE t SET n = n + 1 WHERE id < 20; SELECT connection_id()")
   "$@" >"$DIR/said" 2>&1 3>&- &
   until_true why_says "waits for transaction [0-9]+ of SQL connection $connection"
   until_true grep -q "of SQL connection $connection" "$DIR/said"
@@ -28,30 +32,36 @@ waits_for_session() {
   gives 2 'SELECT count(*), sum(n) FROM t' '100 0'
 }
 
-@test "a restart waits for an open transaction" {
+@test "a restart waits for a transaction that is too large for a replay" {
+  add_bulk
   open_session 1
   waits_for_session ndb-mgm restart 1 --wait
 }
 
-@test "a transaction that outlasts DrainTimeout is ended and named" {
+@test "such a transaction is ended and named if it outlasts DrainTimeout" {
+  add_bulk
   ndb-config set DrainTimeout=1000
   open_session 1
-  connection=$(say "BEGIN; UPDATE t SET n = 1; SELECT connection_id()")
+  connection=$(say "BEGIN; $BULK; UPDATE t SET n = 1; SELECT connection_id()")
   run ndb-mgm restart 2 --wait
   [[ $status -eq 0 && $output == *"the stop of node 2 has ended transaction "*" of SQL connection $connection,"* ]]
   [[ $(say "INSERT INTO t VALUES (0, 1)") == "ERROR 1213 "* ]]
   gives 2 'SELECT sum(n) FROM t' 0
 }
 
-@test "the last node that can serve a snapshot waits for it" {
+@test "rolling restarts wait neither for an idle transaction nor for a snapshot, and both outlast them" {
+  on 1 "CREATE TABLE cold (id INT PRIMARY KEY, body VARCHAR(900)) STORAGE DISK SELECT seq AS id, repeat('a', 900) AS body
+    FROM seq_1_to_300; ALTER TABLE t ADD INDEX by_n (n)"
   open_session 1
-  [ "$(say "BEGIN; SELECT sum(n) FROM t")" = 0 ]
-  on 2 'UPDATE t SET n = 1'
-  ndb-mgm restart 1 --wait
-  ndb-mgm restart 2 --wait 3>&- &
-  until_true why_says 'the stop of node 2 waits for a snapshot'
-  [ "$(say "SELECT sum(n) FROM t; COMMIT")" = 0 ]
-  wait $!
+  [ "$(say "BEGIN; SELECT sum(n) FROM t; UPDATE t SET n = 1000 WHERE id = 1")" = 0 ]
+  for _ in 1 2; do
+    on 2 "UPDATE t SET n = n + 1 WHERE id BETWEEN 50 AND 90; DELETE FROM t WHERE id > 95; INSERT INTO t VALUES (200, 7);
+      UPDATE cold SET body = repeat('b', 800)"
+    ndb-mgm rolling-restart
+  done
+  [ "$(say "SELECT count(*), sum(n) FROM t; SELECT count(*) FROM t FORCE INDEX (by_n) WHERE n < 9")" = '100 1000;99' ]
+  [ "$(say "SELECT count(*) FROM cold WHERE body = repeat('a', 900); COMMIT")" = 300 ]
+  gives 2 'SELECT count(*), sum(n) FROM t' '96 1089'
 }
 
 @test "ALTER TABLE does not wait for a transaction on another table, which then obeys the new rules" {
@@ -113,13 +123,14 @@ SELECT count(*) FROM a FORCE INDEX (k) WHERE k IN (1, 2) AND ($terms);
 SQL
 }
 
-@test "growing and shrinking wait for an open transaction, and a sequence spreads like a table" {
+@test "growing and shrinking wait for a large transaction, and a sequence spreads like a table" {
   gives 1 'CREATE SEQUENCE s; SELECT nextval(s)' 1
   ndb-sandbox add --nodes=2 --dir="$DIR/box" 3>&-
   ndb-nodegroup create --nodes=3,4
   gives 1 'ALTER TABLE s ALGORITHM=INPLACE, REORGANIZE PARTITION; SELECT nextval(s)' 2
   gives 2 'SELECT nextval(s); DROP SEQUENCE s' 3
   gives 1 'SHOW TABLES' t
+  add_bulk
   open_session 1
   waits_for_session ndb-reorg start --all --wait
   waits_for_session ndb-reorg start --all --drain=1 --wait
@@ -136,7 +147,7 @@ SQL
 
   ndb-config set DrainTimeout=600000
   on 1 "ALTER TABLE t COMMENT 'NDB_TABLE=FULLY_REPLICATED=1'"
-  say "BEGIN; UPDATE t SET n = 1"
+  say "BEGIN; $BULK; UPDATE t SET n = 1"
   ndb-reorg start --all --drain=1 --wait 3>&- &
   until_true why_says "of SQL connection $connection"
   [ "$(say COMMIT)" = "" ]

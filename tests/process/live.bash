@@ -68,7 +68,7 @@ kill_node() { kill -9 "$(cat "$DIR/node$1.started")"; }
 finish() {
   if [ "${BATS_TEST_COMPLETED:-}" != 1 ]; then tail -n 15 "$DIR"/*.log || true; fi
   end_ours KILL "$DIR"/*.started
-  rm -rf "$DIR"
+  until_true rm -rf "$DIR" # a child of a killed process may still be writing there
 }
 
 # logged TEXT FILE..: within 30 s one of the files has it.

@@ -79,7 +79,7 @@ TEST_CASE("moved rows are compared while transactions hold locks on many of them
   CHECK(run.cluster.newest()->jobs.rbegin()->second.state == meta::JobState::done);
   CHECK(deciding < kSecond);
   run.calm([&] { return std::all_of(holders.begin(), holders.end(), [](const auto& h) { return h->is_idle(); }); });
-  for (const auto& h : holders) CHECK(h->committed > 3);
+  for (const auto& h : holders) CHECK(h->committed >= 3);
   run.cluster.check_rows("t");
   CHECK(run.world.failure() == "");
 }

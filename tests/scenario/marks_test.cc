@@ -73,7 +73,8 @@ TEST_CASE_METHOD(TwoApplications, "a transaction that has done nothing yet finds
   CHECK(a("SELECT * FROM t") == "1 ");
 }
 
-TEST_CASE_METHOD(TwoApplications, "a lock timeout and a failover end the whole transaction, in spite of savepoints") {
+TEST_CASE_METHOD(TwoApplications,
+                 "a lock timeout ends the whole transaction in spite of savepoints, and a failover does not") {
   REQUIRE(a("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)") == "");
   REQUIRE(b("BEGIN; DELETE FROM t") == "");
   CHECK(a("BEGIN; INSERT INTO t VALUES (2); SAVEPOINT x; DELETE FROM t WHERE id = 1") == "error 266");
@@ -83,9 +84,8 @@ TEST_CASE_METHOD(TwoApplications, "a lock timeout and a failover end the whole t
   CHECK(a("DELETE FROM t WHERE id < 9; ROLLBACK TO x") == "");
   run.world.kill(run.cluster.data()[0], false);
   run.world.run_for(3 * kSecond);
-  a("COMMIT");
-  CHECK(is_temporary(a.failure.error));
-  CHECK(b("SELECT * FROM t") == "1 ");
+  CHECK(a("DELETE FROM t WHERE id > 3; ROLLBACK TO x; COMMIT") == "");
+  CHECK(b("SELECT count(*) FROM t") == "11 ");
 }
 
 TEST_CASE_METHOD(TwoApplications, "a rollback to a savepoint restores long values, and frees those that it drops") {

@@ -388,7 +388,7 @@ Verdict run_isolation_with(std::uint64_t seed, Flaw flaw) {
   std::deque<IsolatedSession> sessions;
   if (run.begin()) {
     for (std::uint64_t n = run.prng.between(3, 8); n > 0; n--)
-      run.world.start(run.cluster.add_client(sessions.emplace_back(model, run.prng.next()), kClientLimit));
+      run.world.start(run.cluster.add_client(sessions.emplace_back(model, run.prng.next()), kClientLimit, n != 3));
     if (moves) management.begin();
     run.world.run_for(static_cast<Time>(run.prng.below(1500)) * kMillisecond);
     run.faults(draw_length(run.prng));

@@ -243,7 +243,7 @@ Verdict run_planned(std::uint64_t seed) {
   std::deque<PlannedSession> sessions;
   for (std::uint64_t n = 1; n <= 6; n++) {
     sessions.emplace_back(run, n, !has_long_ones ? 100 * kMillisecond : n <= 3 ? 5 * kSecond : kSecond);
-    run.world.start(run.cluster.add_client(sessions.back(), limits::kClientDeadline));
+    run.world.start(run.cluster.add_client(sessions.back(), limits::kClientDeadline, n != 1 || seed % 3 != 0));
   }
   run.world.run_for(kSecond);
   Planner planner(run, run.prng.chance(0.3));

@@ -32,6 +32,8 @@ Verdict run_statements(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
 Verdict run_skew(std::uint64_t seed);
 Verdict run_planned(std::uint64_t seed);
+Verdict run_failover(std::uint64_t seed);
+Verdict run_planted_replay(std::uint64_t seed);
 Verdict run_zones(std::uint64_t seed);
 Verdict run_large(std::uint64_t seed);
 
@@ -69,6 +71,9 @@ const std::vector<Workload>& workloads() {
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"skew", "large customers spread evenly over unequal nodes, as the plan has predicted (I8)", run_skew},
       {"planned", "without faults and conflicts, planned work aborts no transaction (I22)", run_planned},
+      {"failover", "a transaction and a snapshot outlive their data node, and locks stay exclusive (I22)",
+       run_failover},
+      {"planted_replay", "the checker of `failover` notices a replay that compares nothing", run_planted_replay},
       {"zones", "the cluster survives the loss of a zone exactly where its layout promises that", run_zones},
       {"large", "clusters of many nodes start, grow, fail and idle like small ones", run_large},
   };

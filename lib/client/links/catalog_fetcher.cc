@@ -71,6 +71,16 @@ void CatalogFetcher::ask_for_catalog(Time now, Writer& w) {
   wire::end_message(w, at);
 }
 
+void CatalogFetcher::ask_node(NodeId node, View view, Time now, env::Outbox& out) {
+  const Peer* p = links_.peer(node);
+  const bool is_news = context_.catalog && view > std::max(context_.catalog->view, asked_for_);
+  context_.saw_view(view);
+  if (!is_news || p == nullptr || p->state != Peer::State::up || p->closing) return;
+  asked_for_ = view;
+  catalog_from_ = node;
+  ask_for_catalog(now, out.link(p->link));
+}
+
 void CatalogFetcher::look_for_catalog(Time now, env::Outbox& out) {
   if (context_.refresh_now) {
     context_.refresh_now = false;

@@ -24,6 +24,7 @@ class CatalogFetcher {
   // False: the event does not concern the link to a source.
   bool on_source_event(Time now, const env::Event& e, env::Outbox& out);
   void on_catalog(Time now, Bytes body, env::Outbox& out);
+  void ask_node(NodeId node, View view, Time now, env::Outbox& out);  // which has it, whereas another may be silent
   void adopt(std::shared_ptr<const meta::Catalog> c, Time now, env::Outbox& out);
   void peer_lost(const Peer& p) {
     if (catalog_from_ == p.node && p.worker_link == 0) catalog_request_ = 0;
@@ -49,6 +50,7 @@ class CatalogFetcher {
   std::string catalog_pieces_;         // of the answer, so far
   Time catalog_asked_ = 0;
   NodeId catalog_from_ = 0;
+  View asked_for_ = 0;  // by ask_node()
   enum class Management : std::uint8_t { idle, connecting, asking } management_ = Management::idle;
   std::size_t management_next_ = 0;
   env::LinkId management_link_ = 0;  // also to a data node that is asked for the first catalog

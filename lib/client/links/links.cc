@@ -136,6 +136,7 @@ void Links::on_link_up(Time now, const env::Event& e, env::Outbox& out) {
   p->link = e.link;
   p->closing = false;
   p->silent = false;
+  p->caught_up = 0;
   link_end_[e.link] = {p->node, p->worker_link};
   greet(out.link(e.link), p->worker_link);
 }
@@ -265,6 +266,14 @@ Peer* Links::next_responsive(NodeId after) {
 
 bool Links::any_lost() const {
   return std::any_of(peers_.begin(), peers_.end(), [](const Peer& p) { return p.lost; });
+}
+
+bool Links::misses(const meta::Group& group) {
+  return std::ranges::none_of(group.members, [&](NodeId id) {
+    const meta::Node* node = context_.catalog->node(id);
+    const Peer* p = peer(id);
+    return node != nullptr && node->state == meta::NodeState::in_sync && (p == nullptr || !p->lost);
+  });
 }
 
 void Links::close(Peer& p, env::Outbox& out) {

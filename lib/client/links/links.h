@@ -23,6 +23,7 @@ struct Peer {
   bool silent = false;              // asked for the catalog and did not answer; nothing was heard from it since
   Time since = 0;                   // of the state
   View view = 0;                    // the newest one heard of
+  View caught_up = 0;               // what this link has said last (wire/replay.h)
   std::uint64_t feature_level = 0;  // the highest that its program knows
   // The node's workers may accept links of their own (wire::Hello::worker_links). Until such a link is up, requests for
   // its worker use the node's link.
@@ -44,6 +45,7 @@ class Links {
   // The next connected node after this one that is not silent. If there is none, all get another chance.
   Peer* next_responsive(NodeId after);
   bool any_lost() const;
+  bool misses(const meta::Group& group);  // no member in sync can be reached, so none will take over
 
   void keep_table_locks(Time now, env::Outbox& out);  // a node without a link to their owner would end them
   void connect_peers(Time now, env::Outbox& out);

@@ -1,5 +1,6 @@
 #include "client/reads/moment.h"
 
+#include "wire/replay.h"
 #include "wire/snapshot.h"
 
 namespace ndb::client {
@@ -18,8 +19,9 @@ Route Moment::route(const meta::Catalog& now, TableId table, FragmentId fragment
   NodeId node = now.primary(id, FragmentRef{table, fragment});
   if (!has_held_it(node)) {
     const auto other = std::ranges::find_if(group->members, has_held_it);
-    if (other == group->members.end()) return {.fragment = fragment, .lost = true};
-    node = *other;
+    const bool has_heir = node != 0 && now.feature_level >= wire::kLevelWithReplays && group->restarted <= then.view;
+    if (other == group->members.end() && !has_heir) return {.fragment = fragment, .lost = true};
+    if (other != group->members.end()) node = *other;
   }
   return {node, now.worker(*now.node(node), fragment), fragment};
 }

@@ -1,6 +1,7 @@
 #include "client/reads/own_rounds.h"
 
 #include "base/probe.h"
+#include "wire/replay.h"
 
 namespace ndb::client {
 namespace {
@@ -83,6 +84,11 @@ bool OwnRounds::renew(Time now) {
     return node == nullptr || node->state != meta::NodeState::in_sync ||
            holder.second >= std::max<WorkerId>(node->workers, 1);
   });
+  for (const auto& [id, node] : context_.catalog->nodes) {  // a new member inherits the snapshots
+    if (used_.empty() || context_.catalog->feature_level < wire::kLevelWithReplays) break;
+    if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
+    for (WorkerId worker = 0; worker < std::max<WorkerId>(node.workers, 1); worker++) holders_.emplace(id, worker);
+  }
   for (const auto& [node, worker] : holders_)
     calls_.start({node, worker, wire::Type::snapshot, std::string(body.view()), 0});
   if (used_.empty() && is_free()) holders_.clear();

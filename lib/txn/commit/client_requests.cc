@@ -52,7 +52,22 @@ Error ClientRequests::authorise(const Clients::Client& client, const Execute& he
   return client.restricted->has(env::Right::read) ? Error::ok : Error::no_read_right;
 }
 
-void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
+void ClientRequests::on_replay(wire::Message m, env::LinkId link) {
+  if (m.body.size() < sizeof(wire::ReplayHead) + sizeof(Execute) || clients_.find(link) == nullptr) return;
+  const auto replay = load<wire::ReplayHead>(m.body.data());
+  m.body.remove_prefix(sizeof replay);
+  const auto head = load<Execute>(m.body.data());
+  const wire::Lineage& lineage = replay.lineage;
+  const bool is_ordered = lineage.origin <= lineage.base && lineage.base < head.number;
+  if (!is_ordered || lineage.origin == 0 || lineage.held_in == 0 || head.reserved != 0 ||
+      (head.flags & (wire::kCommit | wire::kBrief)) != 0)
+    return clients_.refuse(link, m.from, head.request, Error::bad_message);
+  if (context_.catalog->view < replay.view || context_.catalog->feature_level < wire::kLevelWithReplays)
+    return clients_.refuse(link, m.from, head.request, Error::not_ready);
+  on_execute(m, link, &replay);
+}
+
+void ClientRequests::on_execute(const wire::Message& m, env::LinkId link, const wire::ReplayHead* replay) {
   const Clients::Client* client = clients_.find(link);
   if (m.body.size() < sizeof(Execute) || client == nullptr) return;
   const auto head = load<Execute>(m.body.data());
@@ -60,7 +75,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if ((head.reserved & (wire::kGiveUp | wire::kDirect | wire::kReport)) != 0) [[unlikely]]
     return on_aside(head, operations, link, *client);
   const bool whole = (head.flags & (wire::kBegin | wire::kCommit)) == (wire::kBegin | wire::kCommit);
-  if (!whole && context_.held->keep(m, link, 0)) return;
+  if (!whole && replay == nullptr && context_.held->keep(m, link, 0)) return;
   auto refuse = [&](Error e) { clients_.refuse(link, m.from, head.request, e); };
   if (const Error e = client->restricted ? authorise(*client, head, operations) : Error::ok; e != Error::ok) {
     const bool alone = (head.flags & (wire::kWithSteps | wire::kBegin | wire::kCommit)) == wire::kWithSteps;
@@ -96,7 +111,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   }
   if (!whole) {
     if ((head.flags & wire::kBegin) != 0) counters_.watch(operations);
-    return coordinator_.on_request(head, operations, link, client->session);
+    return coordinator_.on_request(head, operations, link, client->session, replay);
   }
   if (head.operations == 0) {
     clients_.refuse(link, m.from, head.request, Error::ok, TxnState::committed);
@@ -107,6 +122,8 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link) {
   if (reads && (load<Operation>(operations.data()).flags & wire::kFollows) != 0) [[unlikely]]
     return coordinator_.on_request(head, operations, link, client->session);
   if (reads && head.operations <= kReadsAtOnce && read_now(head, operations, link, m)) return;
+  if (context_.replayed_view != Context::kAllReplayed) [[unlikely]]  // only a coordinator's message can be held
+    return coordinator_.on_request(head, operations, link, client->session);
   if (head.operations == 1 && write_now(head, operations, link, client->session)) return;
   Replica* only = nullptr;
   if (const Error e = find_only(head, operations, &only); e != Error::ok) return refuse(e);
@@ -148,6 +165,7 @@ bool ClientRequests::allows_direct(const wire::DirectTarget& target, env::LinkId
   const Clients::Client& client = *clients_.find(link);
   if (catalog.feature_level < meta::kLevelWithFewerHops || catalog.view != target.view) return false;
   if (!catalog.locks.empty() || context_.step_overfull()) return false;
+  if (context_.replayed_view != Context::kAllReplayed) return false;
   return admit(client, link) == Error::ok && clients_.allows(client, env::Right::write, target.table);
 }
 

@@ -24,7 +24,8 @@ class ClientRequests {
         counters_(counters),
         dropped_(dropped) {}
 
-  void on_execute(const wire::Message& m, env::LinkId link);
+  void on_execute(const wire::Message& m, env::LinkId link, const wire::ReplayHead* replay = nullptr);
+  void on_replay(wire::Message m, env::LinkId link);
   void on_outcome(const wire::Message& m, env::LinkId link);
 
  private:

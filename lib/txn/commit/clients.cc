@@ -67,12 +67,30 @@ bool Clients::may_share_lock(const Client& client, TableId table) const {
 bool Clients::down(env::LinkId link) {
   if (find(link) == nullptr) return false;
   if (const auto holder = holders_.find(clients_[link].session); holder != holders_.end()) holders_.erase(holder);
+  std::erase_if(claimants_, [&](const auto& entry) { return entry.second.link == link; });
   clients_[link] = {};
   users_.erase(link);
   for (HeldReply& h : held_) {
     if (h.link == link) h.link = 0;
   }
   return true;
+}
+
+void Clients::on_caught_up(env::LinkId link, Bytes body) {
+  const Client* client = find(link);
+  if (client == nullptr || body.size() < sizeof(View)) return;
+  if (client->restricted && !client->restricted->has(right_for(wire::Type::caught_up))) return;
+  claimants_[client->session] = {link, load<View>(body.data())};
+}
+
+void Clients::tell(env::LinkId link, const wire::LostTransaction& lost) {
+  save(wire::add_message(context_.writer(link), wire::Type::lost_notice, 0, context_.worker, sizeof lost), lost);
+}
+
+void Clients::tell_claimant(std::uint64_t session, const wire::LostTransaction& lost) {
+  const auto claimant = claimants_.find(session);
+  if (claimant == claimants_.end()) return;
+  if (context_.out->backlog(claimant->second.link) <= limits::kFrameBytesFull) tell(claimant->second.link, lost);
 }
 
 void Clients::refuse(env::LinkId link, WorkerId to, std::uint32_t request, Error e, wire::TxnState state) {

@@ -7,6 +7,7 @@
 
 #include "txn/commit/group_commit.h"
 #include "txn/context.h"
+#include "wire/replay.h"
 
 namespace ndb::txn {
 
@@ -39,6 +40,18 @@ class Clients {
     return link < clients_.size() && clients_[link].up ? &clients_[link] : nullptr;
   }
 
+  // ---- claimants (wire/replay.h)
+  struct Claimant {
+    env::LinkId link = 0;
+    View caught_up = 0;
+    bool is_late = false;  // it has let a period of precedence pass, and has not spoken since
+  };
+  void on_caught_up(env::LinkId link, Bytes body);
+  std::map<std::uint64_t, Claimant>& claimants() { return claimants_; }  // by session
+  bool is_claimant(std::uint64_t session) const { return claimants_.contains(session); }
+  void tell(env::LinkId link, const wire::LostTransaction& lost);
+  void tell_claimant(std::uint64_t session, const wire::LostTransaction& lost);  // if it is one
+
   // A reply without results.
   void refuse(env::LinkId link, WorkerId to, std::uint32_t request, Error e,
               wire::TxnState state = wire::TxnState::aborted);
@@ -68,6 +81,7 @@ class Clients {
   std::multimap<std::uint64_t, std::string> holders_;  // of sessions: the certificate of each link
   std::deque<HeldReply> held_;                         // ascending by epoch
   Epoch wanted_ = 0;                                   // a client that asked for an outcome waits for this epoch
+  std::map<std::uint64_t, Claimant> claimants_;
   GroupCommit group_;
   Epoch asked_ = 0;  // for held replies
   Time ask_at_ = kNever;

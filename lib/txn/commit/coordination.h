@@ -73,6 +73,8 @@ struct Coordination {
   Kind kind = Kind::whole;
   CoordinationState state = CoordinationState::open;
   TxnId txn;
+  wire::Lineage lineage;       // of the request under way
+  bool is_replayable = false;  // wire::kReplayable, of its last request
   env::LinkId link = 0;
   std::string reader;  // the name of its certificate, if that may write nothing
   std::uint32_t request = 0;
@@ -126,7 +128,7 @@ struct Coordination {
     resent = 0;
     steps = {};
     last_step = settled_step = 0;
-    doomed = false;
+    doomed = is_replayable = false;
     lost_request = {};
     finale = Finale::none;
   }

@@ -72,9 +72,32 @@ Coordination::Kind kind_of(const wire::Execute& first) {
   if ((first.flags & (wire::kCommit | wire::kBrief)) != 0) return Coordination::Kind::whole;
   return (first.reserved & wire::kRetried) != 0 ? Coordination::Kind::retried : Coordination::Kind::interactive;
 }
+
+void note_request(Coordination& c, const wire::Execute& head, Bytes operations, const Context& context) {
+  c.request = head.request;
+  c.requested += head.operations;
+  c.flags = head.flags;
+  c.wait_flags = head.reserved;
+  c.since = context.now;
+  c.arrived = context.arrival();
+  c.operations.clear();
+  c.results.clear();
+  c.body.clear();
+  c.body.raw(operations);
+  c.is_replayable = (head.request & wire::kReplayable) != 0 && c.kind != Coordination::Kind::whole &&
+                    context.catalog->feature_level >= wire::kLevelWithReplays;
+  c.lineage = {(head.flags & wire::kBegin) != 0 ? head.number : c.lineage.origin};
+}
+
+// A replay keeps the age of its origin, so that it does not escape DrainTimeout.
+void note_replay(Coordination& c, const wire::ReplayHead& replay) {
+  c.lineage = replay.lineage;
+  if ((c.flags & wire::kBegin) != 0) c.began -= std::clamp<Time>(replay.age, 0, kNever / 4);
+}
 }  // namespace
 
-void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session) {
+void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session,
+                             const wire::ReplayHead* replay) {
   const TxnId txn{session, head.number};
   const bool begins = (head.flags & wire::kBegin) != 0;
   auto refuse = [&](Error e, TxnState state) { clients_.refuse(link, 0, head.request, e, state); };
@@ -99,16 +122,8 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   const bool gives_up = (head.flags & wire::kAbort) != 0 && c.state == CoordinationState::executing;
   if ((c.state != CoordinationState::open && !gives_up) || c.link != link)
     return refuse(Error::bad_message, TxnState::open);
-  c.request = head.request;
-  c.requested += head.operations;
-  c.flags = head.flags;
-  c.wait_flags = head.reserved;
-  c.since = context_.now;
-  c.arrived = context_.arrival();
-  c.operations.clear();
-  c.results.clear();
-  c.body.clear();
-  c.body.raw(operations);
+  note_request(c, head, operations, context_);
+  if (replay != nullptr) note_replay(c, *replay);
   if ((head.flags & wire::kAbort) != 0) return abort(n, Error::ok, true);
   if (c.lost_request.node != 0 && !may_repeat_lost_request(c)) return abort(n, Error::node_failure, true);
   Error e = read_operations(c, head.operations);
@@ -276,6 +291,11 @@ std::uint8_t weight_of(std::uint64_t writes) {
                                                     : kExact + static_cast<std::uint64_t>(std::bit_width(writes)));
 }
 
+std::uint16_t replay_flags_of(const Coordination& c) {
+  const std::uint16_t flags = c.is_replayable ? kBranchReplayable : 0;
+  return c.lineage.origin == c.txn.number ? flags : static_cast<std::uint16_t>(flags | kBranchWithLineage);
+}
+
 bool ends_a_wait(Error e) { return e == Error::lock_wait_timeout || e == Error::range_yielded; }
 
 bool has_double_writes(const Coordination& c) {
@@ -297,6 +317,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
   const FragmentRef anchor = c.branches_used == 0 ? FragmentRef{} : c.branches[0].ref;
   const wire::Steps steps{c.steps.step, std::exchange(c.steps.undo_from, 0)};
   const bool with_steps = steps.step != 0 || steps.undo_from != 0;
+  const std::uint16_t replay_flags = replay_flags_of(c);
   c.outstanding = 0;
   for (std::uint32_t i = 0; i < c.branches_used; i++) {
     RemoteBranch& b = c.branches[i];
@@ -323,11 +344,12 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
     if (c.order.stage == LockOrder::Stage::attempting) h.flags |= kBranchAttempt;
     h.weight = weight;
     h.operations = static_cast<std::uint16_t>(b.sent.size());
-    h.anchor = {anchor.table, anchor.fragment, 0};
+    h.anchor = {anchor.table, anchor.fragment, replay_flags};
     h.view = c.view;
     Writer& w = context_.writer_to(b.node);
     const std::size_t at = wire::begin_message(w, Type::branch_execute, b.worker, context_.worker);
     w.put(h);
+    if ((replay_flags & kBranchWithLineage) != 0) w.put(c.lineage);
     if (with_steps) w.put(steps);
     for (const std::uint16_t k : b.sent) {
       Bytes key, payload;

@@ -42,7 +42,8 @@ class Coordinator {
   Coordinator(Context& context, Replicas& replicas, Replication& replication, Participant& participant,
               Clients& clients);
 
-  void on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session);
+  void on_request(const wire::Execute& head, Bytes operations, env::LinkId link, std::uint64_t session,
+                  const wire::ReplayHead* replay = nullptr);
   // From participants: branch_reply, branch_prepared, branch_done, branch_ask.
   void on_message(const wire::Message& m, NodeId from);
   void on_time();                                                // periodic
@@ -121,7 +122,7 @@ class Coordinator {
   void resend_commits();
   void on_ask(const BranchMessage& m, NodeId from, WorkerId from_worker);
   void reply(Coordination& c, wire::TxnState state);
-  void abort_branch(std::uint32_t n, std::uint32_t slot);
+  void abort_branch(std::uint32_t n, std::uint32_t slot, bool keeps_locks);
   void abort(std::uint32_t n, Error e, bool tell_client);  // also releases the locks of one that only read
   void lose(std::uint32_t n, Error e, Slice& slice);
   void free(std::uint32_t n);

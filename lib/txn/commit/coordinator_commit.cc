@@ -177,7 +177,7 @@ void Coordinator::decision_withdrawn(std::uint32_t n) {
   Coordination& c = coordinations_[n];
   NDB_CHECK(c.state == CoordinationState::deciding);
   for (std::uint32_t i = 1; i < c.branches_used; i++) {
-    if (!c.branches[i].wrote) abort_branch(n, i);
+    if (!c.branches[i].wrote) abort_branch(n, i, c.is_replayable);
   }
   c.error = Error::outcome_unknown;
   reply(c, TxnState::unknown);
@@ -326,16 +326,22 @@ void Coordinator::reply(Coordination& c, TxnState state) {
   if (later) clients_.reply_when_durable(c.link, c.epoch, w.view());
 }
 
-void Coordinator::abort_branch(std::uint32_t n, std::uint32_t slot) {
+void Coordinator::abort_branch(std::uint32_t n, std::uint32_t slot, bool keeps_locks) {
   const RemoteBranch& b = coordinations_[n].branches[slot];
   if (b.branch == 0 && !b.busy && !b.admitted) return;
-  context_.send(b.node, b.worker, Type::branch_abort, message_for(n, coordinations_[n], slot));
+  BranchMessage m = message_for(n, coordinations_[n], slot);
+  if (keeps_locks) m.flags = kBranchKept;
+  context_.send(b.node, b.worker, Type::branch_abort, m);
 }
 
 void Coordinator::abort(std::uint32_t n, Error e, bool tell_client) {
   Coordination& c = coordinations_[n];
   NDB_CHECK(!c.decided());
-  for (std::uint32_t i = 0; i < c.branches_used; i++) abort_branch(n, i);
+  const bool keeps_locks = c.is_replayable && wire::is_loss(e);
+  // An idle client must not take a later failure of this node for the cause, and replay.
+  if (c.is_replayable && !keeps_locks && !tell_client && c.link != 0)
+    clients_.tell(c.link, {c.txn.number, c.lineage.origin, e});
+  for (std::uint32_t i = 0; i < c.branches_used; i++) abort_branch(n, i, keeps_locks);
   if (tell_client) {
     c.error = e;
     reply(c, TxnState::aborted);

@@ -173,6 +173,7 @@ void Coordinator::send_retractions(std::uint32_t n) {
     h.fragment = b.ref.fragment;
     h.slot = static_cast<std::uint16_t>(&b - c.branches.data());
     h.flags = kBranchPatient | kBranchRetract;
+    if (c.is_replayable) h.anchor.reserved = kBranchReplayable;
     Writer& w = context_.writer_to(b.node);
     const std::size_t at = wire::begin_message(w, wire::Type::branch_execute, b.worker, context_.worker);
     w.put(h);

@@ -11,6 +11,10 @@ namespace {
 using DrainGateState = wire::DrainOrder::Gate;
 
 constexpr Time kLookAtClosedGate = kMillisecond, kLookAtOpenGate = 20 * kMillisecond;
+// A closure gives replayable transactions the first time to end, and holds them back for the second at most.
+constexpr Time kReplayableAwaited = 200 * kMillisecond, kReplayableHeld = 350 * kMillisecond;
+static_assert(kReplayableAwaited < wire::kBriefTransaction, "the gate would open again");
+static_assert(kReplayableHeld + wire::kReplayPrecedence < kSecond);
 constexpr Time kWaitIsNoted = kSecond;
 constexpr std::size_t kAbortsNotedMax = 16;  // the node's log has all
 
@@ -29,8 +33,9 @@ void DrainGate::obey(const std::vector<wire::DrainOrder>& orders) {
   std::map<std::uint64_t, Drain> drains;
   for (const wire::DrainOrder& order : orders) {
     drains.insert(drains_.extract(order.id));
-    Drain& drain = drains.try_emplace(order.id, Drain{order, context_.now, context_.now}).first->second;
+    Drain& drain = drains.try_emplace(order.id, Drain{order, context_.now, context_.now, context_.now}).first->second;
     if (drain.order.gate != order.gate) drain.round_began = context_.now;
+    if (drain.order.gate == DrainGateState::open) drain.closed_at = context_.now;
     drain.order = order;
   }
   drains_ = std::move(drains);
@@ -48,14 +53,18 @@ bool DrainGate::stops(const TxnId& txn, const wire::Execute& head, Bytes operati
 bool DrainGate::stops(Drain& drain, const TxnId& txn, const wire::Execute& head, Bytes operations) {
   if (drain.order.gate == DrainGateState::open) return false;
   const wire::DrainScope& scope = drain.order.scope;
+  const bool is_replayable = scope.allows_replays && (head.request & wire::kReplayable) != 0;
+  if (is_replayable && context_.now - drain.closed_at >= kReplayableHeld) return false;
   const bool is_sealed = drain.order.gate == DrainGateState::sealed;
   const bool begins = (head.flags & wire::kBegin) != 0;
   const auto leads_into_scope = [&](TableId table) {
     return std::ranges::binary_search(scope.tables, table) || (begins && drain.leading_tables.contains(table));
   };
+  const Coordination* c = begins ? nullptr : coordinator_.coordination_of(txn);
+  const bool outgrows_its_log = c != nullptr && !is_replayable && will_be_replayed(scope, *c);
+  if (outgrows_its_log && is_user(scope, *c)) return true;  // the drain has not counted it
   if (scope.group == kNoGroup && !names_any_table(operations, head.operations, leads_into_scope)) return false;
   if (begins) return is_sealed || (head.reserved & wire::kRetried) == 0;
-  const Coordination* c = coordinator_.coordination_of(txn);
   if (c == nullptr || is_user(scope, *c)) return false;
   if (c->branches_used > 0) drain.leading_tables.insert(c->branches.front().ref.table);
   return is_sealed;
@@ -76,6 +85,29 @@ bool DrainGate::is_user(const wire::DrainScope& scope, const Coordination& c) co
   const auto is_there = [&](const RemoteBranch& b) { return context_.catalog->home(b.ref) == scope.group; };
   return std::ranges::any_of(std::span(c.branches).first(c.branches_used), is_there) ||
          std::ranges::any_of(c.operations, &RequestedOperation::doubled);  // its second round may go there
+}
+
+// One that has kept an earlier view may have obeyed rules that its replay would break.
+bool DrainGate::will_be_replayed(const wire::DrainScope& scope, const Coordination& c) const {
+  return scope.allows_replays && c.is_replayable && c.view == context_.catalog->view;
+}
+
+bool DrainGate::is_about_to_end(const Drain& drain, const Coordination& c) const {
+  if (drain.order.gate == DrainGateState::open || context_.now - drain.closed_at >= kReplayableAwaited) return false;
+  return c.began + wire::kBriefTransaction >= drain.closed_at;
+}
+
+// The members that stay inherit the snapshots. A group without fragments is about to be dropped.
+bool DrainGate::would_end_snapshots(const wire::DrainScope& scope) const {
+  const meta::Catalog& c = *context_.catalog;
+  const meta::Group* group = scope.allows_replays && scope.snapshots_since != 0 ? c.group(scope.group) : nullptr;
+  const auto is_in_sync = [&](NodeId id) { return context_.in_sync(id); };
+  const bool has_heir =
+      group != nullptr && std::ranges::count_if(group->members, is_in_sync) > 1 && holds_fragments(c, scope.group);
+  if (has_heir && c.node(context_.node)->group != scope.group) return false;
+  if (has_heir && snapshots_.inheritance().is_under_way()) return true;
+  if (has_heir && !snapshots_.reads_departed_replicas()) return false;
+  return snapshots_.oldest_view() < scope.snapshots_since;
 }
 
 // ---- reports
@@ -100,17 +132,25 @@ wire::DrainReport DrainGate::survey(Drain& drain) {
   for (const std::uint32_t n : coordinator_.coordinations()) {
     const Coordination& c = coordinator_.coordinations()[n];
     if (!is_user(order.scope, c)) continue;
+    bool& has_its_kind = c.kind == Coordination::Kind::retried ? report.has_retried_users : report.has_users;
+    if (will_be_replayed(order.scope, c)) {
+      has_its_kind = has_its_kind || is_about_to_end(drain, c);
+      continue;
+    }
     if (context_.now - c.began >= order.age_limit && !c.decided() && !context_.step_full()) {
       abort(drain, n);
       continue;
     }
-    (c.kind == Coordination::Kind::retried ? report.has_retried_users : report.has_users) = true;
+    has_its_kind = true;
     if (!c.decided() && (oldest == nullptr || c.began < oldest->began)) oldest = &c;
   }
   report.has_slow_users = oldest != nullptr && oldest->began + wire::kBriefTransaction < drain.round_began;
+  // A replay can follow only one change of a group, so the next one waits for it.
+  const bool awaits_replays = order.scope.allows_replays && context_.replayed_view != Context::kAllReplayed;
+  report.has_slow_users = report.has_slow_users || awaits_replays;
   if (oldest != nullptr && context_.now - std::max(oldest->began, drain.began) >= kWaitIsNoted)
     notes_.push_back({false, fmt::format("{} waits for {}", order.work, name_of(*oldest))});
-  if (snapshots_.oldest_view() >= order.scope.snapshots_since) return report;
+  if (!would_end_snapshots(order.scope)) return report;
   report.has_snapshots = order.age_limit == kNever;
   if (!report.has_snapshots) {
     notes_.push_back({true, order.work + " may end a snapshot that has outlasted DrainTimeout"});

@@ -15,6 +15,9 @@ class DrainGate {
 
   void obey(const std::vector<wire::DrainOrder>& orders);  // all that there are
   bool is_idle() const { return drains_.empty(); }
+  bool allows_replays() const {
+    return std::ranges::any_of(drains_, [](const auto& entry) { return entry.second.order.scope.allows_replays; });
+  }
   // REQUIRES: the request is not a whole transaction.
   bool stops(const TxnId& txn, const wire::Execute& head, Bytes operations);
 
@@ -26,13 +29,16 @@ class DrainGate {
  private:
   struct Drain {
     wire::DrainOrder order;
-    Time began = 0, round_began = 0;
+    Time began = 0, round_began = 0, closed_at = 0;
     // Transactions that began in these tables have passed the gate with their locks. Others like them wait earlier.
     std::set<TableId> leading_tables{};
     std::vector<wire::DrainNote> aborts{};
   };
   bool stops(Drain& drain, const TxnId& txn, const wire::Execute& head, Bytes operations);
   bool is_user(const wire::DrainScope& scope, const Coordination& c) const;
+  bool will_be_replayed(const wire::DrainScope& scope, const Coordination& c) const;
+  bool is_about_to_end(const Drain& drain, const Coordination& c) const;
+  bool would_end_snapshots(const wire::DrainScope& scope) const;
   wire::DrainReport survey(Drain& drain);
   void abort(Drain& drain, std::uint32_t coordination);
   std::string name_of(const Coordination& c) const;

@@ -1,6 +1,7 @@
 #include "txn/commit/held_messages.h"
 
 #include "base/probe.h"
+#include "txn/commit/operation_input.h"
 
 namespace ndb::txn {
 namespace {
@@ -18,7 +19,27 @@ bool meets_congested_files(const Replicas& replicas, Bytes branch_execute) {
   return cold->log().admit(cold->placement().space, 0) == Error::disk_overloaded;
 }
 
+bool takes_any_lock(Bytes operations, std::uint16_t count) {
+  wire::Operation op{};
+  for (Bytes key, payload; count > 0 && next_operation(operations, &op, &key, &payload); count--) {
+    if (op.kind != wire::Op::read) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+// Replays have precedence in the fragment, or the transaction's earlier number is still committing there.
+[[gnu::noinline]] bool HeldMessages::is_behind_replay(Bytes branch_execute) const {
+  Reader rest(branch_execute);
+  const auto head = rest.get<BranchExecute>();
+  const wire::Lineage lineage = read_lineage(head, rest);
+  if (head.branch == 0 && lineage.origin != head.number && participant_.awaits_predecessor(head, lineage)) return true;
+  const Replica* r = replicas_.find({head.table, head.fragment});
+  if (lineage.base != 0 || r == nullptr || r->precedence_view <= context_.replayed_view) return false;
+  if ((head.flags & kBranchWithSteps) != 0) rest.get<wire::Steps>();
+  return r->is_primary() && takes_any_lock(rest.raw(rest.left()), head.operations);
+}
 
 // The coordinator knows a later view, or the fragment's primary is not ready yet.
 bool HeldMessages::is_early(Bytes branch_execute) const {
@@ -28,6 +49,8 @@ bool HeldMessages::is_early(Bytes branch_execute) const {
   const bool needs_view = (head.flags & kBranchNeedsView) != 0;
   if (needs_view && load<View>(branch_execute.end() - sizeof(View)) > context_.catalog->view) return true;
   if (meets_congested_files(replicas_, branch_execute)) return true;
+  const bool has_lineage = (head.anchor.reserved & kBranchWithLineage) != 0;
+  if ((has_lineage || context_.replayed_view != Context::kAllReplayed) && is_behind_replay(branch_execute)) return true;
   if (head.branch != 0) return false;
   const Replica* r = replicas_.find({head.table, head.fragment});
   return !context_.roles_settled || (r != nullptr && r->role == Role::takeover);

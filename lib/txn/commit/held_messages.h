@@ -1,5 +1,5 @@
-// Messages of transactions that wait here instead of being refused: at the gate of a drain, for a late lease, or until
-// this worker has caught up with their coordinator. To its sender, such a wait looks like a slow network.
+// Messages of transactions that wait here instead of being refused: at the gate of a drain, for a late lease, for
+// replays, or until this worker has caught up with their coordinator. To its sender, that looks like a slow network.
 #pragma once
 #include <functional>
 #include <list>
@@ -12,8 +12,14 @@ class HeldMessages {
  public:
   using Deliver = std::function<void(const wire::Message& m, env::LinkId link, NodeId from)>;
 
-  HeldMessages(Context& context, const Replicas& replicas, const Clients& clients, DrainGate& gate, Deliver deliver)
-      : context_(context), replicas_(replicas), clients_(clients), gate_(gate), deliver_(std::move(deliver)) {}
+  HeldMessages(Context& context, const Replicas& replicas, const Clients& clients, Participant& participant,
+               DrainGate& gate, Deliver deliver)
+      : context_(context),
+        replicas_(replicas),
+        clients_(clients),
+        participant_(participant),
+        gate_(gate),
+        deliver_(std::move(deliver)) {}
 
   // True: it is delivered again later. `from` is 0 for a client, whose request must not be a whole transaction.
   bool keep(const wire::Message& m, env::LinkId link, NodeId from) {
@@ -39,11 +45,13 @@ class HeldMessages {
   void drop_aborted(const wire::Message& m, env::LinkId link, NodeId from);
   bool must_wait(const wire::Message& m, env::LinkId link, Time since);
   bool is_early(Bytes branch_execute) const;
+  bool is_behind_replay(Bytes branch_execute) const;
   void drop_if(const std::function<bool(const Held&)>& is_void);
 
   Context& context_;
   const Replicas& replicas_;
   const Clients& clients_;
+  Participant& participant_;
   DrainGate& gate_;
   const Deliver deliver_;
   std::list<Held> held_;

@@ -7,6 +7,7 @@
 #include "base/probe.h"
 #include "base/work.h"
 #include "meta/names.h"
+#include "txn/locks/lock_history.h"
 #include "txn/reads/sent_rows.h"
 #include "wire/short_rows.h"
 
@@ -169,6 +170,12 @@ const Touched* prefetch_next_row(const Branch& branch) {
 
 Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, Bytes payload) {
   Branch& branch = branches_[id];
+  if (branch.held_in != 0) [[unlikely]] {
+    if (!LockHistory::admits(context_, *branch.replica, op, payload, branch.held_in))
+      return fail(branch, Error::verify_failed);
+  } else if (context_.lock_history != nullptr && !branch.moves_rows()) [[unlikely]] {
+    context_.lock_history->note(*branch.replica, op);
+  }
   if (op.kind != Op::read &&
       (branch.changes.size() > limits::kRedoUnderWayMax || locks_.size() >= limits::kRowLocksMax)) [[unlikely]] {
     if (const Error e = charge(branch); e != Error::ok) return ranges_.give_up(id), fail(branch, e);
@@ -593,6 +600,8 @@ bool Operations::plan_straight(const Replica& r, const RequestedWrite& write, st
                                store::RowRef* row) {
   const bool moves = !r.table.table->distribution.next.empty() || r.frozen_from != r.frozen_to;
   if (moves || r.ranged != 0 || r.rows.cold() != nullptr || context_.before_images) return false;
+  if (context_.lock_history != nullptr) [[unlikely]]
+    context_.lock_history->note(r, write.op);
   const Op kind = write.op.kind;
   *row = r.rows.find(write.key, w->hash);
   w->inserts = *row == 0;

@@ -41,6 +41,8 @@ class Operations {
   // Undoes the changes that Branch::steps asks for, and keeps the locks. False: the slice is over; call it again.
   bool roll_back(std::uint32_t id, Slice& slice);
 
+  void discard_changes(std::uint32_t id);  // all at once; it keeps the locks, but no operation relies on them any more
+
   // ---- attempts (coordinator_order.cc)
   void begin_attempt(std::uint32_t id);
   Progress attempt(std::uint32_t id, wire::Operation op, Bytes key, Bytes payload);  // instead of execute()

@@ -36,6 +36,22 @@ bool Operations::roll_back(std::uint32_t id, Slice& slice) {
   return true;
 }
 
+void Operations::discard_changes(std::uint32_t id) {
+  Branch& branch = branches_[id];
+  work::add(branch.touched.size() / 8);
+  for (Touched& t : branch.touched) {
+    t.change = Touched::kNone;
+    t.removed = t.inserted;
+    t.grants = {};
+  }
+  branch.changes.clear();
+  branch.undo.clear();
+  branch.attempt.reset();
+  branch.dead = branch.live = 0;
+  branch.staged_upto = branch.staged_bytes = 0;
+  if (branch.replica->ranged != 0) ranges_.changes_undone(id);
+}
+
 // ---- attempts
 
 [[gnu::noinline]] void Operations::begin_attempt(std::uint32_t id) {

@@ -47,10 +47,7 @@ std::uint32_t Participant::open(Replica& r, const TxnId& t) {
     if (Prepared* q = branch.replica->prepared.find(branch.txn)) q->branch = 0;
   }
   if (branch.direct) context_.views.end(branch.view);
-  if (Branches* open = branch.direct ? nullptr : open_in_.find(branch.txn)) {
-    std::erase(open->all, id);
-    if (open->all.empty()) open_in_.erase(branch.txn);
-  }
+  if (!branch.direct) unlist(id);
   branch.replica->undoing++;
   if (undo_some(id, slice)) return;
   NDB_PROBE("txn.undo_goes_on_later");
@@ -113,12 +110,12 @@ void Participant::fail(std::uint32_t id, Error e) {
   } else {
     reply(id, e, false);
   }
-  end(id);
+  wire::is_loss(e) ? abandon(id) : end(id);
 }
 
 bool Participant::knows(const TxnId& t) const {
   for (const std::uint32_t id : branches_) {
-    if (branches_[id].txn == t) return true;
+    if (branches_[id].txn == t && branches_[id].state != BranchState::orphaned) return true;
   }
   return false;
 }
@@ -488,7 +485,7 @@ bool Participant::resolve(Replica& r, const TxnId& t, bool commit, Epoch epoch) 
       {.kind = commit ? RecordKind::commit : RecordKind::abort, .txn = t, .branch = commit ? id : 0, .epoch = epoch});
   if (id == 0) return false;
   if (!commit) {
-    end(id);
+    abandon(id);
     return false;
   }
   branches_[id].state = BranchState::finishing;
@@ -526,7 +523,7 @@ void Participant::node_down(NodeId node) {
     } else if (branch.confirmed) {
       cut_off_.emplace_back(id, branch.txn);
     } else if (branch.state != BranchState::prepared && branch.state != BranchState::finishing) {
-      end(id, slice.share(kEndUnits));
+      abandon(id, slice.share(kEndUnits));
     }
   }
 }
@@ -538,7 +535,7 @@ void Participant::end_confirmed() {
     if (!branches_.used(id) || branches_[id].txn != txn || !branches_[id].confirmed) return true;
     const NodeId node = branches_[id].coordinator_node;
     if (!context_.can_reach(node) && context_.in_sync(node)) return false;
-    return end(id), true;
+    return abandon(id), true;
   });
 }
 
@@ -556,7 +553,8 @@ void Participant::demote(Replica& r, Role role) {
       case BranchState::undoing:
         break;  // their record is in the stream, or they end anyway
       case BranchState::prepared:
-        end(id);  // as at any backup, the entry in Replica::prepared is what is left
+      case BranchState::orphaned:
+        end(id);  // as at any backup, only an entry in Replica::prepared is left
         break;
       default:
         fail(id, why_branch_is_lost(*context_.catalog, r.ref));

@@ -12,6 +12,8 @@
 // A large branch stays `running` for several steps, and is `undoing` before it is gone (slice.h). Before it is
 // `logging`, it is `staging` (participant_pieces.cc).
 //
+// A branch whose transaction is lost without a conflict is `orphaned` instead of gone (participant_orphans.cc).
+//
 // A transaction that is prepared is described by its entry in Replica::prepared, here as at the backups. The branch
 // adds the locks that it holds at the primary that prepared it. A new primary has the entry without a branch: it needs
 // no locks, since a fragment in takeover serves no requests.
@@ -19,6 +21,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "txn/branch.h"
@@ -104,6 +107,13 @@ class Participant {
   const LockTable& locks() const { return locks_; }
   const RangeLocks& ranges() const { return ranges_; }
 
+  // ---- orphans (participant_orphans.cc)
+  // The request would open a branch where an earlier number of its transaction is still in its commit.
+  bool awaits_predecessor(const BranchExecute& h, const wire::Lineage& lineage);
+  void tend_orphans();  // periodic
+  void on_release(env::LinkId link, Bytes body);
+  View oldest_orphan() const;  // the view of its transaction; at its maximum if there is none
+
   // ---- reads without locks (participant_visibility.cc). True: the read has to wait.
   // A commit of this epoch or an earlier one may still change the fragment, or this row of it. Without `prepared`, all
   // decisions up to the epoch are known to be visible.
@@ -149,6 +159,15 @@ class Participant {
   void write_reply(Writer& w, std::uint32_t id, Error e, bool stays) const;
   BranchMessage message_of(std::uint32_t id) const;
   Error admit_branch(const BranchExecute& h, const Replica* r, NodeId from) const;
+  Error open_for(const BranchExecute& h, const wire::Lineage& lineage, NodeId from, std::uint32_t* id);
+  std::uint32_t relative_in(const TxnId& origin, FragmentRef ref) const;
+  void inherit(std::uint32_t id, const TxnId& heir);
+  void list(std::uint32_t id);  // in open_in_
+  void unlist(std::uint32_t id);
+  bool is_claimed(const Branch& branch) const;
+  void abandon(std::uint32_t id) { abandon(id, Slice(context_)); }  // end(), unless it becomes an orphan
+  void abandon(std::uint32_t id, Slice slice);
+  void announce_orphan(Branch& branch);
   bool swamped(const Branch& branch);
   void run(std::uint32_t id);
   void requests_done(std::uint32_t id);
@@ -187,7 +206,8 @@ class Participant {
     std::vector<std::uint32_t> all;
     void reset() { all.clear(); }
   };
-  TxnMap<Branches> open_in_;               // of each transaction with a coordinator
+  TxnMap<Branches> open_in_;  // of each transaction with a coordinator, and of each origin
+  std::set<std::uint32_t> orphans_;
   std::deque<std::uint32_t> sliced_;       // branches that go on in the next step
   Writer changes_, held_;                  // scratch
   std::map<TableId, Time> anchor_missed_;  // dropped tables that anchored prepared transactions: since when

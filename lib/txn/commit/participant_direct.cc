@@ -12,7 +12,7 @@ std::uint32_t Participant::idle_branch(const TxnId& t, FragmentRef ref) const {
   if (open == nullptr) return 0;
   for (const std::uint32_t id : open->all) {
     const Branch& branch = branches_[id];
-    if (branch.replica->ref != ref) continue;
+    if (branch.replica->ref != ref || branch.txn != t) continue;
     const bool is_committing = branch.confirmed || branch.replica->stager == id;
     return branch.state == BranchState::idle && !is_committing && branch.view <= context_.catalog->view ? id : 0;
   }
@@ -30,8 +30,9 @@ std::uint32_t Participant::open_direct(const TxnId& t, const wire::DirectTarget&
   const std::uint32_t id = admit_branch(as_if, &r, home.node) == Error::ok ? open(r, t) : 0;
   if (id == 0) return 0;
   NDB_PROBE("txn.branch_opened_directly");
-  open_in_.make(t).all.push_back(id);
   Branch& branch = branches_[id];
+  branch.origin = t.number;  // a replayed transaction sends no direct request
+  list(id);
   branch.coordinator_node = home.node;
   branch.coordinator_worker = home.worker;
   branch.anchor = anchor;
@@ -63,6 +64,8 @@ bool Participant::run_direct(const wire::Execute& head, Bytes operations, const 
   if (id == 0) return false;
   Branch& branch = branches_[id];
   branch.flags = kBranchPatient | kBranchAttempt;
+  branch.is_replayable = (head.request & wire::kReplayable) != 0;
+  branch.held_in = 0;
   branch.steps = {target.step, 0};
   branch.since = context_.now;
   branch.request_operations(operations, head.operations);

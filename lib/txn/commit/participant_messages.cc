@@ -59,10 +59,37 @@ Error Participant::admit_branch(const BranchExecute& h, const Replica* r, NodeId
   return Error::ok;
 }
 
+inline Error Participant::open_for(const BranchExecute& h, const wire::Lineage& lineage, NodeId from,
+                                   std::uint32_t* id) {
+  const TxnId txn{h.session, h.number};
+  Replica* r = replicas_.find({h.table, h.fragment});
+  if (const Error e = admit_branch(h, r, from); e != Error::ok) return e;
+  *id = lineage.origin != h.number ? relative_in({h.session, lineage.origin}, r->ref) : 0;
+  if (*id != 0) {
+    if (branches_[*id].txn.number > h.number || branches_[*id].commit_under_way()) return Error::node_failure;
+    inherit(*id, txn);
+  } else {
+    *id = open(*r, txn);
+    if (*id == 0) return Error::too_many_open;
+    branches_[*id].base = lineage.base;
+  }
+  Branch& branch = branches_[*id];
+  branch.origin = lineage.origin;
+  branch.coordinator_node = from;
+  branch.coordinator = h.coordinator;
+  branch.slot = h.slot;
+  branch.anchor = {h.anchor.table, h.anchor.fragment, 0};
+  branch.view = h.view;
+  list(*id);
+  return Error::ok;
+}
+
 void Participant::on_execute(const wire::Message& m, NodeId from) {
   if (m.body.size() < sizeof(BranchExecute)) return;
   const auto h = load<BranchExecute>(m.body.data());
   const TxnId txn{h.session, h.number};
+  Reader rest(m.body.substr(sizeof h));
+  const wire::Lineage lineage = read_lineage(h, rest);
   std::uint32_t id = h.branch;
   Error e = Error::ok;
   if ((h.flags & kBranchNeedsView) != 0 && load<View>(m.body.end() - sizeof(View)) > context_.catalog->view) {
@@ -72,19 +99,8 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
     const bool here = branches_.used(id) && branches_[id].txn == txn && branches_[id].state == BranchState::idle;
     if (!here) e = why_branch_is_lost(*context_.catalog, {h.table, h.fragment});
   } else {
-    Replica* r = replicas_.find({h.table, h.fragment});
-    e = admit_branch(h, r, from);
-    if (e == Error::ok && (id = open(*r, txn)) == 0) e = Error::too_many_open;
-    if (e == Error::ok) {
-      Branch& branch = branches_[id];
-      open_in_.make(txn).all.push_back(id);
-      branch.coordinator_node = from;
-      branch.coordinator_worker = m.from;
-      branch.coordinator = h.coordinator;
-      branch.slot = h.slot;
-      branch.anchor = h.anchor;
-      branch.view = h.view;
-    }
+    e = open_for(h, lineage, from, &id);
+    if (e == Error::ok) branches_[id].coordinator_worker = m.from;
   }
   if (e != Error::ok) {
     context_.send(
@@ -94,7 +110,8 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
   }
   branches_[id].flags = h.flags;
   branches_[id].weight = h.weight;
-  Reader rest(m.body.substr(sizeof h));
+  branches_[id].is_replayable = (h.anchor.reserved & kBranchReplayable) != 0;
+  branches_[id].held_in = lineage.base == branches_[id].base ? lineage.held_in : 0;
   branches_[id].steps = (h.flags & kBranchWithSteps) != 0 ? rest.get<wire::Steps>() : wire::Steps{};
   if ((h.flags & kBranchRetract) != 0) {
     if (branches_[id].attempt == nullptr) return fail(id, Error::bad_message);
@@ -178,13 +195,15 @@ void Participant::on_commit(const BranchMessage& m, NodeId from, WorkerId from_w
 void Participant::on_abort(const BranchMessage& m) {
   if ((m.flags & kBranchUnheard) != 0) return close_direct(m.txn(), m.ref());  // it may have been prepared meanwhile
   Replica* r = replicas_.find(m.ref());
+  const std::uint32_t id = find(m);
+  if (id != 0 && (m.flags & kBranchKept) == 0) branches_[id].is_replayable = false;
   if (r != nullptr && r->is_primary() && prepared_for(*r, m) != nullptr) {
     resolve(*r, m.txn(), false, 0);
-  } else if (const std::uint32_t id = find(m)) {
+  } else if (id != 0) {
     if (branches_[id].state == BranchState::logging) {
       branches_[id].abort_wanted = true;  // its prepare record is not committed yet
     } else {
-      end(id);
+      abandon(id);
     }
   }
 }

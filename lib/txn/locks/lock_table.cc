@@ -349,7 +349,8 @@ std::uint32_t LockTable::next_expired() {
     if (waits && w.deadline > context_.now) return 0;
     waits_.pop_front();
     if (!waits) continue;
-    if (const Branch& b = branches_[w.branch]; b.is_patient() && b.waits_for_lock() && !context_.stopping) {
+    const Branch& b = branches_[w.branch];
+    if (b.is_patient() && b.waits_for_lock() && (!context_.stopping || b.is_replayable)) {
       waits_.push_back({context_.now + std::max(context_.lock_wait, kMillisecond), w.branch, w.ticket});
       continue;
     }

@@ -37,6 +37,15 @@ void CompleteTables::catalog_changed() {
   }
 }
 
+Epoch CompleteTables::complete_since(const meta::Table& table) const {
+  const auto since = complete_since_.find(table.owner != 0 ? table.owner : table.id);
+  return since == complete_since_.end() ? 0 : since->second;
+}
+
+void CompleteTables::note_complete_since(const meta::Table& table, Epoch epoch) {
+  if (epoch > complete_since(table)) complete_since_[table.owner != 0 ? table.owner : table.id] = epoch;
+}
+
 bool CompleteTables::includes(const meta::Table& table, const meta::Catalog& then, Epoch epoch) const {
   const meta::Table* owner = &table;
   if (table.owner != 0) {

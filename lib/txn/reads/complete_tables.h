@@ -21,6 +21,9 @@ class CompleteTables {
   explicit CompleteTables(Context& context) : context_(context) {}
 
   void catalog_changed();
+  // For a member that has missed the rewrite of the table, or of its owner. 0: there was none.
+  Epoch complete_since(const meta::Table& table) const;
+  void note_complete_since(const meta::Table& table, Epoch epoch);
   // `then` and `epoch`: of the snapshot. `table` is in that catalog.
   bool includes(const meta::Table& table, const meta::Catalog& then, Epoch epoch) const;
 

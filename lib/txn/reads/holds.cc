@@ -6,6 +6,7 @@ namespace ndb::txn {
 
 namespace {
 constexpr std::uint64_t kClientAsKeeper = std::uint64_t{1} << 63;  // in its name
+constexpr std::uint64_t kInheritance = 0;                          // as a keeper, until the real ones have renewed
 constexpr Time kSecondRoundWithin = kSecond;                       // of a client
 }  // namespace
 
@@ -102,10 +103,11 @@ Result<Epoch> Holds::on_round(env::LinkId link, wire::PublicId client, const wir
 }
 
 void Holds::retain(env::LinkId link, wire::PublicId client, Epoch open_from, Reader epochs) {
-  const auto keeper = keepers_.find(client | kClientAsKeeper);
-  if (keeper == keepers_.end() || epochs.left() > limits::kClientEpochsMax * sizeof(Epoch)) return;
-  keeper->second.link = link;
-  narrow({keeper->first, open_from}, epochs);
+  const std::uint64_t name = client | kClientAsKeeper;
+  if (epochs.left() > limits::kClientEpochsMax * sizeof(Epoch)) return;
+  if (!keepers_.contains(name) && inherited_.empty()) return;
+  keepers_[name].link = link;
+  narrow({name, open_from}, epochs);
 }
 
 void Holds::client_down(env::LinkId link) {
@@ -132,7 +134,7 @@ void Holds::narrow(const HeldEpochs& head, Reader epochs) {
     const Epoch epoch = epochs.u64();
     if (const auto held = keeper.fixed.find(epoch); held != keeper.fixed.end() && held->second.lasts()) {
       fixed.insert(keeper.fixed.extract(held));
-    } else if (keeper.link == 0 && any_in(epoch, epoch)) {
+    } else if (keeper.link == 0 ? is_readable(epoch) : has_inherited(epoch)) {
       fixed.try_emplace(epoch, *this, epoch, false);
     }
   }
@@ -152,12 +154,69 @@ void Holds::forget_views() {
   std::erase_if(views_, [&](const auto& view) {
     return view.first != context_.catalog->view && !any_in(view.second.first, view.second.last);
   });
+  std::erase_if(inherited_, [&](Epoch epoch) { return !any_in(epoch, epoch); });
   if (replicas_.versions().has_garbage()) context_.continue_soon();
 }
 
+// ---- inheriting
+
+std::vector<Epoch> Holds::readable_in(View view) const {
+  const KnownView& known = views_.at(view);
+  std::set<Epoch> epochs;
+  for (const auto& [name, keeper] : keepers_) {
+    for (auto at = keeper.fixed.lower_bound(known.first); at != keeper.fixed.end() && at->first <= known.last; ++at) {
+      if (at->second.lasts() && (view >= member_since_ || inherited_.contains(at->first))) epochs.insert(at->first);
+    }
+  }
+  return {epochs.begin(), epochs.end()};
+}
+
+bool Holds::may_grant_more_before(View view) const {
+  Epoch last = 0;
+  for (auto at = views_.begin(); at != views_.end() && at->first < view; ++at) last = std::max(last, at->second.last);
+  return std::ranges::any_of(keepers_, [&](const auto& keeper) {
+    const Hold* open = keeper.second.open.get();
+    return open != nullptr && open->lasts() && open->epoch() <= last;
+  });
+}
+
+void Holds::begin_inheriting(View view, const KnownView& known, const std::vector<Epoch>& epochs) {
+  views_.try_emplace(view, known);
+  OfKeeper& keeper = keepers_[kInheritance];
+  keeper.renewed = context_.now;
+  for (const Epoch epoch : epochs) {
+    if (!any_in(epoch, epoch)) {
+      awaited_.insert(epoch);
+      inherited_.erase(epoch);
+      keeper.fixed.erase(epoch);  // one that was evicted
+    }
+    keeper.fixed.try_emplace(epoch, *this, epoch, false);
+  }
+}
+
+void Holds::keep_inheriting() {
+  if (const auto keeper = keepers_.find(kInheritance); keeper != keepers_.end()) keeper->second.renewed = context_.now;
+}
+
+void Holds::end_inheriting(const std::vector<Epoch>& complete) {
+  for (const Epoch epoch : complete) {
+    awaited_.erase(epoch);
+    inherited_.insert(epoch);
+  }
+  const auto keeper = keepers_.find(kInheritance);
+  for (const Epoch epoch : std::exchange(awaited_, {})) {
+    if (keeper != keepers_.end()) keeper->second.fixed.erase(epoch);
+  }
+  forget_views();
+}
+
 Result<const meta::Catalog*> Holds::catalog_of(Epoch epoch, View view) const {
-  if (view < member_since_) return Error::stale_view;  // its client does not know that this node has been away
   const auto known = views_.find(view);
+  if (view < member_since_ && (known == views_.end() || !has_inherited(epoch))) {
+    const bool inherits = member_since_ != UINT64_MAX && context_.catalog->feature_level >= wire::kLevelWithReplays;
+    if (!inherits) return Error::stale_view;  // its client does not know that this node has been away
+    return epoch <= evicted_upto_ ? Error::snapshot_too_old : Error::snapshot_interrupted;
+  }
   if (known != views_.end() && epoch >= known->second.first && epoch < context_.epoch && any_in(epoch, epoch))
     return known->second.catalog.get();
   return epoch <= evicted_upto_ ? Error::snapshot_too_old : Error::snapshot_interrupted;
@@ -168,6 +227,7 @@ void Holds::view_changed() {
   if (context_.in_sync(context_.node)) return void(member_since_ = std::min(member_since_, context_.catalog->view));
   member_since_ = UINT64_MAX;
   keepers_.clear();
+  awaited_.clear();
   forget_views();
 }
 

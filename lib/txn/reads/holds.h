@@ -3,10 +3,12 @@
 //
 // With its answer to a round, the worker holds all epochs from the round's, or from its own top, on. Lists of the
 // epochs in use narrow that. A hold is never made in the past: a list keeps only what some keeper's hold still covers.
-// So a read is either refused, or finds every version that it needs.
+// Only an inherited one is (inheritance.h), and it counts once the versions have come. So a read is either refused, or
+// finds every version that it needs.
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 
 #include "txn/messages.h"
 #include "txn/replicas.h"
@@ -39,6 +41,21 @@ class Holds {
     }
   }
 
+  // ---- snapshots from before a member came into sync (inheritance.h)
+  struct KnownView {
+    std::shared_ptr<const meta::Catalog> catalog;
+    Epoch first = UINT64_MAX, last = 0;  // bounds of its snapshots
+  };
+  View member_since() const { return member_since_; }  // at its maximum if the node is not in sync
+  const std::map<View, KnownView>& views() const { return views_; }
+  std::vector<Epoch> readable_in(View view) const;  // ascending
+  bool may_grant_more_before(View view) const;      // a keeper has yet to say which of those epochs it uses
+  bool is_readable(Epoch epoch) const { return any_in(epoch, epoch) && !awaited_.contains(epoch); }
+  bool has_inherited(Epoch epoch) const { return inherited_.contains(epoch) && any_in(epoch, epoch); }
+  void begin_inheriting(View view, const KnownView& known, const std::vector<Epoch>& epochs);
+  void keep_inheriting();                                   // periodic
+  void end_inheriting(const std::vector<Epoch>& complete);  // it gives the others up
+
   // The catalog of a snapshot that can be read here.
   Result<const meta::Catalog*> catalog_of(Epoch epoch, View view) const;
   View oldest_view() const { return views_.empty() ? UINT64_MAX : views_.begin()->first; }
@@ -69,10 +86,6 @@ class Holds {
     env::LinkId link = 0;  // of a client, while that is connected
     bool any_in(Epoch first, Epoch last) const;
   };
-  struct KnownView {
-    std::shared_ptr<const meta::Catalog> catalog;
-    Epoch first = UINT64_MAX, last = 0;  // bounds of its snapshots
-  };
 
   void answer_rounds();
   bool answer(NodeId to, Round round);
@@ -89,6 +102,7 @@ class Holds {
   std::map<View, KnownView> views_;
   View member_since_ = UINT64_MAX;  // its node has been in sync in this view and in all later ones
   Epoch evicted_upto_ = 0;
+  std::set<Epoch> awaited_, inherited_;  // held without their earlier versions, and with them
 };
 
 }  // namespace ndb::txn

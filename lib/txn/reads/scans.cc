@@ -43,7 +43,8 @@ bool is_locked_against(const wire::SkipLocked& asker, const Participant& partici
   const std::uint32_t holder = asker.exclusive != 0 ? locks.first_holder(lock, 0).first : locks.owner(lock);
   if (holder == 0) return false;
   const Branch& branch = participant.branches()[holder];
-  return !branch.moves_rows() && branch.txn != asker.txn;
+  const bool is_own = branch.txn == asker.txn || TxnId{branch.txn.session, branch.origin} == asker.txn;
+  return !branch.moves_rows() && !is_own;
 }
 }  // namespace
 

@@ -176,7 +176,8 @@ Result<Snapshots::Moment> Snapshots::moment_of(const Name& name, TableId table) 
   if (moment.is_kept) {
     moment.epoch = name.number & ~wire::kKeptSnapshot;
     const Result<const meta::Catalog*> catalog = holds_.catalog_of(moment.epoch, name.view);
-    if (!catalog) return catalog.error();
+    if (!catalog)
+      return name.view < holds_.member_since() && inheritance_.is_under_way() ? Error::not_ready : catalog.error();
     moment.catalog = *catalog;
   } else {
     if (const Error e = state_of(name, State::open); e != Error::ok) return e;
@@ -275,6 +276,7 @@ Error Snapshots::read(const Name& name, TableId table, Reader& keys, bool* misse
 
 void Snapshots::view_changed() {
   holds_.view_changed();
+  inheritance_.view_changed();
   keeper_.disturb();
   const View view = group_view(*context_.catalog, context_.node);
   const std::size_t ended = std::erase_if(all_, [&](const auto& held) {

@@ -26,6 +26,7 @@
 #include "txn/commit/coordinator.h"
 #include "txn/reads/delegate.h"
 #include "txn/reads/holds.h"
+#include "txn/reads/inheritance.h"
 #include "txn/reads/keeper.h"
 #include "txn/replicas.h"
 
@@ -67,8 +68,11 @@ class Snapshots {
     keeper_.end_step();
   }
   View oldest_view() const { return holds_.oldest_view(); }  // of a kept snapshot, or at least the present one
-  Time wake() const { return keeper_.wake(); }
-  void link_changed() { keeper_.disturb(); }  // between nodes
+  Time wake() const { return std::min(keeper_.wake(), inheritance_.wake()); }
+  Inheritance& inheritance() { return inheritance_; }
+  const Inheritance& inheritance() const { return inheritance_; }
+  bool reads_departed_replicas() const { return replicas_.has_departed(); }  // no heir gets these
+  void link_changed() { keeper_.disturb(); }                                 // between nodes
   void catalog_changed() { complete_.catalog_changed(); }
   void view_changed();
   void client_down(env::LinkId link);
@@ -145,6 +149,7 @@ class Snapshots {
   Keeper keeper_{context_};
   Delegate delegate_{context_};
   CompleteTables complete_{context_};
+  Inheritance inheritance_{context_, replicas_, clients_, holds_, complete_};
   std::map<Name, Held> all_;
   std::multimap<Epoch, Settling> settling_;  // calls to fix that wait for their answers
   Writer result_;                            // scratch

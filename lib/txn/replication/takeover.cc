@@ -116,7 +116,7 @@ void Takeover::update_replica(Replica& r) {
   const View view = std::max(g->view, r.born);
   if (view == r.group_view) return;
   const bool restarted = g->restarted > r.group_view;
-  r.group_view = view;
+  const View former_view = std::exchange(r.group_view, view);
   const Context::Home home = context_.home(r.ref);
   r.primary = home.node;
   r.primary_worker = home.worker;
@@ -126,6 +126,10 @@ void Takeover::update_replica(Replica& r) {
   }
   if (restarted) begin_streams_anew(r, g->restarted);
   if (r.primary == context_.node) {
+    if (restarted || !r.is_primary()) {
+      r.former_view = former_view;
+      r.primary_since = r.precedence_view = restarted || former_view == 0 ? 0 : view;
+    }
     become_primary(r);
   } else {
     become_backup(r);

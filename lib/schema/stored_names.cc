@@ -1,11 +1,13 @@
-#include "key_names.h"
+#include "schema/stored_names.h"
 
+#include "base/text.h"
 #include "schema/key_order.h"
+#include "schema/mariadb_dialect.h"
 
-namespace ndb::mariadb {
+namespace ndb::schema {
 namespace {
 
-void rename_index(const std::string& from, const std::string& to, meta::Table* t) {
+void restore_name(const std::string& from, const std::string& to, meta::Table* t) {
   const auto name_of_index = [&](const std::string& name) -> std::string* {
     for (meta::UniqueIndex& u : t->unique) {
       if (same_name(u.name, name)) return &u.name;
@@ -21,14 +23,13 @@ void rename_index(const std::string& from, const std::string& to, meta::Table* t
 }  // namespace
 
 void keep_stored_names(const meta::Table& old, meta::Table* target) {
-  for (const meta::UniqueIndex& key : schema::keys_of(old)) {
+  for (const meta::UniqueIndex& key : keys_of(old)) {
     const std::string shown = shown_name(old, key);
-    const meta::OrderedIndex* order = schema::key_order(old, key);
-    rename_index(shown, key.name, target);
-    rename_index(schema::internal_order_name(shown),
-                 order != nullptr ? order->name : schema::internal_order_name(key.name), target);
+    const meta::OrderedIndex* order = key_order(old, key);
+    restore_name(shown, key.name, target);
+    restore_name(internal_order_name(shown), order != nullptr ? order->name : internal_order_name(key.name), target);
   }
-  for (const meta::OrderedIndex& index : old.ordered) rename_index(shown_name(index), index.name, target);
+  for (const meta::OrderedIndex& index : old.ordered) restore_name(shown_name(index), index.name, target);
 }
 
-}  // namespace ndb::mariadb
+}  // namespace ndb::schema
