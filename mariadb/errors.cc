@@ -76,7 +76,8 @@ void report_rollback(THD* thd, const Failure& failure) {
   if (!thd->in_multi_stmt_transaction_mode() && has_exceeded_statement_time(*thd))
     return report_interruption(thd, failure);
   repeat_statement_if_safe(thd);
-  if (is_overload(failure.error)) {
+  // HANDLER .. READ takes error 1213 for a reason to open its table again, and never rolls back.
+  if (is_overload(failure.error) || thd->lex->sql_command == SQLCOM_HA_READ) {
     my_error(ER_GET_TEMPORARY_ERRMSG, MYF(0), static_cast<int>(failure.error), failure.sentence().c_str(), "NDB");
     return;
   }

@@ -180,7 +180,7 @@ wire::Fence Session::fence() const { return {locks_.lease(), locked_tables_ != n
 // A session without locks has only lost its transaction, and may retry it.
 Failure Session::explain_fence(const Failure& failure) {
   if (failure.error != Error::fenced || locked_tables_ != nullptr || !locks_.named().empty()) return failure;
-  return {Error::lease_expired, {}};
+  return SessionLocks::lost_lease();
 }
 
 Failure Session::check_locks() const {

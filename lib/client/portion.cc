@@ -22,25 +22,35 @@ std::size_t weight_of_row(const wire::Operation& op, const Routing& routing) {
   const std::size_t longest = routing.row_bytes_max(op.table);
   return wire::has_short_row(op) ? std::min(longest, wire::kShortRowBytes / 2) : longest;
 }
+
+struct Extent {
+  std::size_t bytes = 0;
+  std::uint16_t operations = 0;
+};
+
+[[gnu::noinline]] Extent what_fits(Bytes rest, std::uint32_t left, const Routing& routing, std::size_t most) {
+  Extent fits;
+  for (std::size_t weight = 0; fits.operations < std::min<std::uint32_t>(left, UINT16_MAX); fits.operations++) {
+    const auto op = load<wire::Operation>(rest.data() + fits.bytes);
+    const std::size_t size = sizeof op + op.key_bytes + op.payload_bytes;
+    weight += std::max({size, weight_of_row(op, routing), kOperationBytesMin});
+    if (weight > most && fits.operations > 0) break;
+    fits.bytes += size;
+  }
+  return fits;
+}
 }  // namespace
 
 Bytes Portion::cut(Bytes operations, std::uint32_t count, const Routing& routing, std::size_t most) {
-  const Bytes rest = operations.substr(begin_);
+  operations.remove_prefix(begin_);
   const std::uint32_t left = count - done_;
-  bytes_ = rest.size();
-  operations_ = static_cast<std::uint16_t>(left);
-  if (left > UINT16_MAX || (left > 1 && rest.size() + std::size_t{left} * limits::kRowBytesMax > most)) {
-    bytes_ = operations_ = 0;
-    for (std::size_t weight = 0; operations_ < std::min<std::uint32_t>(left, UINT16_MAX); operations_++) {
-      const auto op = load<wire::Operation>(rest.data() + bytes_);
-      const std::size_t size = sizeof op + op.key_bytes + op.payload_bytes;
-      weight += std::max({size, weight_of_row(op, routing), kOperationBytesMin});
-      if (weight > most && operations_ > 0) break;
-      bytes_ += size;
-    }
-  }
+  Extent portion{operations.size(), static_cast<std::uint16_t>(left)};
+  if (left > 1 && (left > UINT16_MAX || operations.size() + std::size_t{left} * limits::kRowBytesMax > most))
+    portion = what_fits(operations, left, routing, most);
+  bytes_ = portion.bytes;
+  operations_ = portion.operations;
   last_ = operations_ == left;
-  return rest.substr(0, bytes_);
+  return {operations.data(), bytes_};
 }
 
 void Portion::advance(Error e) {

@@ -9,7 +9,7 @@ namespace {
 constexpr int kRefusalsInOwnViewMax = 32;
 
 constexpr const char* kOutgrewLog = "it was too large to be replayed";
-constexpr const char* kRowsWereUsed = "another transaction may have used its rows before it could be replayed";
+constexpr const char* kRowsWereUsed = "it was not replayed in time, so others may have used its rows";
 constexpr const char* kNobodyTookOver = "no other data node has taken over";
 constexpr const char* kReplayWasRefused = "a data node has refused its replay";
 
@@ -58,9 +58,12 @@ std::uint32_t Replays::note_message(Slot& s, std::uint8_t flags, Bytes operation
 }
 
 // Only the coordinator knows a transaction's origin, and only there can a drain hold it before it outgrows its log.
+// A drain also has to know of many open savepoints, since they make a replay slow.
 bool Replays::admits_direct(Slot& s, std::size_t bytes) {
+  constexpr std::uint32_t kUnseenStepsMax = 64;
   if (s.origin != s.number) return false;
   if (!s.is_logged) return true;
+  if (s.undoable() && s.step > s.settled + kUnseenStepsMax) return false;
   s.replay->message_fits = s.replay->log.has_room(bytes);
   return s.replay->message_fits;
 }
@@ -136,14 +139,17 @@ void Replays::on_lost_notice(Time now, const Peer& peer, const wire::Message& m,
   if (m.body.size() < sizeof(wire::LostTransaction)) return;
   const auto lost = load<wire::LostTransaction>(m.body.data());
   const auto& slots = transactions_.slots_;
-  const auto found =
-      std::ranges::find_if(slots, [&](const auto& s) { return s && s->is_logged && s->origin == lost.origin; });
+  const bool has_ended = !wire::is_loss(lost.why);
+  const auto found = std::ranges::find_if(
+      slots, [&](const auto& s) { return s && (s->is_logged || has_ended) && s->origin == lost.origin; });
   Slot* s = found == slots.end() ? nullptr : found->get();
   const auto h = static_cast<Handle>(found - slots.begin());
-  if (!wire::is_loss(lost.why)) {
+  if (has_ended) {
     if (s == nullptr || lost.number != (s->is_replaying ? s->replay->base : s->number)) return;
     s->loss = lost.why;
-    return s->is_replaying ? give_up(*s, h, nullptr) : close_log(*s, h);
+    if (s->is_replaying) return give_up(*s, h, nullptr);
+    if (s->is_logged) close_log(*s, h);
+    return;
   }
   if (s != nullptr && s->is_replaying) return;
   if (s != nullptr && s->number == lost.number) {
@@ -225,12 +231,16 @@ void Replays::advance(Slot& s, Handle h, Time now, env::Outbox& out) {
 bool Replays::begin_attempt(Slot& s, Handle h, Time now, env::Outbox& out) {
   SlotReplay& r = *s.replay;
   const meta::Catalog& catalog = *context_.catalog;
-  r.routing = context_.routing;
+  // A large log takes longer to plan than the pause between two attempts.
+  const bool is_planned = std::exchange(r.routing, context_.routing) == context_.routing;
   const auto is_missed = [&](GroupId id) { return catalog.group(id) != nullptr && links_.misses(*catalog.group(id)); };
   const char* obstacle = r.log.obstacle_in(catalog);
-  if (obstacle == nullptr && std::ranges::any_of(r.log.groups_in(catalog), is_missed)) obstacle = kNobodyTookOver;
+  const bool knows_members = catalog.view >= news_view_;  // otherwise another one may have come into sync
+  if (obstacle == nullptr && knows_members && std::ranges::any_of(r.log.groups_in(catalog), is_missed))
+    obstacle = kNobodyTookOver;
   // The owner's next message may still have to undo a step whose savepoint is released by now.
-  if (obstacle == nullptr) r.batches = r.log.batches(catalog, wire::earlier_step(s.settled + 1, s.undo_from));
+  if (obstacle == nullptr && !is_planned)
+    r.batches = r.log.batches(catalog, wire::earlier_step(s.settled + 1, s.undo_from));
   if (obstacle != nullptr || r.batches.empty()) return give_up(s, h, obstacle), false;
   const auto anchor = load<wire::Operation>(r.batches.front().operations.data());
   s.route = r.routing->row(anchor.table, anchor.hash);
@@ -302,8 +312,9 @@ void Replays::succeed(Slot& s, Handle h, Time now) {
   context_.counts.replays++;
   r.log.confirm(r.routing);
   s.loss = Error::node_failure;
-  s.deadline = s.deadline == 0 ? 0 : std::max(s.deadline, r.deadline);
-  if (s.state != Transactions::SlotState::replaying) {
+  const bool has_request = s.state == Transactions::SlotState::replaying;
+  if (has_request || s.deadline != 0) s.deadline = std::max(s.deadline, r.deadline);
+  if (!has_request) {
     r.deadline = kNever;
     r.losses = 0;
   } else if (r.losses > 1) {

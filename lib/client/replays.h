@@ -1,5 +1,5 @@
-// Lets open transactions outlive their data nodes (docs/internals/REPLAYS.md). It logs what the nodes acknowledge, finds
-// the transactions that are lost, and replays them. Transactions calls it, and lends it the slots.
+// Lets open transactions outlive their data nodes (docs/internals/REPLAYS.md). It logs what the nodes acknowledge,
+// finds the transactions that are lost, and replays them. Transactions calls it, and lends it the slots.
 //
 //             the first message              a link breaks, a node says so, or a catalog shows it
 //   unlogged ------------------> logged -----------------------------------------------------> replaying

@@ -382,16 +382,8 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   const Error error = ahead || (behind && !repeatable(s)) ? Error::stale_view : judge_race(s, told);
   if (s.portion.first()) s.reply.clear();
   s.reply.raw(body.substr(sizeof head));
-  if (head.state == wire::TxnState::open && (s.stage == Stage::reading || !s.portion.last())) {
-    const bool refused = head.results != s.portion.operations();
-    s.inside = !s.begun || refused;
-    if (refused) return finish(s, h, Error::bad_message, wire::TxnState::aborted, false);
-    s.state = SlotState::ready;
-    ready_.push_back(h);
-    if (!s.portion.last()) return s.portion.advance(error);
-    s.plan->take_rows(s.reply.view());
-    return follow_plan(s, h);
-  }
+  if (head.state == wire::TxnState::open && (s.stage == Stage::reading || !s.portion.last()))
+    return continue_request(s, h, head.results, error);
   if (head.state == wire::TxnState::aborted) {
     if (head.error == Error::stale_view || head.error == Error::not_ready) context_.refresh();
     if (repeatable(s) && (s.flags & wire::kAbort) == 0 &&
@@ -414,6 +406,18 @@ void Transactions::on_execute_reply(Time now, Bytes body) {
   s.result.results = static_cast<std::uint16_t>(std::min(s.portion.done() + head.results, owners));
   const bool failed_before = head.state != wire::TxnState::aborted && s.portion.error() != Error::ok;
   finish(s, h, failed_before ? s.portion.error() : error, head.state, true);
+}
+
+// With its next portion, or with the writes that its reads have prepared.
+inline void Transactions::continue_request(Slot& s, Handle h, std::uint32_t results, Error error) {
+  const bool refused = results != s.portion.operations();
+  s.inside = !s.begun || refused;
+  if (refused) return finish(s, h, Error::bad_message, wire::TxnState::aborted, false);
+  s.state = SlotState::ready;
+  ready_.push_back(h);
+  if (!s.portion.last()) return s.portion.advance(error);
+  s.plan->take_rows(s.reply.view());
+  follow_plan(s, h);
 }
 
 [[gnu::noinline]] void Transactions::stays_open(Slot& s) const {

@@ -222,6 +222,7 @@ class Transactions {
   void transmit(Slot& s, Handle h, Time now, env::Outbox& out);
   void release_gathered(Time now, env::Outbox& out);
   void ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out);
+  void continue_request(Slot& s, Handle h, std::uint32_t results, Error error);
   void stays_open(Slot& s) const;
   void request_lost(Slot& s, Handle h, Time now);
   void request_failed(Slot& s, Handle h, Time now, Error e);

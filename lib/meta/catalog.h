@@ -74,7 +74,9 @@ struct Group {
   Epoch since = 0;              // durable epoch at its creation or first fragment: all its rows are later
   View grown = 0;               // of the last log entry that made a fragment in it
   std::map<NodeId, Passage> passages{};  // of members; without `none`
-  bool leaving = false;  // all tables are drained from it, so it gets no new fragment; clients are not told
+  bool leaving = false;   // all tables are drained from it, so it gets no new fragment; clients are not told
+  View steady_since = 0;  // not 0: since this view, only members that serve nothing have changed; clients are not told
+  View primaries_view() const { return steady_since != 0 ? steady_since : view; }  // they are the same since then
   Passage passage(NodeId node) const {
     const auto i = passages.find(node);
     return i == passages.end() ? Passage::none : i->second;

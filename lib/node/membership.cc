@@ -223,8 +223,8 @@ void Node::give_up_start() {
 
 // ---- heartbeats
 
-// The leader gives no lease to a node with a full disk that its group can do without. Such a node is healthy, so it uses
-// the rest of its lease for a planned stop.
+// The leader gives no lease to a node with a full disk that its group can do without. Such a node is healthy, so it
+// uses the rest of its lease for a planned stop.
 static bool is_given_up_for_room(const wire::Heartbeat& h, const meta::Catalog& catalog, Time lease_left) {
   if (!wire::lacks_room(h.doing) || catalog.feature_level < wire::kLevelWithReplays) return false;
   return lease_left > kSecond && lease_left < catalog.longest_lease() / 3 * 2;

@@ -74,7 +74,7 @@ void Node::begin_to_flush() {
   stop_ = Stop::flushing;
   stop_epochs_left_ = !in_sync() || options_.disks.empty() ? 0 : stop_forced_ ? 2 : 1;
   stop_deadline_ = context_.now + 4 * kSecond;
-  stop_mark_ = workers_.tell_all({.kind = Directive::Kind::no_new, .a = 1});
+  stop_mark_ = workers_.tell_all({.kind = Directive::Kind::no_new, .a = 1, .b = stop_is_urgent_ && !stop_whole_});
 }
 
 // Its last peer has left since the order was checked.

@@ -51,7 +51,7 @@ struct Directive {
     heartbeats,   // of clients: every a ns
     old_rows,     // a: changes carry before images
     epoch_step,   // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
-    no_new,       // if a is 1, no new transactions: the node is about to stop
+    no_new,       // if a is 1, no new transactions: the node is about to stop; if b is 1, at once and alone
     stored,       // an order to its disk has ended: tag a, status
     report_on,    // table a: its fragments are in the reports that follow; b: so are its buckets
     report,       // report your counters, and those fragments; the reports before number a are answered

@@ -116,6 +116,7 @@ void WorkerPart::obey(const Directive& w) {
     case Kind::no_new:
       stopping_ = w.a != 0;
       worker_.set_stopping(stopping_);
+      worker_.set_stopping_alone(w.b != 0);
       break;
     case Kind::stored:
       worker_.on_disk(w.a, w.status);

@@ -13,7 +13,7 @@ class Ticker {
  public:
   static constexpr Time kPeriod = 100 * kMillisecond;
 
-  explicit Ticker(std::function<void()> tick);  // REQUIRES: it neither waits nor throws, and uses no Ticker
+  explicit Ticker(std::function<void()> tick);  // REQUIRES: it is brief, does not throw, and uses no Ticker
   ~Ticker();                                    // waits for a call that is under way
   Ticker(const Ticker&) = delete;
   Ticker& operator=(const Ticker&) = delete;

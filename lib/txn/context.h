@@ -194,6 +194,7 @@ struct Context {
   // Replicas with a later Replica::precedence_view admit only replays. It is at its maximum if there are none.
   View replayed_view = kAllReplayed;
   static constexpr View kAllReplayed = UINT64_MAX;
+  Time replays_awaited_until = 0;     // by planned work, unless all claimants catch up before
   DeferredReads* deferred = nullptr;  // for requests that wait for a data file, or for a commit
   WorkerCounters counters;
   TrafficMeter traffic;

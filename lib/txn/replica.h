@@ -225,7 +225,8 @@ struct Replica {
 
   // ---- replays (precedence.h, lock_history.h)
   View primary_since = 0;    // 0: it has taken no other primary's place
-  View former_view = 0;      // the group's, before that: its predecessor has been the primary since then at least
+  View former_view = 0;      // its predecessor has been the primary since then at least
+  View primaries_view = 0;   // Group::primaries_view() as of group_view
   View precedence_view = 0;  // the last one in which transactions had to lock its rows again
 };
 

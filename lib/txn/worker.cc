@@ -140,17 +140,7 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
   if (type == Type::fence_state) return fences_.on_call(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (type == wire::kInspect.type) return inspector_.on_call(m, link);
-  if (from == 0) {
-    if (type == Type::transaction_user) clients_.on_user(link, m.body);
-    if (type == Type::snapshot_users) snapshots_.on_users(link, m.body);
-    if (type == Type::replay) requests_.on_replay(m, link);
-    if (type == Type::lost_release) participant_.on_release(link, m.body);
-    if (type == Type::caught_up) {
-      clients_.on_caught_up(link, m.body);
-      precedence_.review();
-    }
-    return;  // the rest is sent by data nodes only
-  }
+  if (from == 0) return on_client_message(m, link);  // the rest is sent by data nodes only
   if (type == kHeirAsks) return snapshots_.inheritance().on_question(m, link, from);
   if (type == kHeirIsAnswered) return snapshots_.inheritance().on_answer(m.body, from);
   switch (type) {
@@ -196,6 +186,22 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
       return dropped_.on_note(m, from);
     default:
       return;
+  }
+}
+
+void Worker::on_client_message(const wire::Message& m, env::LinkId link) {
+  using wire::Type;
+  const auto type = static_cast<Type>(m.type);
+  if (type == Type::transaction_user) clients_.on_user(link, m.body);
+  if (type == Type::snapshot_users) snapshots_.on_users(link, m.body);
+  if (type == Type::replay) requests_.on_replay(m, link);
+  if (type == Type::lost_release) {
+    clients_.note_answer(link);
+    participant_.on_release(link, m.body);
+  }
+  if (type == Type::caught_up) {
+    clients_.on_caught_up(link, m.body);
+    precedence_.review();
   }
 }
 
@@ -321,9 +327,9 @@ void Worker::node_down(NodeId node) {
   fill_receiver_.node_down(node);
 }
 
-// Without a drain, the whole cluster may be stopping, and nothing can be replayed.
+// If the whole cluster stops, nothing can be replayed.
 bool Worker::has_only_replayable() const {
-  const bool replays_follow = drains_.allows_replays();
+  const bool replays_follow = stops_alone_ || drains_.allows_replays();
   const Pool<Coordination>& coordinations = coordinator_.coordinations();
   for (const std::uint32_t n : coordinations) {
     if (!replays_follow || !coordinations[n].is_replayable || coordinations[n].decided()) return false;

@@ -103,7 +103,8 @@ class Worker {
   void set_inactive(Time t) { context_.inactive = t; }
   void set_before_images(bool on) { context_.before_images = on; }
   void set_memory(std::uint64_t bytes) { replicas_.set_memory(bytes); }
-  void set_stopping(bool on) { context_.stopping = on; }  // orderly shutdown: new transactions go elsewhere
+  void set_stopping(bool on) { context_.stopping = on; }   // orderly shutdown: new transactions go elsewhere
+  void set_stopping_alone(bool on) { stops_alone_ = on; }  // without a drain, while the cluster goes on
   // Restores rows from the disk, a bounded piece per call; true when done.
   bool recover_some() { return !compactor_.make_room() && persistence_.recover_some(restorer_); }
 
@@ -151,6 +152,7 @@ class Worker {
 
  private:
   void on_other_message(const wire::Message& m, env::LinkId link, NodeId from);
+  void on_client_message(const wire::Message& m, env::LinkId link);
   bool has_all_rows() const { return roles_settled() && !out_of_memory() && fill_receiver_.filled(); }
   bool has_only_replayable() const;
   void follow_view();
@@ -189,6 +191,7 @@ class Worker {
   Inspector inspector_;
   Surveyor surveyor_{context_, replicas_, clients_, persistence_, participant_, coordinator_, snapshots_, deadlocks_};
   DiskData disk_data_;
+  bool stops_alone_ = false;
 };
 
 }  // namespace ndb::txn

@@ -33,10 +33,10 @@ struct ReplayHead {
   Time age = 0;   // of the origin
 };
 
-// `lost_notice`, from a worker. With an error of is_loss(), it keeps an orphan of this transaction, until a replay takes
+// `lost_notice`, from a worker. With an error of is_loss(), it keeps an orphan of this transaction until a replay takes
 // that over or the client sends the notice back as `lost_release`. With any other, the transaction has ended for good.
 struct LostTransaction {
-  std::uint64_t number = 0, origin = 0;
+  std::uint64_t number = 0, origin = 0;  // 0: the worker only asks for a sign of life
   Error why = Error::ok;
 };
 #pragma pack(pop)

@@ -13,6 +13,12 @@ Failure SessionLocks::open_table(THD* thd) {
   return {};
 }
 
+Failure SessionLocks::lost_lease() {
+  return {Error::lease_expired,
+          "the transaction was aborted because this server has lost its lease: all data nodes have stopped, or the "
+          "server was cut off from them or paused for longer than HeartbeatIntervalDbApi allows"};
+}
+
 // Changes have not waited for the metadata locks of a transaction whose lease has ended.
 Failure SessionLocks::begin_statement() {
   if (read_lock_.has_failed || std::ranges::any_of(read_lock_.parts, &ClusterLock::is_lost))
@@ -20,7 +26,7 @@ Failure SessionLocks::begin_statement() {
   const meta::LeaseId lease = transaction_lease_ != 0 ? transaction_lease_ : statement_lease_;
   if (lease != 0 && lease != membership().lease()) {
     statement_ = 0;  // a repetition has the same id, but opens its tables anew
-    return {Error::lease_expired, {}};
+    return lost_lease();
   }
   transaction_lease_ = lease;
   return {};

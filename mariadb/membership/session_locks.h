@@ -33,6 +33,7 @@ class SessionLocks {
 
   Failure open_table(THD* thd);  // waits until the server is current
   Failure begin_statement();
+  static Failure lost_lease();  // ends a transaction that began under an earlier lease of this server
   Failure check_may_write() const;
   void end_transaction() { transaction_lease_ = 0; }
   meta::LeaseId lease() const { return transaction_lease_; }

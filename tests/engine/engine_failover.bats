@@ -69,6 +69,26 @@ crash_and_return() {
   [ "$OUTCOME" = "" ]
 }
 
+@test "a transaction that has nearly filled its log outlives a crash, and so does its server's lease" {
+  on 1 'INSERT INTO t SELECT seq, 0 FROM seq_101_to_80000'
+  [ "$(say "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE t SET n = -1 WHERE md5(id) = md5(77)")" = "" ]
+  for node in 1 2; do
+    crash_and_return $node
+    diff <(say "SELECT n FROM t WHERE id = 77 FOR UPDATE; SHOW WARNINGS") - <<<-1
+  done
+  diff <(say "COMMIT; SHOW WARNINGS; SELECT id FROM t WHERE n = -1") - <<<77
+}
+
+@test "a restart with --abort does not wait for a transaction that is never idle" {
+  [ "$(say "BEGIN; UPDATE t SET n = 0")" = "" ]
+  begin 2 'SET innodb_lock_wait_timeout = 200; BEGIN; UPDATE t SET n = n + 1; COMMIT'
+  for node in 1 2; do ndb-mgm restart $node --abort --wait; done
+  say COMMIT >/dev/null
+  outcome
+  run grep 'may not be durable' "$DIR"/box/ndb_[12]_out.log
+  [ "$status" = 1 ]
+}
+
 @test "a transaction that cannot be replayed says why" {
   on 1 'CREATE TABLE bulk (id INT PRIMARY KEY, pad VARCHAR(1000))'
   [ "$(say "BEGIN; INSERT INTO bulk SELECT seq, repeat('x', 1000) FROM seq_1_to_5000")" = "" ]

@@ -16,6 +16,21 @@ teardown() {
 
 sql_server() { head -n 1 "$DIR/box/sql/1.pid"; }
 
+# shellcheck disable=SC2016 # SQL's quotes
+@test "HANDLER .. READ fails in a transaction that has lost its lease" {
+  on 1 'CREATE TABLE other (k INT PRIMARY KEY)'
+  open_session 1
+  say 'BEGIN; UPDATE stock SET n = n + 100; HANDLER stock OPEN; HANDLER stock READ `PRIMARY` FIRST' >/dev/null
+  freeze "$(sql_server)"
+  until_true ndb-sql -e "ALTER TABLE $DB.other ADD m INT" # it outlasts the server's lease
+  kill -CONT "$(sql_server)"
+  until_true gives 1 'SELECT sum(n) FROM stock' 0
+  run say 'HANDLER stock READ `PRIMARY` NEXT'
+  echo "$output"
+  [[ $output == 'ERROR 1297 '* ]]
+  [ "$(say 'SELECT @@in_transaction')" = 0 ]
+}
+
 @test "a frozen SQL server loses its locks, cannot commit, and works again" {
   open_session 1
   [ "$(say "BEGIN; UPDATE stock SET n = n + 100; SELECT sum(n) FROM stock FOR UPDATE")" = 200 ]

@@ -38,14 +38,21 @@ waits_for_session() {
   waits_for_session ndb-mgm restart 1 --wait
 }
 
-@test "such a transaction is ended and named if it outlasts DrainTimeout" {
+@test "a restart waits for a transaction with too many savepoints for a quick replay" {
+  open_session 1
+  BULK=$(for n in {1..1500}; do echo -n "SAVEPOINT s$n; UPDATE t SET n = $((n % 2)) WHERE id = 7; "; done; echo 'DO 1') \
+    waits_for_session ndb-mgm restart 1 --wait
+}
+
+@test "a transaction that is too large is ended and named if it outlasts DrainTimeout" {
   add_bulk
   ndb-config set DrainTimeout=1000
   open_session 1
   connection=$(say "BEGIN; $BULK; UPDATE t SET n = 1; SELECT connection_id()")
   run ndb-mgm restart 2 --wait
   [[ $status -eq 0 && $output == *"the stop of node 2 has ended transaction "*" of SQL connection $connection,"* ]]
-  [[ $(say "INSERT INTO t VALUES (0, 1)") == "ERROR 1213 "* ]]
+  ndb-mgm restart 1 --wait # so that its coordinator has forgotten it, whichever node that was
+  [[ $(say "INSERT INTO t VALUES (0, 1); SHOW WARNINGS") == "ERROR 1213 "*DrainTimeout* ]]
   gives 2 'SELECT sum(n) FROM t' 0
 }
 

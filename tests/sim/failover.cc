@@ -151,8 +151,8 @@ class LoneSession final : public PacedSession {
   std::vector<std::uint64_t> expected_;  // for each operation: the value that it reads, or 0
 };
 
-// Locks the guard, reads the counter without keeping a lock, and writes it. Only the guard prevents lost updates, and it never
-// changes. The flawed kind replays by itself: it locks the guard again, and believes what it has read before.
+// Locks the guard, reads the counter without keeping a lock, and writes it. Only the guard prevents lost updates, and
+// it never changes. The flawed kind replays by itself: it locks the guard again, and believes what it has read before.
 class GuardedSession final : public PacedSession {
  public:
   GuardedSession(FailoverRun& run, bool is_flawed) : PacedSession(run), is_flawed_(is_flawed) {}

@@ -30,7 +30,7 @@ Peer* Links::peer_of_tag(std::uint64_t tag) {
 }
 
 // To a worker: by its own link when that is up, else by its node's.
-Peer* Links::up(const Route& r, Time now, env::Outbox& out) {
+[[gnu::flatten]] Peer* Links::up(const Route& r, Time now, env::Outbox& out) {
   if (Peer* worker = peer(r.node, static_cast<std::uint8_t>(r.worker + 1))) {
     if (worker->state == Peer::State::up && !worker->closing) return worker;
     const Peer& node = peers_[r.node];
@@ -40,7 +40,7 @@ Peer* Links::up(const Route& r, Time now, env::Outbox& out) {
   return up(r.node, now, out);
 }
 
-Peer* Links::up(NodeId node, Time now, env::Outbox& out) {
+[[gnu::noinline]] Peer* Links::up(NodeId node, Time now, env::Outbox& out) {
   if (node == 0 || !context_.catalog) return nullptr;
   if (node >= peers_.size() || peers_[node].node == 0) {
     const meta::Node* n = context_.catalog->node(node);

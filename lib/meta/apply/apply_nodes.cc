@@ -70,7 +70,7 @@ CommandResult run(Change& change, const NodeJoins& x) {
                               "letting it in would lose them; start it with its files, or start another member first",
                               x.node, n.group));
   }
-  n.state = NodeState::joining;
+  const bool was_in_sync = std::exchange(n.state, NodeState::joining) == NodeState::in_sync;
   n.failed_s = 0;
   n.incarnation++;
   n.raft_id = x.raft_id;
@@ -80,8 +80,7 @@ CommandResult run(Change& change, const NodeJoins& x) {
   if (c.feature_level >= kLevelWithPlacement) n.host_memory = x.host_memory;
   n.generation = x.generation;
   c.next_backup = std::max(c.next_backup, x.backup + 1);
-  change.view();
-  change.group(n.group);
+  was_in_sync ? change.group(n.group) : change.bystander_in(n.group);
   give_up_lost_copies(change, false);
   return done({n.incarnation});
 }
@@ -147,10 +146,9 @@ CommandResult run(Change& change, const NodeDown& x) {
                               "until it is in sync, or force it and lose the group",
                               x.node, n.group));
   }
-  n.state = NodeState::down;
+  const bool was_in_sync = std::exchange(n.state, NodeState::down) == NodeState::in_sync;
   if (c.feature_level >= kLevelWithSpares) n.failed_s = x.failed_s;
-  change.view();
-  change.group(n.group);
+  was_in_sync ? change.group(n.group) : change.bystander_in(n.group);
   give_up_lost_copies(change, false);
   CommandResult o = done();
   if (last) o.text = fmt::format("node group {} has no member in sync any more", n.group);
@@ -224,6 +222,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   for (auto& [id, g] : c.groups) {
     g.view = change.index;
     g.restarted = change.index;
+    g.steady_since = 0;
   }
   change.view();
   return done();

@@ -23,7 +23,16 @@ struct Change {
   void changed() { c.changed_version = index; }  // tables, groups, jobs or the generation (I3)
   void group(GroupId id) {                       // membership or a member's state
     view();
-    if (auto i = c.groups.find(id); i != c.groups.end()) i->second.view = index;
+    const auto i = c.groups.find(id);
+    if (i == c.groups.end()) return;
+    i->second.view = index;
+    i->second.steady_since = 0;
+  }
+  // The state of a member that was not in sync and still is not, so that all primaries stay.
+  void bystander_in(GroupId id) {
+    const View before = c.group(id) != nullptr ? c.group(id)->primaries_view() : 0;
+    group(id);
+    if (before != 0 && c.feature_level >= kLevelWithPlacement) c.groups.at(id).steady_since = before;
   }
   // Stores a table whose definition has changed: its rows stay where they are.
   void definition(Table t) {

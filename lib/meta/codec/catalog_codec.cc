@@ -270,7 +270,10 @@ void decode_generation(Reader& r, Catalog* c) {
 // What kLevelWithPlacement adds to nodes, groups and jobs, in their order.
 void encode_placement_state(Writer& w, const Catalog& c) {
   for (const auto& [id, node] : c.nodes) w.u64(node.host_memory);
-  for (const auto& [id, group] : c.groups) flag(w, group.leaving);
+  for (const auto& [id, group] : c.groups) {
+    flag(w, group.leaving);
+    w.u64(group.steady_since);
+  }
   for (const auto& [id, job] : c.jobs) {
     flag(w, job.spreads);
     meta::encode(w, job.destinations);
@@ -279,7 +282,10 @@ void encode_placement_state(Writer& w, const Catalog& c) {
 
 void decode_placement_state(Reader& r, Catalog* c) {
   for (auto& [id, node] : c->nodes) node.host_memory = r.u64();
-  for (auto& [id, group] : c->groups) group.leaving = flag(r);
+  for (auto& [id, group] : c->groups) {
+    group.leaving = flag(r);
+    group.steady_since = r.u64();
+  }
   for (auto& [id, job] : c->jobs) {
     job.spreads = flag(r);
     meta::decode(r, &job.destinations);

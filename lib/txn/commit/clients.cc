@@ -80,7 +80,24 @@ void Clients::on_caught_up(env::LinkId link, Bytes body) {
   const Client* client = find(link);
   if (client == nullptr || body.size() < sizeof(View)) return;
   if (client->restricted && !client->restricted->has(right_for(wire::Type::caught_up))) return;
-  claimants_[client->session] = {link, load<View>(body.data())};
+  claimants_[client->session] = {.link = link, .caught_up = load<View>(body.data()), .answered = context_.now};
+}
+
+bool Clients::is_awake(std::uint64_t session) {
+  constexpr Time kAskedEvery = 50 * kMillisecond, kAnswerHolds = 250 * kMillisecond;
+  const auto found = claimants_.find(session);
+  if (found == claimants_.end()) return false;
+  Claimant& claimant = found->second;
+  if (context_.now - claimant.asked >= kAskedEvery) {
+    claimant.asked = context_.now;
+    tell_claimant(session, {0, 0, Error::node_failure});
+  }
+  return claimant.answered != 0 && context_.now - claimant.answered < kAnswerHolds;
+}
+
+void Clients::note_answer(env::LinkId link) {
+  const Client* client = find(link);
+  if (client != nullptr && is_claimant(client->session)) claimants_[client->session].answered = context_.now;
 }
 
 void Clients::tell(env::LinkId link, const wire::LostTransaction& lost) {

@@ -45,10 +45,13 @@ class Clients {
     env::LinkId link = 0;
     View caught_up = 0;
     bool is_late = false;  // it has let a period of precedence pass, and has not spoken since
+    Time asked = 0, answered = 0;
   };
   void on_caught_up(env::LinkId link, Bytes body);
   std::map<std::uint64_t, Claimant>& claimants() { return claimants_; }  // by session
   bool is_claimant(std::uint64_t session) const { return claimants_.contains(session); }
+  bool is_awake(std::uint64_t session);  // it has just answered; this also asks it again
+  void note_answer(env::LinkId link);
   void tell(env::LinkId link, const wire::LostTransaction& lost);
   void tell_claimant(std::uint64_t session, const wire::LostTransaction& lost);  // if it is one
 

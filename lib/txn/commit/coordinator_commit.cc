@@ -339,8 +339,8 @@ void Coordinator::abort(std::uint32_t n, Error e, bool tell_client) {
   NDB_CHECK(!c.decided());
   const bool keeps_locks = c.is_replayable && wire::is_loss(e);
   // An idle client must not take a later failure of this node for the cause, and replay.
-  if (c.is_replayable && !keeps_locks && !tell_client && c.link != 0)
-    clients_.tell(c.link, {c.txn.number, c.lineage.origin, e});
+  const bool hears_notices = c.link != 0 && (c.is_replayable || clients_.is_claimant(c.txn.session));
+  if (!wire::is_loss(e) && !tell_client && hears_notices) clients_.tell(c.link, {c.txn.number, c.lineage.origin, e});
   for (std::uint32_t i = 0; i < c.branches_used; i++) abort_branch(n, i, keeps_locks);
   if (tell_client) {
     c.error = e;

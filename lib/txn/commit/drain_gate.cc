@@ -15,8 +15,16 @@ constexpr Time kLookAtClosedGate = kMillisecond, kLookAtOpenGate = 20 * kMillise
 constexpr Time kReplayableAwaited = 200 * kMillisecond, kReplayableHeld = 350 * kMillisecond;
 static_assert(kReplayableAwaited < wire::kBriefTransaction, "the gate would open again");
 static_assert(kReplayableHeld + wire::kReplayPrecedence < kSecond);
+// In operations: what the cluster replays in a third of the period of precedence, and what never counts as large.
+constexpr std::uint64_t kReplayedInTime = 40'000, kSmallReplay = 1000;
 constexpr Time kWaitIsNoted = kSecond;
 constexpr std::size_t kAbortsNotedMax = 16;  // the node's log has all
+
+// Each step may take a round trip of its own.
+std::uint64_t replay_cost(const Coordination& c) {
+  constexpr std::uint64_t kOperationsPerStep = 20;
+  return c.requested + kOperationsPerStep * c.last_step;
+}
 
 template <class Predicate>
 bool names_any_table(Bytes operations, std::uint16_t count, const Predicate& is_wanted) {
@@ -92,6 +100,19 @@ bool DrainGate::will_be_replayed(const wire::DrainScope& scope, const Coordinati
   return scope.allows_replays && c.is_replayable && c.view == context_.catalog->view;
 }
 
+// One client may have to replay the transactions of all workers, so each has its share.
+bool DrainGate::has_too_much_to_replay(const wire::DrainScope& scope) const {
+  std::uint64_t workers = 0, cost = 0;
+  for (const auto& [id, node] : context_.catalog->nodes) {
+    if (node.group != kNoGroup && context_.in_sync(id)) workers += node.workers;
+  }
+  for (const std::uint32_t n : coordinator_.coordinations()) {
+    const Coordination& c = coordinator_.coordinations()[n];
+    if (will_be_replayed(scope, c) && is_user(scope, c)) cost += replay_cost(c);
+  }
+  return cost * workers > kReplayedInTime;
+}
+
 bool DrainGate::is_about_to_end(const Drain& drain, const Coordination& c) const {
   if (drain.order.gate == DrainGateState::open || context_.now - drain.closed_at >= kReplayableAwaited) return false;
   return c.began + wire::kBriefTransaction >= drain.closed_at;
@@ -128,12 +149,16 @@ wire::DrainReport DrainGate::survey(Drain& drain) {
   const wire::DrainOrder& order = drain.order;
   wire::DrainReport report{order.id, order.round};
   const Coordination* oldest = nullptr;
-  work::add(coordinator_.coordinations().in_use() / 8);
+  work::add(coordinator_.coordinations().in_use() / 4);
+  const bool is_overdue = order.age_limit != kNever, is_crowded = has_too_much_to_replay(order.scope);
+  const auto may_replay_too_late = [&](const Coordination& c) {
+    return !clients_.is_awake(c.txn.session) || (is_crowded && replay_cost(c) > kSmallReplay);
+  };
   for (const std::uint32_t n : coordinator_.coordinations()) {
     const Coordination& c = coordinator_.coordinations()[n];
     if (!is_user(order.scope, c)) continue;
     bool& has_its_kind = c.kind == Coordination::Kind::retried ? report.has_retried_users : report.has_users;
-    if (will_be_replayed(order.scope, c)) {
+    if (will_be_replayed(order.scope, c) && (is_overdue || !may_replay_too_late(c))) {
       has_its_kind = has_its_kind || is_about_to_end(drain, c);
       continue;
     }
@@ -145,9 +170,10 @@ wire::DrainReport DrainGate::survey(Drain& drain) {
     if (!c.decided() && (oldest == nullptr || c.began < oldest->began)) oldest = &c;
   }
   report.has_slow_users = oldest != nullptr && oldest->began + wire::kBriefTransaction < drain.round_began;
-  // A replay can follow only one change of a group, so the next one waits for it.
-  const bool awaits_replays = order.scope.allows_replays && context_.replayed_view != Context::kAllReplayed;
-  report.has_slow_users = report.has_slow_users || awaits_replays;
+  // A replay can follow only one change of the primaries, so the next one waits for it.
+  const bool awaits_late = context_.now < context_.replays_awaited_until && !is_overdue;
+  const bool awaits_replays = awaits_late || context_.replayed_view != Context::kAllReplayed;
+  report.has_slow_users = report.has_slow_users || (order.scope.allows_replays && awaits_replays);
   if (oldest != nullptr && context_.now - std::max(oldest->began, drain.began) >= kWaitIsNoted)
     notes_.push_back({false, fmt::format("{} waits for {}", order.work, name_of(*oldest))});
   if (!would_end_snapshots(order.scope)) return report;

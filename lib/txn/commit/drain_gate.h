@@ -10,7 +10,7 @@ namespace ndb::txn {
 
 class DrainGate {
  public:
-  DrainGate(Context& context, const Clients& clients, Coordinator& coordinator, const Snapshots& snapshots)
+  DrainGate(Context& context, Clients& clients, Coordinator& coordinator, const Snapshots& snapshots)
       : context_(context), clients_(clients), coordinator_(coordinator), snapshots_(snapshots) {}
 
   void obey(const std::vector<wire::DrainOrder>& orders);  // all that there are
@@ -37,6 +37,7 @@ class DrainGate {
   bool stops(Drain& drain, const TxnId& txn, const wire::Execute& head, Bytes operations);
   bool is_user(const wire::DrainScope& scope, const Coordination& c) const;
   bool will_be_replayed(const wire::DrainScope& scope, const Coordination& c) const;
+  bool has_too_much_to_replay(const wire::DrainScope& scope) const;
   bool is_about_to_end(const Drain& drain, const Coordination& c) const;
   bool would_end_snapshots(const wire::DrainScope& scope) const;
   wire::DrainReport survey(Drain& drain);
@@ -44,7 +45,7 @@ class DrainGate {
   std::string name_of(const Coordination& c) const;
 
   Context& context_;
-  const Clients& clients_;
+  Clients& clients_;
   Coordinator& coordinator_;
   const Snapshots& snapshots_;
   std::map<std::uint64_t, Drain> drains_;

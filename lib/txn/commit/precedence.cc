@@ -8,6 +8,7 @@ namespace {
 
 constexpr Time kHistoryLastsAtLeast = kSecond;  // for a client that is only about to become a claimant
 constexpr Time kHistoryLastsAtMost = limits::kClientDeadline;
+constexpr Time kLateReplaysAwaited = 5 * kSecond;  // the largest log takes a fraction of that
 
 // Clients have to hear of a joining node, too, in order to be its claimants in time.
 bool nodes_have_changed(const meta::Catalog& before, const meta::Catalog& now) {
@@ -21,12 +22,12 @@ bool nodes_have_changed(const meta::Catalog& before, const meta::Catalog& now) {
 
 }  // namespace
 
-// 0: this node's group is as it was, or has restarted from its disks.
+// 0: this node's group is as it was, has no rows, or has restarted from its disks.
 View Precedence::view_of_new_primaries(const meta::Catalog& before) const {
   const meta::Catalog& now = *context_.catalog;
   const meta::Group* group = context_.in_sync(context_.node) ? now.group(now.node(context_.node)->group) : nullptr;
   const bool has_changed = group != nullptr && group->view > before.view && group->restarted <= before.view;
-  return has_changed ? group->view : 0;
+  return has_changed && holds_fragments(now, group->id) ? group->view : 0;
 }
 
 // False: it has no replica of such a table.
@@ -66,6 +67,7 @@ void Precedence::begin_period(View view) {
   if (context_.replayed_view == Context::kAllReplayed) period_ends_ = context_.now + wire::kReplayPrecedence;
   context_.replayed_view = ended_view_;
   wanted_view_ = view;
+  context_.replays_awaited_until = context_.now + kLateReplaysAwaited;
   review();
 }
 
@@ -78,7 +80,7 @@ void Precedence::tell_claimants() {
 
 void Precedence::review() {
   const bool runs = context_.replayed_view != Context::kAllReplayed;
-  if (!runs && context_.lock_history == nullptr) {
+  if (!runs && context_.lock_history == nullptr && context_.now >= context_.replays_awaited_until) {
     next_review_ = kNever;
     return;
   }
@@ -90,6 +92,7 @@ void Precedence::review() {
     if (runs && context_.now >= period_ends_) claimant.is_late = true;
     if (!claimant.is_late) replayed = std::min(replayed, claimant.caught_up);
   }
+  if (are_all_done) context_.replays_awaited_until = 0;
   if (runs && replayed < wanted_view_) {
     NDB_PROBE("txn.replays_have_precedence");
     context_.replayed_view = std::max(replayed, ended_view_);

@@ -116,8 +116,12 @@ void Takeover::update_replica(Replica& r) {
   const View view = std::max(g->view, r.born);
   if (view == r.group_view) return;
   const bool restarted = g->restarted > r.group_view;
-  const View former_view = std::exchange(r.group_view, view);
+  r.group_view = view;
   const Context::Home home = context_.home(r.ref);
+  const View former_view = r.primaries_view;
+  // A node comes into sync in the very next view of its group, so no other primary can have been in between.
+  const bool keeps_primary = r.role == Role::joining && !joining() && !restarted && home.node == r.primary;
+  if (!keeps_primary || former_view == 0) r.primaries_view = std::max(g->primaries_view(), r.born);
   r.primary = home.node;
   r.primary_worker = home.worker;
   if (joining()) {
@@ -127,7 +131,7 @@ void Takeover::update_replica(Replica& r) {
   if (restarted) begin_streams_anew(r, g->restarted);
   if (r.primary == context_.node) {
     if (restarted || !r.is_primary()) {
-      r.former_view = former_view;
+      r.former_view = std::max(former_view, r.born);
       r.primary_since = r.precedence_view = restarted || former_view == 0 ? 0 : view;
     }
     become_primary(r);
