@@ -6,6 +6,8 @@
 #include "replay/apply_status.h"
 #include "cli/dispatch.h"
 #include "client/feed_reader.h"
+#include "database_filter.h"
+#include "meta/names.h"
 #include "printer.h"
 #include "sql_script.h"
 
@@ -28,13 +30,15 @@ struct Changes final : cli::Command {
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
   bool follow = false, before = false, has_warned_of_accounts = false;
-  std::vector<std::string> skipped_events;
+  std::vector<std::string> database_names, skipped_events;
+  std::optional<DatabaseFilter> filter;
   std::set<std::string> homes;        // the databases of options.tables
   std::map<TableId, Epoch> restored;  // until these epochs, ndb-restore has written these tables
 
   std::vector<std::string> formats() const override { return {"json", "tsv", "sql"}; }
   void declare(cli::Options& o) override {
     o.list("-t,--table", &options.tables, "only this table, TABLE or DATABASE.TABLE; may be given again", "NAME");
+    o.list("--database", &database_names, "only the tables of this database; may be given again", "NAME");
     o.text("--from", &from, "begin after this epoch, now, or with the oldest change that is left (default)",
            "EPOCH|now|oldest");
     o.flag("-f,--follow", &follow, "keep printing new changes");
@@ -62,7 +66,8 @@ struct Changes final : cli::Command {
         return tool.usage("--skip-event needs --format=sql and the number of an event");
       skipped.insert(static_cast<std::uint64_t>(event));
     }
-    options.definitions = options.definitions || sql;
+    if (!database_names.empty() && !options.tables.empty()) return tool.usage("give either --table or --database");
+    options.definitions = options.definitions || sql || !database_names.empty();
     options.runs = !before && !sql;  // Printer looks for the old row of each change
     tool.on_interrupt(sql ? "--from with the epoch in ndb_changes.position continues from there"
                           : "--from with the last epoch that was printed continues from there");
@@ -76,17 +81,40 @@ struct Changes final : cli::Command {
         return tool.refuse("table '" + name + "' is an internal one, and cannot be chosen");
       homes.insert(table->definition().database);
     }
+    if (Failure f = database_names.empty() ? Failure{} : choose_databases(*(*cluster)->catalog(), sql))
+      return tool.fail(f);
     if (options.definitions && !sql && !has_journal(**cluster))
       tool.note("warning: changes of definitions are printed as without --definitions until 'ndb-mgm upgrade'");
     const Failure failure = sql ? print_sql(tool, **cluster, skipped) : print(tool, **cluster);
     return failure ? tool.fail(failure) : cli::kExitDone;
   }
 
-  Result<const feed::Batch*> next(const cli::Tool& tool, client::Feed& feed) const {
+  // The script never writes to `mysql`, but warns of the objects and accounts that change there.
+  Failure choose_databases(const meta::Catalog& catalog, bool is_for_script) {
+    for (const std::string& name : database_names) {
+      if (catalog.databases.find(name) == nullptr && !same_name(name, meta::kDefaultDatabase))
+        return {Error::no_such_database, "no such database: '" + name + "'"};
+    }
+    std::vector<std::string> passing = database_names;
+    if (is_for_script) passing.emplace_back("mysql");
+    filter.emplace(std::move(passing));
+    return {};
+  }
+
+  Result<const feed::Batch*> filtered(const feed::Batch& batch) {
+    if (!filter) return &batch;
+    if (batch.has_events) return &filter->chosen_part_of(batch);
+    return {Error::no_feed, fmt::format("--database needs the journal of definitions, which begins after epoch {}; run "
+                                        "'ndb-mgm upgrade', and give a later epoch to --from",
+                                        batch.epoch)};
+  }
+
+  Result<const feed::Batch*> next(const cli::Tool& tool, client::Feed& feed) {
     bool told = false;
     for (Time waited = kSecond;; waited += kSecond) {
       const auto batch = feed.next(kSecond);
-      if (!batch || *batch != nullptr) return batch;
+      if (!batch) return batch;
+      if (*batch != nullptr) return filtered(**batch);
       const std::string why = feed.reader().trouble().empty() ? "no epoch becomes durable" : feed.reader().trouble();
       if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::not_ready, why};
       if (reader_is_gone()) return {Error::os_failed, "nobody reads the output any more"};
@@ -120,11 +148,13 @@ struct Changes final : cli::Command {
       if (row.number != 0) follows[row.source] = row.number;
     }
     if (status) restored = status->restores(cluster.catalog()->cluster_id);
-    printer.start(*cluster.catalog(), batch, options.tables, follows);
+    std::vector<std::string> chosen_names = options.tables;
+    for (const std::string& name : database_names) chosen_names.push_back(name + ".*");
+    printer.start(*cluster.catalog(), batch, chosen_names, follows);
     return {};
   }
 
-  Failure print_sql(const cli::Tool& tool, client::Cluster& cluster, const std::set<std::uint64_t>& skipped) const {
+  Failure print_sql(const cli::Tool& tool, client::Cluster& cluster, const std::set<std::uint64_t>& skipped) {
     client::Feed feed = cluster.feed(options);
     SqlScript script(tool, cluster, skipped);
     Time marked = 0;

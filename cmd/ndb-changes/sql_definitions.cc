@@ -123,6 +123,8 @@ class Translation {
 };
 
 Failure Translation::add(const feed::Event& e) {
+  const bool enters_later = e.existing && e.version != 0;  // it has got a chosen name
+  if (enters_later && reaches_sql(*e.after.table)) return inexpressible(e, "its earlier rows");
   if (e.existing || e.implied || e.storage) return {};
   if (!e.before && !e.after) return change_database(e), Failure{};
   const bool had = e.before && reaches_sql(*e.before.table), has = e.after && reaches_sql(*e.after.table);

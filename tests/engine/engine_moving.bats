@@ -65,6 +65,21 @@ is_equal() { diff -a <(dump "$(socket_of 1)" "$@") <(dump "$MARIADB_DIR/socket" 
   [ "$(maria -e "SELECT nextval($DB.s) > 3")" = 1 ]
 }
 
+@test "one database among others arrives, and a table that comes from another stops the script" {
+  on 1 "CREATE DATABASE stays; CREATE TABLE stays.t (id INT PRIMARY KEY, b LONGTEXT); CREATE TABLE t LIKE stays.t;
+        CREATE TABLE leaves (id INT PRIMARY KEY); RENAME TABLE leaves TO stays.left_; INSERT INTO stays.left_ VALUES (1);
+        INSERT INTO stays.t VALUES (1, repeat('s', 70000)); INSERT INTO t VALUES (1, repeat('x', 70000))"
+  [ "$(ndb-changes --database="$DB" --from="$(position)" | jq -r '.table // empty' | sort -u | xargs)" = "$DB.leaves $DB.t $DB.t\$side" ]
+  catch_up --database="${DB^^}"
+  is_equal
+  [ -z "$(maria -e "SHOW DATABASES LIKE 'stays'")" ]
+  on 1 'RENAME TABLE stays.t TO comes; DROP DATABASE stays'
+  run ndb-changes --format=sql --from="$(position)" --database="$DB"
+  [[ $status == 1 && $output == *"'$DB.comes' cannot be expressed because of its earlier rows"* ]]
+  run ndb-changes --database=typo
+  [[ $status == 1 && $output == *"no such database: 'typo'"* ]]
+}
+
 @test "all spellings of a key are one row" {
   on 1 "CREATE TABLE t (name VARCHAR(9) PRIMARY KEY, n INT) CHARSET utf8mb4;
         INSERT INTO t VALUES ('ash', 1), ('fir', 1), ('élm', 1), ('oak ', 1);
