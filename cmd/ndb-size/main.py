@@ -1,19 +1,20 @@
-#!/usr/bin/python3
-"""Estimates the DataMemory for databases of a MariaDB server, and lists what the engine NDB would refuse.
+"""Estimates the DataMemory for databases of a MariaDB server, and lists what a move would refuse, change or leave behind.
 
 It only reads, but it scans every table once. Options after -- go to the mariadb client.
-Exit status: 0 the report is complete, 1 the server could not be read, 2 usage.
+Exit status: 0 the report is complete, 1 the server or a table could not be read, 2 usage.
 """
 import argparse
 import json
 import math
 import re
 import signal
-import subprocess
 import sys
 from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any, Iterator
+
+from mariadb_session import Disconnected, Refusal, Session, exact_default, literal, printable, quoted, unclear_defaults
+from surroundings import Surroundings
 
 # CMake fills these in.
 VERSION = "@PROJECT_VERSION@"
@@ -30,44 +31,18 @@ FIXED = {"tinyint": 1, "smallint": 2, "mediumint": 3, "int": 4, "bigint": 8, "fl
          "time": 8, "datetime": 8, "timestamp": 8, "inet4": 4, "inet6": 16, "uuid": 16}
 HEADROOM = 1.25
 SAMPLED_TEXTS, SAMPLED_CHARACTERS = 500, 200_000
+SUBSTITUTED_ENGINES = ("InnoDB", "MyISAM", "Aria", "ndbcluster")  # by ndb_local_tables = NDB
 NAME = r"`(?:[^`]|``)*`"
-
-
-def quoted(name: str) -> str:
-    return "`" + name.replace("`", "``") + "`"
-
-
-def literal(text: str) -> str:
-    return f"_utf8 x'{text.encode(errors='replace').hex()}'"
-
-
-class TableDenied(SystemExit):
-    """The account may not read the whole table."""
 
 
 class Server:
     def __init__(self, options: list[str]) -> None:
-        self.command = ["mariadb", *options, "--batch", "--raw", "--skip-column-names", "--skip-force", "--binary-mode",
-                        "--skip-table", "--skip-vertical", "--skip-html", "--skip-xml", "--skip-show-warnings",
-                        "--skip-reconnect", "--default-character-set=utf8mb4"]
-
-    def run(self, statement: str) -> str:
-        settings = "SET SESSION TRANSACTION READ ONLY; SET sql_mode = '', sql_quote_show_create = ON, sql_select_limit = ~0;"
-        try:
-            done = subprocess.run(self.command, input=(settings + statement).encode(), capture_output=True)
-        except OSError as error:
-            sys.exit(f"ndb-size: cannot run mariadb: {error.strerror}")
-        if done.returncode != 0:
-            message = "ndb-size: " + done.stderr.decode(errors="replace").strip().rpartition("\n")[2]
-            raise (TableDenied if re.search("ERROR 114[23] ", message) else SystemExit)(message)
-        return re.sub(r"(?ms)^-{14}\n.*?\n-{14}\n\n", "", done.stdout.decode(errors="replace"))  # the echo of --verbose
+        self.session = Session(options)
+        self.session.rows("SET SESSION TRANSACTION READ ONLY")
+        self.unread: list[str] = []  # tables that the account may not read
 
     def select(self, columns: str, source: str) -> list[Any]:
-        answer = self.run(f"SELECT json_array({columns}) FROM {source}")
-        try:
-            return [json.loads(line) for line in answer.split("\n") if line]
-        except json.JSONDecodeError:
-            sys.exit("ndb-size: an option of the mariadb client changes its output; add '-- --no-defaults'")
+        return [json.loads(row[0]) for row in self.session.rows(f"SELECT json_array({columns}) FROM {source}")]
 
 
 @dataclass
@@ -85,6 +60,7 @@ class Column:
     mean_bytes: float = 0  # over all rows
     values: int = 0  # that are not NULL
     bad_dates: int = 0
+    rounded: int = 0  # values that a dump would change
 
     def fixed_bytes(self) -> int | None:
         if self.type == "decimal":
@@ -113,6 +89,10 @@ class Column:
         impossible = f"day({name}) > day(last_day(concat(left({name}, 8), '01')))"
         incomplete = f"year({name}) + month({name}) + day({name}) > 0 AND month({name}) * day({name}) = 0"
         return f"{impossible} OR ({incomplete})" if indexed else impossible
+
+    def rounded_sql(self) -> str:
+        name = quoted(self.name)
+        return f"CAST(CONCAT({name}) AS FLOAT) <> {name}" if self.type == "float" and not self.expression else "0"
 
     def has_foreign_collation(self) -> bool:
         return self.collation not in (None, *COLLATIONS) and self.type not in ("enum", "set")
@@ -169,7 +149,7 @@ class Table:
 
 
 def read_tables(server: Server, database: str) -> Iterator[Table]:
-    server.run(f"SHOW CREATE DATABASE {quoted(database)}")  # fails if there is none
+    server.session.rows(f"SHOW CREATE DATABASE {quoted(database)}")  # fails if there is none
     here = f"WHERE table_schema = {literal(database)}"
     tables = {name: Table(database, name, engine, "", {}, {}) for name, engine in server.select(
         "table_name, engine", f"information_schema.tables {here} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')")}
@@ -187,19 +167,22 @@ def read_tables(server: Server, database: str) -> Iterator[Table]:
             tables[name].indexes.setdefault(index[0], Index(*index)).prefixes[part] = prefix
     for table in tables.values():
         try:
-            table.definition = server.run(f"SHOW CREATE TABLE {table.sql()}").removeprefix(table.name)
+            table.definition = server.session.rows(f"SHOW CREATE TABLE {table.sql()}")[0][1]
             scan(server, table)
             yield table
-        except TableDenied:
+        except Refusal as refusal:
+            if not refusal.is_about_rights():
+                raise
+            server.unread.append(f"{table.database}.{table.name}")
             print(f"ndb-size: the report lacks {table.sql()!r}, which the account may not read", file=sys.stderr)
 
 
 def scan(server: Server, table: Table) -> None:
-    sums = [f"json_array(avg({c.bytes_sql()}), count({quoted(c.name)}), sum({c.bad_date_sql(table.is_indexed(c))}))"
-            for c in table.stored()]
+    sums = [f"json_array(avg({c.bytes_sql()}), count({quoted(c.name)}), sum({c.bad_date_sql(table.is_indexed(c))}), "
+            f"sum({c.rounded_sql()}))" for c in table.stored()]
     table.rows, *results = server.select(", ".join(["count(*)", *sums]), table.sql())[0]
     for column, result in zip(table.stored(), results):
-        column.mean_bytes, column.values, column.bad_dates = (number or 0 for number in result)
+        column.mean_bytes, column.values, column.bad_dates, column.rounded = (number or 0 for number in result)
 
 
 def row_bytes(image: float) -> float:
@@ -317,6 +300,41 @@ def refusals(table: Table, by_name: dict[str, Table]) -> Iterator[str]:
     yield from (f"impossible or incomplete dates in {c.name} ({c.bad_dates})" for c in table.stored() if c.bad_dates)
 
 
+def lost_characters(session: Session, table: Table) -> Iterator[str]:
+    wide = {c.name: c for c in table.columns.values() if re.match("utf8mb4|utf16|utf32", c.collation or "")}
+    for name in filter(wide.__contains__, unclear_defaults(table.definition)):
+        default = exact_default(session, table.sql(), name)
+        if default is None or max(default, default="") > "\uffff":
+            yield f"a dump puts '?' for each character of four bytes in the default of {name}; set it again afterwards"
+    for column in wide.values():
+        if column.type in ("enum", "set") and "?" in column.full_type:
+            yield f"a dump puts '?' for each character of four bytes in the members of {column.name}"
+
+
+def changes_of_meaning(session: Session, table: Table) -> Iterator[str]:
+    yield from lost_characters(session, table)
+    has_had_transactions = table.engine not in ("MyISAM", "Aria")
+    if not has_had_transactions:
+        yield f"unlike in {table.engine}, a rollback or a failed statement undoes its writes"
+        yield "a dump has no snapshot of it; change it to InnoDB first if it is written meanwhile"
+    leading = {next(iter(index.prefixes)) for index in table.indexes.values()}
+    for column in table.columns.values():
+        if column.rounded:
+            yield f"a dump rounds {column.rounded} values of {column.name} to six digits; make it a DOUBLE first"
+        if column.auto_increment and column.name not in leading:
+            yield f"{column.name} gets one AUTO_INCREMENT counter for the table, not one for each group"
+    for index in table.indexes.values():
+        columns = [table.columns[name] for name in index.prefixes]
+        if index.kind == "FULLTEXT" and not has_had_transactions:
+            yield f"the full-text index {index.name} gets InnoDB's stop words, word lengths and ranks"
+        if any(column.type in ("enum", "set") for column in columns):
+            yield f"the index {index.name} orders ENUM and SET by their texts, which shows only without ORDER BY"
+        if index.kind != "FULLTEXT" and any(column.has_foreign_collation() for column in columns):
+            yield f"the index {index.name} finds only equal values, because the cluster lacks its collation"
+    if re.search(rf"REFERENCES {re.escape(quoted(table.name))} .*ON UPDATE (CASCADE|SET NULL)", table.definition):
+        yield "a foreign key passes updates on to its own table, which InnoDB refuses"
+
+
 def make_report(server: Server, options: argparse.Namespace) -> dict[str, Any]:
     databases = sorted(set(options.databases))
     tables = [table for database in databases for table in read_tables(server, database)]
@@ -325,11 +343,15 @@ def make_report(server: Server, options: argparse.Namespace) -> dict[str, Any]:
     lines: list[dict[str, Any]] = []
     for table in tables:
         memory, rest = table_bytes(server, table)
-        refused = list(refusals(table, by_name))
+        refused, changes = list(refusals(table, by_name)), list(changes_of_meaning(server.session, table))
         if max(spellings[table.sql().lower()], spellings[table.database.lower()]) > 1:
             refused.append("a name that differs from another only in case")
         lines.append({"name": f"{table.database}.{table.name}", "rows": table.rows, "bytes": memory, "bytes_with_disk": rest,
-                      "disk": memory - rest > max(rest, options.disk_saving * MIB), "refused": refused})
+                      "disk": memory - rest > max(rest, options.disk_saving * MIB), "refused": refused,
+                      "changes": changes if table.engine in SUBSTITUTED_ENGINES else []})
+    surroundings = Surroundings(server.session, databases)
+    behind = [f"{table.database}.{table.name}, whose engine {table.engine} keeps it on one SQL server and out of backups"
+              for table in tables if table.engine not in SUBSTITUTED_ENGINES] + surroundings.stays_behind()
     share: float = options.replicas / options.nodes
     # A node has about as many fragments of a table as there are replicas, and each begins with one segment.
     base: int = sum(HASH_SEGMENT * options.replicas * table.hash_indexes() for table in tables if table.rows)
@@ -342,7 +364,8 @@ def make_report(server: Server, options: argparse.Namespace) -> dict[str, Any]:
     return {"nodes": options.nodes, "replicas": options.replicas, "used_bytes": round(base + share * sum(sizes)),
             "data_memory": data_memory(sizes),
             "data_memory_with_disk": data_memory([line["bytes_with_disk" if line["disk"] else "bytes"] for line in lines]),
-            "tables": sorted(lines, key=lambda line: (-line["bytes"], line["name"]))}
+            "tables": sorted(lines, key=lambda line: (-line["bytes"], line["name"])),
+            "stays_behind": behind, "unchecked": surroundings.unchecked, "unread": server.unread}
 
 
 def report_lines(report: dict[str, Any]) -> Iterator[str]:
@@ -354,10 +377,14 @@ def report_lines(report: dict[str, Any]) -> Iterator[str]:
     yield f"DataMemory={report['data_memory'] // MIB}M"
     if any(table["disk"] for table in report["tables"]):
         yield f"With the marked tables on disk: DataMemory={report['data_memory_with_disk'] // MIB}M"
-    yield from (f"refused: {table['name']}: {reason}" for table in report["tables"] for reason in table["refused"])
+    for kind in ("refused", "changes"):
+        yield from (f"{kind}: {table['name']}: {reason}" for table in report["tables"] for reason in table[kind])
+    yield from (f"stays behind: {what}" for what in report["stays_behind"])
+    yield from (f"not checked: {what}" for what in report["unchecked"])
 
 
-def main() -> None:
+def main() -> int:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
     parser = argparse.ArgumentParser("ndb-size", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("databases", nargs="+", metavar="DATABASE")
     parser.add_argument("--nodes", type=int, default=2, metavar="N", help="data nodes (2)")
@@ -369,12 +396,11 @@ def main() -> None:
     options = parser.parse_args(sys.argv[1:own])
     if options.nodes < 1 or options.nodes % options.replicas != 0:
         parser.error("--nodes must be a positive multiple of --replicas")
-    report = make_report(Server(sys.argv[own + 1:]), options)
+    try:
+        report = make_report(Server(sys.argv[own + 1:]), options)
+    except (Disconnected, Refusal) as error:
+        sys.exit(printable(f"ndb-size: {error}"))
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     for line in [json.dumps(report)] if options.format == "json" else report_lines(report):
-        print("".join(c if c.isprintable() else ascii(c)[1:-1] for c in line))
-
-
-if __name__ == "__main__":
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
-    main()
+        print(printable(line))
+    return 1 if report["unread"] else 0

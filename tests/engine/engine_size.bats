@@ -42,7 +42,7 @@ application() {
 @test "the manual's example prints what it shows and is true, also on disk; its event expires rows" {
   block_of SIZING sql | mariadb
   DB=shop
-  diff <(block_of SIZING text) <(block_of SIZING sh | bash)
+  diff <(block_of SIZING text) <(block_of SIZING sh | bash | grep -v '^stays behind: the account')
   estimate_holds
   ndb-size --nodes=6 --replicas=3 --format=json shop | jq -e ".used_bytes / $(jq .used_bytes report) * 100 | round == 50"
   on 1 'ALTER TABLE message STORAGE DISK; OPTIMIZE TABLE message'
@@ -106,6 +106,37 @@ application() {
   [[ $(ndb-size "$DB") == *'A: '*'only in case'*'m: the engine MERGE'* ]]
 }
 
+@test "it names what stays behind, and what changes its meaning" {
+  on 1 "CREATE DATABASE other; CREATE TABLE other.p (id INT KEY); CREATE SEQUENCE other.s;
+    CREATE TABLE logins (n INT DEFAULT nextval(other.s)) ENGINE=MEMORY;
+    CREATE TABLE plain (id INT KEY, f FLOAT, p INT, FOREIGN KEY (p) REFERENCES other.p (id)) SELECT 1 id, 1.5 f;
+
+    CREATE TABLE exact (f FLOAT, s VARCHAR(2) DEFAULT '😀', q VARCHAR(2) DEFAULT '?');
+    INSERT INTO exact (f) VALUES (1.2345678); CREATE VIEW other.v AS SELECT id FROM plain;
+    CREATE TABLE groups_ (g INT, n INT AUTO_INCREMENT, PRIMARY KEY (g, n)) ENGINE=MyISAM;
+    CREATE ROLE clerk; CREATE USER app@'%', author@localhost, stranger@localhost; GRANT SELECT ON plain TO clerk; GRANT clerk TO app@'%';
+    CREATE TABLE gone (n INT); CREATE DEFINER = author@localhost VIEW broken AS SELECT n FROM gone; DROP TABLE gone;
+    CREATE DEFINER = author@localhost PROCEDURE p() DELETE FROM other.p"
+  ndb-size "$DB" | sed -n "s/$DB/d/g; s/dump: .*/dump/; /: /p" | grep -v 'on all databases' >report
+  on 1 'DROP TABLE plain, logins; DROP DATABASE other'
+  sort <<'END' | diff - <(sort report)
+changes: d.groups_: unlike in MyISAM, a rollback or a failed statement undoes its writes
+changes: d.groups_: a dump has no snapshot of it; change it to InnoDB first if it is written meanwhile
+changes: d.groups_: n gets one AUTO_INCREMENT counter for the table, not one for each group
+changes: d.exact: a dump puts '?' for each character of four bytes in the default of s; set it again afterwards
+changes: d.exact: a dump rounds 1 values of f to six digits; make it a DOUBLE first
+stays behind: d.logins, whose engine MEMORY keeps it on one SQL server and out of backups
+stays behind: other.p, to which a foreign key of d.plain refers
+stays behind: the view other.v, which names d
+stays behind: the database other, which the procedure d.p names
+stays behind: the database other, which the column d.logins.n names
+stays behind: the view d.broken, which stops a dump
+stays behind: the role 'clerk', which has privileges on what moves
+stays behind: the account 'app'@'%', which has the role 'clerk'
+stays behind: the account 'author'@'localhost', which is the definer of the procedure d.p
+END
+}
+
 @test "it needs only SELECT, takes names as text, and explains bad input" {
   on 1 "CREATE TABLE \`é'; \`\`x\\\\! y\` (\`a\`\`\"b\` TEXT) SELECT 1; CREATE VIEW v AS SELECT 1;
         CREATE USER reader@localhost; GRANT SELECT ON $DB.* TO reader@localhost"
@@ -113,7 +144,8 @@ application() {
   printf '%s\n' '[mysql]' table vertical verbose >client.cnf
   ndb-size --format=json "$DB" -- --defaults-extra-file=client.cnf | grep '"rows": 1,'
   on 1 'CREATE TABLE log (n INT); CREATE USER writer@localhost; GRANT INSERT ON log TO writer@localhost'
-  [[ $(ndb-size "$DB" -- --user=writer 2>&1) == *'lacks '*log*DataMemory=* ]]
+  run ndb-size "$DB" -- --user=writer
+  [[ $status == 1 && $output == *'lacks '*log*DataMemory=*'not checked: accounts'* ]]
   run ndb-size nowhere
   [[ $status == 1 && $output == 'ndb-size: '*"Unknown database 'nowhere'" ]]
   run ndb-size --nodes=3 "$DB"

@@ -1,0 +1,40 @@
+# A tool in Python is one executable zip file of cmd/<tool>/*.py and lib/python/*.py, in which CMake has filled in each @name@.
+function(ndb_python_tool tool main_module)
+  set(folder ${CMAKE_BINARY_DIR}/python/${tool})
+  file(REMOVE_RECURSE ${folder})
+  file(MAKE_DIRECTORY ${folder})
+  file(GLOB sources CONFIGURE_DEPENDS cmd/${tool}/*.py lib/python/*.py)
+  foreach(source IN LISTS sources)
+    configure_file(${source} ${folder}/ @ONLY)
+  endforeach()
+  file(WRITE ${folder}/__main__.py "import sys\nfrom ${main_module} import main\nsys.exit(main())\n")
+  file(GLOB modules RELATIVE ${folder} ${folder}/*.py)
+  file(WRITE ${folder}/head "#!/usr/bin/python3\n")
+  execute_process(COMMAND ${CMAKE_COMMAND} -E tar cf modules.zip --format=zip --mtime=2020-01-01 ${modules}
+                  WORKING_DIRECTORY ${folder} COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${CMAKE_COMMAND} -E cat head modules.zip OUTPUT_FILE ${folder}/${tool}
+                  WORKING_DIRECTORY ${folder} COMMAND_ERROR_IS_FATAL ANY)
+  file(CHMOD ${folder}/${tool} PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+  file(RENAME ${folder}/${tool} ${CMAKE_BINARY_DIR}/${tool})
+  install(PROGRAMS ${CMAKE_BINARY_DIR}/${tool} DESTINATION bin)
+endfunction()
+
+ndb_python_tool(ndb-compare compare)
+
+# ndb-size gets the cluster's limits and collations from the sources that define them.
+block()
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lib/env/limits.h lib/meta/word_table.h lib/meta/collation.cc
+               lib/store/words.cc)
+  file(READ lib/env/limits.h limits)
+  file(READ lib/meta/word_table.h word_limits)
+  foreach(name kColumnsMax kConstraintsMax kRowBytesMax kFullTextIndexesMax kIndexBytesMax kWordKeyBytesMax)
+    string(REGEX MATCH " ${name} = ([0-9]+)" found "${limits}${word_limits}")
+    set(${name} ${CMAKE_MATCH_1})
+  endforeach()
+  file(STRINGS lib/meta/collation.cc collations REGEX "^ +{\"[a-z0-9]+_[a-z0-9_]+\", ")
+  list(TRANSFORM collations REPLACE "^ +{\"([^\"]+)\".*" "\\1")
+  file(READ lib/store/words.cc words)
+  string(REGEX MATCH "kStopWords.. = {([^}]*)" found "${words}")
+  string(REGEX MATCHALL "[a-z]+" stop_words "${CMAKE_MATCH_1}")
+  ndb_python_tool(ndb-size main)
+endblock()

@@ -1,0 +1,91 @@
+"""A process of its own runs the statements that pause a replica. It resumes the replica however its parent ends."""
+import os
+import signal
+import sys
+import time
+from contextlib import suppress
+from multiprocessing.connection import Connection, Pipe
+
+from mariadb_session import Disconnected, Refusal, Row, Session
+
+PARENT_SILENT_MAX_S = 30
+RESUME_TRIED_S = 30
+
+
+def resume(session: Session, options: list[str], statements: list[str]) -> bool:
+    deadline = time.monotonic() + RESUME_TRIED_S
+    working: Session | None = session
+    while True:
+        try:
+            working = working or Session(options)
+            for statement in statements:
+                working.rows(statement)
+            return True
+        except (Disconnected, Refusal) as error:
+            if time.monotonic() > deadline:
+                print(f"ndb-compare: the replica is not resumed ({error}); run: {'; '.join(statements)}", file=sys.stderr)
+                return False
+        working = None
+        time.sleep(1)
+
+
+def serve(parent: Connection, options: list[str], label: str) -> bool:
+    """A request is a statement, and those that undo it."""
+    session: Session | None = None
+    undo: list[str] = []
+    with suppress(EOFError, OSError):
+        while parent.poll(PARENT_SILENT_MAX_S):
+            statement, its_undo = parent.recv()
+            undone_before, undo = undo, its_undo or undo
+            try:
+                session = session or Session(options, label, has_names=True)
+                parent.send(session.rows(statement))
+            except Refusal as refusal:
+                undo = undone_before if refusal.is_about_rights() else undo
+                parent.send((refusal.number, str(refusal)))
+            except Disconnected as error:
+                parent.send((0, str(error)))
+    parent.close()
+    return session is None or resume(session, options, undo)
+
+
+class NotResumed(Exception):
+    pass
+
+
+class ReplicaKeeper:
+    def __init__(self, options: list[str], label: str) -> None:
+        self._keeper, parent = Pipe()
+        sys.stdout.flush()
+        self._process = os.fork()
+        if self._process != 0:
+            parent.close()
+            return
+        is_resumed = False
+        try:
+            os.setsid()
+            for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGPIPE):
+                signal.signal(number, signal.SIG_IGN)
+            self._keeper.close()
+            is_resumed = serve(parent, options, label)
+        finally:
+            os._exit(0 if is_resumed else 1)
+
+    def rows(self, statement: str, undo: list[str] | None = None) -> list[Row]:
+        """The first one has the names of the columns."""
+        try:
+            self._keeper.send((statement, undo))
+            answer: list[Row] | tuple[int, str] = self._keeper.recv()
+        except (EOFError, OSError) as error:
+            raise Refusal(0, f"the replica was paused for {PARENT_SILENT_MAX_S} s in vain, and goes on") from error
+        if isinstance(answer, list):
+            return answer
+        raise Refusal(*answer) if answer[0] else Disconnected(answer[1])
+
+    def value(self, expression: str) -> str:
+        return self.rows(f"SELECT {expression} AS value")[1][0]
+
+    def close(self) -> None:
+        self._keeper.close()
+        if os.waitpid(self._process, 0)[1] != 0:
+            raise NotResumed()

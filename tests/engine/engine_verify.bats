@@ -1,0 +1,175 @@
+#!/usr/bin/env bats
+# ndb-compare between two plain servers, of which the second replicates. engine_migration.bats tries it with the cluster.
+load ../cli/cluster
+load ../cli/pages
+load engine
+load engine_migration
+
+setup_file() {
+  export DIR=$BATS_FILE_TMPDIR
+  start_plain one 1
+  start_plain two 2 --skip-log-bin
+  at two -e "CHANGE MASTER TO $(login_to one), master_use_gtid = slave_pos"
+  at two -e "SET GLOBAL gtid_slave_pos = '$(at one -e 'SELECT @@gtid_binlog_pos')'; START SLAVE"
+  until_true is_replicating two
+}
+teardown_file() { stop_plain; }
+setup() {
+  DB=d$BATS_TEST_NUMBER
+  at one -e "CREATE DATABASE $DB"
+  cd "$BATS_TEST_TMPDIR" || return 1
+}
+teardown() { stop_writers; }
+
+compare() { ndb-compare --source="$DIR/one.cnf" --target="$DIR/two.cnf" "$@"; }
+both() {
+  at one "$DB" -e "$1"
+  at two -e "DO master_gtid_wait('$(at one -e 'SELECT @@gtid_binlog_pos')', 60)"
+}
+second() { at two "$DB" -e "$1"; }
+# says STATUS [OPTION..]: it prints exactly the lines of standard input, without the database's name.
+says() {
+  local status=0
+  compare "${@:2}" "$DB" >said 2>notes </dev/null || status=$?
+  diff - <(sed "s/ $DB\././; s/\`$DB\`\.//" said) && [ "$status" = "$1" ] || { echo "status $status" && cat notes && false; }
+}
+
+@test "it finds each planted difference of a value, and names the key" {
+  both "CREATE TABLE t (id INT, k VARCHAR(5), a VARCHAR(9), b VARCHAR(9), f FLOAT, d DOUBLE(9, 2), big LONGBLOB, ts TIMESTAMP(6) NULL,
+          u UUID, bits BIT(9), e ENUM('x', 'y'), g POINT, hidden INT INVISIBLE, r DOUBLE AS (rand()), PRIMARY KEY (id, k));
+        INSERT INTO t (id, k, a, b, f, d, big, ts, u, bits, e, g)
+          SELECT seq, 'é''', 'ash', NULL, 1, 1, repeat('x', if(seq = 7, 3000000, 9)), '2020-01-01', uuid(), 1, 'x', point(1, 1) FROM seq_1_to_20"
+  says 0 </dev/null
+  local id=0
+  for change in "a = 'ASH'" "a = 'ash '" "b = ''" 'f = 1 + pow(2, -23)' "a = NULL, b = 'ash'" 'd = 1.01' \
+    "big = insert(big, 2999999, 1, 'y')" 'ts = ts + INTERVAL 1 MICROSECOND' 'u = uuid()' 'bits = 257' "e = 'y'" 'g = point(1, 2)' 'hidden = 0'; do
+    second "UPDATE t SET $change WHERE id = $((++id))"
+  done
+  second "DELETE FROM t WHERE id = 19; UPDATE t SET k = 'É''' WHERE id = 20"
+  says 1 <<END
+table.t: the rows differ; the source has 20, and the target 19
+$(printf "table.t: row id=%s, k='é\\\\'': differs\n" {1..13})
+table.t: row id=19, k='é\'': only on the source
+table.t: row id=20, k='É\'': only on the target
+table.t: row id=20, k='é\'': only on the source
+END
+  [ "$(compare -q --format=json --keys=1 "$DB" | jq -r .finding | paste -s)" = $'rows\trow\tmore' ]
+}
+
+@test "it finds single rows in large tables, with or without a key" {
+  both "CREATE TABLE ranged (id BIGINT PRIMARY KEY, n INT) SELECT CAST(seq AS SIGNED) - 9 id, 1 n FROM seq_1_to_300000;
+        CREATE TABLE twins (n INT, s TEXT) SELECT least(seq, 15000) n, NULL s FROM seq_1_to_30000; ANALYZE TABLE ranged" >/dev/null
+  second 'UPDATE ranged SET n = 2 WHERE id = 150000; INSERT INTO ranged VALUES (-99, 1), (1e15, 1);
+          DELETE FROM twins WHERE n = 15000 LIMIT 1'
+  says 1 <<END
+table.ranged: the rows differ; the source has 300000, and the target 300002
+table.ranged: row id=-99: only on the target
+table.ranged: row id=150000: differs
+table.ranged: row id=1000000000000000: only on the target
+table.twins: the rows differ; the source has 30000, and the target 29999
+table.twins: row n=15000, s=NULL: 15001 on the source, 15000 on the target
+END
+}
+
+@test "it compares definitions and objects, but not how an engine stores the rows" {
+  # shellcheck disable=SC2016 # SQL's quotes
+  odd='`a``b\ ENGINE=x'$'\n''; é`'
+  both "CREATE TABLE $odd (id INT AUTO_INCREMENT PRIMARY KEY, n INT, m INT, KEY a (n), KEY b (m)) PAGE_COMPRESSED=1;
+        CREATE TABLE t (n INT) COMMENT ' ENGINE=a'; CREATE VIEW v AS SELECT 1 n; CREATE SEQUENCE s; CREATE PROCEDURE p() DO 'a';
+        CREATE FUNCTION p() RETURNS INT RETURN 1; CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1;
+        CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO 1"
+  second "ALTER TABLE $odd DROP KEY a, PAGE_COMPRESSED=DEFAULT; ALTER TABLE $odd ADD KEY a (n) USING BTREE, ENGINE=Aria, AUTO_INCREMENT=9"
+  says 0 </dev/null
+  grep 'has no snapshots on the target (Aria)' notes
+  second "DROP TRIGGER g; ALTER TABLE t COMMENT ' ENGINE=b'; CREATE OR REPLACE VIEW v AS SELECT 2 n; DO nextval(s); DROP EVENT e;
+          CREATE OR REPLACE PROCEDURE p() DO 'A'; CREATE TABLE extra (n INT)"
+  says 1 <<'END'
+event.e: only on the source
+procedure.p: the definitions differ
+< body: DO 'a'
+> body: DO 'A'
+sequence.s: continues at 1 on the source, and at 1001 on the target
+table.extra: only on the target
+table.t: the definitions differ
+< ) DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_general_ci COMMENT=' ENGINE=a'
+> ) DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_general_ci COMMENT=' ENGINE=b'
+trigger.g: only on the source
+view.v: the definitions differ
+< CREATE ALGORITHM=UNDEFINED DEFINER=`root`@`localhost` SQL SECURITY DEFINER VIEW `v` AS select 1 AS `n`
+> CREATE ALGORITHM=UNDEFINED DEFINER=`root`@`localhost` SQL SECURITY DEFINER VIEW `v` AS select 2 AS `n`
+END
+}
+
+@test "it finds what the server's lists of definitions lose" {
+  objects() { # TEXT COLLATION ENUM
+    echo "CREATE OR REPLACE TABLE t (a VARCHAR(9) DEFAULT '$1'); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO '$1';
+      CREATE OR REPLACE VIEW v AS SELECT '$1' a; CREATE OR REPLACE PROCEDURE p() DO '$1';
+      CREATE OR REPLACE EVENT e ON SCHEDULE AT '2037-01-01' DO DO '$1';
+      CREATE OR REPLACE TABLE members (e ENUM('', 'x')); INSERT IGNORE INTO members VALUES ($3);
+      SET NAMES utf8mb4 COLLATE $2; CREATE OR REPLACE FUNCTION f() RETURNS INT RETURN 'a' = 'A'"
+  }
+  both "$(objects 😀 utf8mb4_bin 1)"
+  says 0 </dev/null
+  second "$(objects 😁 utf8mb4_general_ci 0)"
+  [ "$(compare -q --format=json "$DB" | jq -r .name | uniq | paste -sd ' ')" = 'e f p members t g v' ]
+}
+
+is_paused() { [ "$(at two --column-names -e 'SHOW SLAVE STATUS\G' | grep -c 'Until_Condition: Master')" = 1 ]; }
+
+@test "the replica goes on after a timeout, a signal and a kill, and a stopped one stays so" {
+  both 'CREATE TABLE t (n INT)'
+  at two -e 'STOP SLAVE; CHANGE MASTER TO master_delay = 1000; START SLAVE'
+  at one "$DB" -e 'INSERT INTO t VALUES (1)'
+  until_true is_replicating two
+  says 4 --timeout=1 </dev/null
+  grep 'after 1 s, the replica is at' notes
+  is_replicating two
+  for signal in TERM KILL; do
+    ndb-compare --source="$DIR/one.cnf" --target="$DIR/two.cnf" "$DB" 3>&- &
+    until_true is_paused
+    kill "-$signal" $!
+    until_true is_replicating two
+  done
+  at two -e 'STOP SLAVE; CHANGE MASTER TO master_delay = 0'
+  says 1 <<END
+table.t: the rows differ; the source has 1, and the target 0
+table.t: row n=1: only on the source
+END
+  grep 'the replica is stopped' notes
+  run is_replicating two
+  at two -e 'START SLAVE'
+  [ "$status" = 1 ]
+}
+
+@test "writers in one domain or two cause no difference, whichever server is named first" {
+  both 'CREATE TABLE a (n INT PRIMARY KEY); CREATE TABLE b (n INT PRIMARY KEY); CREATE SEQUENCE s NOCACHE'
+  first() { echo 'INSERT INTO a VALUES (nextval(s));'; }
+  other() { echo "SET gtid_domain_id = 5; INSERT INTO b SELECT $1 * 50 + seq FROM seq_1_to_50;"; }
+  for writer in first '' other ''; do
+    [ -z "$writer" ] || write_to one "$DB" "$writer"
+    says 0 </dev/null
+    grep 'comparing at' notes
+    ndb-compare --source="$DIR/two.cnf" --target="$DIR/one.cnf" "$DB"
+    at one -e 'FLUSH BINARY LOGS'
+  done
+  is_replicating two
+}
+
+@test "it refuses what could give a false verdict" {
+  refuses() {
+    run ndb-compare "${@:3}"
+    [[ $status == "$1" && ${lines[-1]} == *"$2"* ]] || { echo "$status: $output" && false; }
+  }
+  both "CREATE TABLE t (n INT); CREATE USER reader@localhost IDENTIFIED BY 'a#b'; GRANT SELECT ON $DB.* TO reader@localhost"
+  printf '[client]\r\nsocket=%s\r\nuser=reader\r\npassword="a#b"\r\n[mysql]\r\ntable\r\nverbose\r\n' "$DIR/one.sock" >reader.cnf
+  printf '[client]\nsocket=%s\n' "$PWD/none" >nowhere.cnf
+  refuses 2 'are one server' --source="$DIR/one.cnf" --target=reader.cnf "$DB"
+  refuses 2 "neither server has the database 'typo'" --source="$DIR/one.cnf" --target="$DIR/two.cnf" typo
+  refuses 2 'no readable option file' --source=absent.cnf "$DB"
+  refuses 5 "the target: Can't connect" --source="$DIR/one.cnf" --target=nowhere.cnf "$DB"
+  refuses 4 'the account needs EVENT, SHOW VIEW, TRIGGER' --source=reader.cnf --target="$DIR/two.cnf" "$DB"
+  both "GRANT EVENT, SHOW VIEW, TRIGGER ON \`d%\`.* TO reader@localhost"
+  refuses 4 '`mysql`.' --source=reader.cnf --target="$DIR/two.cnf" "$DB"
+  both 'GRANT SELECT, EVENT, SHOW VIEW, TRIGGER ON *.* TO reader@localhost'
+  refuses 0 'no difference' --source=reader.cnf --target="$DIR/two.cnf" "$DB"
+}
