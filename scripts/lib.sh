@@ -13,11 +13,11 @@ configure() {
   output=$(cmake --preset "$1" 2>&1) || { echo "$output" >&2 && return 1; }
 }
 
-# compile PRESET [TARGET..]
+# compile PRESET [TARGET..]: build/PRESET/build.log gets the output, too.
 compile() {
   local begin=$SECONDS
   say "building ($1)"
-  cmake --build --preset "$1" --parallel "$(nproc)" -- "${@:2}" >&2 || return
+  (set -o pipefail && cmake --build --preset "$1" --parallel "$(nproc)" -- "${@:2}" 2>&1 | tee "build/$1/build.log" >&2) || return
   say "built in $((SECONDS - begin)) s"
 }
 

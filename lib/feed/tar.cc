@@ -72,7 +72,7 @@ Failure read_extension(PartSource& tar, const TarMember& member, char type, Exte
 
 std::string tar_header(const TarMember& member, std::int64_t time_s) {
   std::string block(kTarBlock, '\0');
-  const auto set = [&](std::size_t at, const std::string& text) { block.replace(at, text.size(), text); };
+  const auto set = [&](std::size_t at, const std::string& text) { text.copy(&block.at(at), kTarBlock - at); };
   set(0, member.name);
   set(kMode, "0000640");
   set(kOwner, "0000000");

@@ -32,7 +32,7 @@ class GzipDecompressor final : public Decompressor {
     stream_.next_out = reinterpret_cast<Bytef*>(out->data() + held);
     stream_.avail_out = static_cast<uInt>(most);
     const int status = inflate(&stream_, Z_NO_FLUSH);
-    out->resize(out->size() - stream_.avail_out);
+    out->erase(out->size() - stream_.avail_out);
     in->remove_prefix(in->size() - stream_.avail_in);
     complete_ = status == Z_STREAM_END;
     if (complete_ || status == Z_OK || status == Z_BUF_ERROR) return {};

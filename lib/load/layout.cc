@@ -14,7 +14,7 @@ using Escapes = DelimitedOptions::Escapes;
 std::optional<InputFormat> format_by_name(Bytes file_name) {
   std::string name = lowered(std::string(file_name));
   for (const Bytes packed : {".gz", ".zst", ".zstd"}) {
-    if (name.ends_with(packed)) name.resize(name.size() - packed.size());
+    if (name.ends_with(packed)) name.erase(name.size() - packed.size());
   }
   const std::size_t dot = name.rfind('.');
   return dot == std::string::npos ? std::nullopt : find_input_format(Bytes(name).substr(dot + 1));

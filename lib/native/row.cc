@@ -240,9 +240,13 @@ bool split_row(const Table& t, Bytes row, StoredRow* out) {
   for (std::size_t i = 0; i < t.columns.size(); i++) {
     const bool present = bit(), null = t.columns[i].nullable && bit();
     StoredValue& v = (*out)[i];
-    v.reset();
-    if (!present || null) continue;
-    if (!values.take(t.columns[i], &v.emplace())) return false;
+    if (!present || null) {
+      v.reset();
+      continue;
+    }
+    std::string stored;
+    if (!values.take(t.columns[i], &stored)) return false;
+    v = std::move(stored);
   }
   return true;
 }
