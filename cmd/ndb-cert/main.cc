@@ -87,12 +87,15 @@ struct Init final : AuthorityCommand {
 
 struct Node final : AuthorityCommand {
   std::vector<std::string> ids, hosts;
+  bool is_for_any_host = false;
   void declare(Options& o) override {
     o.list("id", &ids, "ids of data nodes and management servers", "ID", true);
-    o.list("--host", &hosts, "a name or address of their host; may be given again", "HOST", true);
+    o.list("--host", &hosts, "a name or address of their host; may be given again", "HOST");
+    o.flag("--any-host", &is_for_any_host, "valid at every address, as containers need it");
     declare_with_days(o);
   }
   int act(Tool& tool, Authority& a) override {
+    if (hosts.empty() != is_for_any_host) return tool.usage("give either --host or --any-host");
     const auto nodes = cli::parse_node_ids(ids);
     Holder h;
     if (Failure f = nodes ? add_hosts(hosts, &h.hosts) : nodes.failure()) return tool.usage(f.sentence());

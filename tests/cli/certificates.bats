@@ -22,6 +22,18 @@ teardown() { [ -z "${DIR:-}" ] || stop_cluster; }
   MGMD_OPTIONS=--ndb-tls-search-path=$PWD/ndb-ca start_mgmd 1 2
 }
 
+@test "a node's certificate holds at any address only if you ask for that" {
+  ndb-cert init
+  run ndb-cert node 10
+  [[ $status -eq 2 && $output == *'either --host or --any-host'* ]]
+  ndb-cert node 10 --any-host
+  ndb-cert client admin --role=operator
+  [[ $(ndb-cert list) != *host=* ]]
+  export NDB_TLS_SEARCH_PATH=$PWD/ndb-ca/admin
+  MGMD_OPTIONS=--ndb-tls-search-path=$PWD/ndb-ca start_mgmd 1 2
+  ndb-mgm show
+}
+
 @test "init refuses an authority of another name, or one that cannot be read" {
   ndb-cert init --dir=shop --cluster=shop
   [ "$(ndb-cert init --dir=shop --cluster=shop)" = 'nothing to do' ]
