@@ -1,4 +1,5 @@
 """Compares the objects at one position. Those whose difference may be only a matter of timing get a further round."""
+import time
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import chain, islice
@@ -11,6 +12,7 @@ from report import Report
 from table_rows import Chunk, Pair, TableRows
 
 ROUNDS = 3
+SEQUENCE_READINGS, SEQUENCE_PAUSE_S = 20, 0.1
 SIDES = ("source", "target")
 
 
@@ -115,8 +117,12 @@ class Comparison:
         self._objects += name.kind != "database"
 
     def _compare_sequence(self, name: Name) -> None:
-        followed = state_of(self._sessions[1 - self._leader], name)
-        now = state_of(self._sessions[self._leader], name)
+        for _ in range(SEQUENCE_READINGS):  # the engine NDB reserves values ahead while it applies a change
+            followed = state_of(self._sessions[1 - self._leader], name)
+            now = state_of(self._sessions[self._leader], name)
+            if followed <= now:
+                break
+            time.sleep(SEQUENCE_PAUSE_S)
         if self._sequences.get(name, now) <= followed <= now:
             return
         self._confirm(name, self._is_aligned and self._sequences.get(name, now) <= now, (followed, now))

@@ -28,14 +28,14 @@ teardown() {
   if [ -n "${HOLDER:-}" ]; then kill -9 "$HOLDER" 2>/dev/null || true; fi
 }
 
-# A transaction that is open, and ended with a word: the process HOLDER reads from descriptor 5.
+# A transaction that is open, too large for a replay, and ended with a word: the process HOLDER reads from descriptor 5.
 hold_transaction() {
   rm -f "$DIR/in" "$DIR/out"
   mkfifo "$DIR/in"
   ndb-sql <"$DIR/in" >"$DIR/out" 2>&1 3>&- &
   HOLDER=$!
   exec 5>"$DIR/in"
-  printf "BEGIN;\nINSERT INTO u VALUES (1);\nSELECT 'open';\n" >&5
+  printf "BEGIN;\nUPDATE t SET a = upper(a);\nINSERT INTO u VALUES (1);\nSELECT 'open';\n" >&5
   until_true grep -q open "$DIR/out"
 }
 end_transaction() {

@@ -296,7 +296,7 @@ END
   gives 2 "SELECT count(*), sum(n) FROM w; DROP TABLE w" "4500 4500"
 }
 
-@test "an idle snapshot survives the loss of its keeper, that node's return, and a reorganisation" {
+@test "an idle snapshot survives the loss of its keeper, that node's return, a reorganisation, and the loss of its peer" {
   says "BEGIN; SELECT sum(v) FROM t" 50500
   local check="SELECT sum(v) FROM t; SELECT count(*) FROM t WHERE v <= 500; SELECT v FROM t WHERE k IN (10, 20, 30, 40)"
   on 2 "UPDATE t SET v = v + 1"
@@ -315,7 +315,7 @@ END
   says "$check" "50500;50;10;20;30;40"
   until_voters 5
   kill_server ndb_2
-  says "$check" "ERROR 1297 *have restarted*"
+  says "$check" "50500;50;10;20;30;40" # node 1 has inherited the old rows
   says "COMMIT; SELECT sum(v) FROM t" 50900
 }
 

@@ -29,7 +29,7 @@ stop_plain() { end_ours KILL "$DIR"/*.started; }
 # The sandbox's servers get the lines of the manual.
 start_cluster_for_moves() {
   start_sql --sql-servers=2 --set=FeedBeforeImages=1 "$@"
-  { block_of MIGRATION ini && printf '%s\n' 'slave_parallel_threads = 4' 'event_scheduler = ON'; } >>"$DIR/box/sql/servers.cnf"
+  { block_of MIGRATION ini && echo 'slave_parallel_threads = 4'; } >>"$DIR/box/sql/servers.cnf"
   ndb-sandbox stop --dir="$DIR/box" >&2
   ndb-sandbox start --dir="$DIR/box" >&2 3>&-
   eval "$(ndb-sandbox env --dir="$DIR/box")"
@@ -38,6 +38,7 @@ start_cluster_for_moves() {
     cp "$DIR/box/sql/$server.port" "$DIR/sql$server.port"
   done
   add_mover sql1
+  at sql1 -e 'SET GLOBAL event_scheduler = ON'
 }
 
 # manual FROM TO STEP: runs a step of the procedure in the current directory, with the names in $MOVES.

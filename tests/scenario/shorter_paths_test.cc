@@ -115,7 +115,7 @@ TEST_CASE("a branch that a client opens too late for its abort frees its locks")
   CHECK(s.b("INSERT INTO u VALUES (1, 2); SELECT n FROM u") == "2 ");
 }
 
-TEST_CASE("a direct request whose link ends is repeated only if its node has stopped") {
+TEST_CASE("a direct request whose link ends is repeated if its node has stopped, and replayed otherwise") {
   const bool stops = GENERATE(true, false);
   TwoApplications s;
   REQUIRE(s.a("CREATE TABLE t (id INT PRIMARY KEY)").empty());
@@ -148,10 +148,10 @@ TEST_CASE("a direct request whose link ends is repeated only if its node has sto
   });
   const std::uint64_t repeats = hits_of("txn.lost_direct_request_repeated");
   REQUIRE(!x.add(wire::Op::remove, table, key(id_at.at(4))));
-  CHECK(x.execute().error == (stops ? Error::ok : Error::node_failure));
+  CHECK(x.execute().error == Error::ok);
   CHECK(hits_of("txn.lost_direct_request_repeated") == repeats + (stops ? 1 : 0));
-  if (stops) REQUIRE(!x.commit());
-  CHECK(s.b("SELECT count(*) FROM t") == (stops ? "38 " : "40 "));
+  REQUIRE(!x.commit());
+  CHECK(s.b("SELECT count(*) FROM t") == "38 ");
 }
 
 TEST_CASE("a last insert is not blamed for a row that its statement has replaced") {
