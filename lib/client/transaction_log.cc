@@ -198,8 +198,8 @@ TransactionLog::Damage TransactionLog::damage_by(const Routing& now) const {
     if (!has_read_flag(op, wire::kRange) && now.catalog().table(table)->distribution.next.empty())
       return damage_in(table, held_->row(table, op.hash).fragment, *held_, now);
     Damage of_all = Damage::none;
-    for (FragmentId f = 0; f < held_->fragments(table); f++)
-      of_all = std::max(of_all, damage_in(table, f, *held_, now));
+    for (std::size_t f = 0; f < held_->fragments(table); f++)
+      of_all = std::max(of_all, damage_in(table, static_cast<FragmentId>(f), *held_, now));
     return of_all;
   };
   for (const Entry& entry : entries_) {

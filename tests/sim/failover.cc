@@ -11,7 +11,7 @@ namespace ndb::simtest {
 namespace {
 
 constexpr Time kFailoverStepLimit = 120 * kSecond;
-constexpr std::uint64_t kGuardRow = 1, kCounterRow = 2;
+constexpr std::uint64_t kGuardRow = 1, kGuardedRow = 2;
 
 struct FailoverRun : ClusterRun {
   using ClusterRun::ClusterRun;
@@ -165,7 +165,7 @@ class GuardedSession final : public PacedSession {
   bool send_next(client::ClientMachine& m) override {
     if (step_ == Step::lock) run_.table.add(m, handle_, wire::Op::read_exclusive, kGuardRow);
     if (step_ == Step::read) peek(m);
-    if (step_ == Step::write) run_.table.put(m, handle_, wire::Op::replace, kCounterRow, seen_.value_or(0) + 1);
+    if (step_ == Step::write) run_.table.put(m, handle_, wire::Op::replace, kGuardedRow, seen_.value_or(0) + 1);
     m.send(handle_, step_ == Step::commit ? wire::kCommit : 0);
     return true;
   }
@@ -173,7 +173,7 @@ class GuardedSession final : public PacedSession {
   // The brief lock waits for the last holder's commit to show here, too.
   void peek(client::ClientMachine& m) const {
     const TestTable& table = run_.table;
-    const std::string key = table.key(kCounterRow);
+    const std::string key = table.key(kGuardedRow);
     for (const std::uint8_t flags : {std::uint8_t{0}, std::uint8_t{wire::kUnlock}})
       m.add(handle_, wire::Op::read_shared, table.id(), table.hash(key), key, {}, flags);
   }
@@ -348,7 +348,7 @@ class Founder final : public sim::Actor {
     if (!m.catalog() || !m.catalog()->table(run_.table.id())) return now + 10 * kMillisecond;
     if (std::exchange(has_sent_, true)) return kNever;
     const client::Handle h = m.open();
-    for (const std::uint64_t id : {kGuardRow, kCounterRow}) run_.table.put(m, h, wire::Op::write, id, 0);
+    for (const std::uint64_t id : {kGuardRow, kGuardedRow}) run_.table.put(m, h, wire::Op::write, id, 0);
     m.send(h, wire::kCommit);
     return kNever;
   }
@@ -366,9 +366,9 @@ void check_rows_after_failovers(FailoverRun& run, const std::deque<LoneSession>&
   LoneSession::Rows expected, found;
   for (const LoneSession& session : sessions) expected.insert(session.rows().begin(), session.rows().end());
   for (const auto& [id, image] : run.scan_all()) found[id] = run.table.value_of(image);
-  if (found[kCounterRow] != run.increments) run.world.fail("an update is lost, although a lock has guarded it");
+  if (found[kGuardedRow] != run.increments) run.world.fail("an update is lost, although a lock has guarded it");
   found.erase(kGuardRow);
-  found.erase(kCounterRow);
+  found.erase(kGuardedRow);
   if (found != expected || run.commits == 0) run.world.fail("the table differs from what was committed");
 }
 

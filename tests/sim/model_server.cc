@@ -54,7 +54,9 @@ void ModelServer::do_duty(client::ClientMachine& m) {
     if (model_.has_traffic && prng_.chance(0.2)) next_duty_ = within_ms(prng_.chance(0.01) ? 20'000 : 100);
   }
   std::vector<servers::Blocker> blockers;
-  if (transaction_ != 0 && !duty.locks.empty()) blockers.push_back({duty.locks.front(), kUserConnection});
+  for (const servers::Resource& lock : duty.locks) {
+    if (transaction_ != 0 && lock.name == "t") blockers.push_back({lock, kUserConnection});
+  }
   agent().fulfil(duty.number, std::move(blockers));
 }
 
