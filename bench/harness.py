@@ -84,6 +84,12 @@ def compare_rates(name: str, rate: Callable[[Subject], float], turns: int, ours:
     return figures
 
 
+def judge(figures: Figures, targets: dict[str, tuple[float, float]]) -> dict[str, dict[str, float]]:
+    """`targets` has the limit and the aim of each figure. Less is better if the aim is below the limit."""
+    return {key: {"must": limit, "aim": aim, "met": figures[key] <= limit if aim < limit else figures[key] >= limit}
+            for key, (limit, aim) in targets.items() if key in figures}
+
+
 def compare_seconds(name: str, turns: Sequence[Sequence[float]]) -> Figures:
     """Each turn has NDB's seconds and InnoDB's. The ratio compares medians, and less is better."""
     own, other = (statistics.median(seconds) for seconds in zip(*turns))

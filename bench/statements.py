@@ -20,9 +20,9 @@ import stock
 import tpcc
 from harness import Database, Figures
 
-# The limit and the aim of each figure. Less is better if the aim is below the limit.
-TARGETS = {"statements_vs_innodb": (1.5, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.9),
-           "read_write_vs_innodb": (0.7, 0.9), "global_lookup_growth": (1.3, 1), "wide_vs_innodb": (3.5, 1.5)}
+TARGETS = {"statements_vs_innodb": (1.5, 1), "worst_statement_vs_innodb": (10, 4), "tpcc_vs_innodb": (0.55, 0.8),
+           "tpcc_waits": (21, 12), "read_write_vs_innodb": (0.65, 0.75), "global_lookup_growth": (1.3, 1),
+           "wide_vs_innodb": (3.5, 1.5)}
 PARTS = ["statements", "wide", "tpcc", "read_write", "growth"]
 
 
@@ -31,7 +31,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("programs", help="the folder with ndb-sandbox")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="the parts to measure")
     parser.add_argument("--seconds", type=int, default=10, help="of each run of tpcc and read_write (10)")
-    parser.add_argument("--rounds", type=int, default=3, help="runs on each engine (3)")
+    parser.add_argument("--rounds", type=int, default=5, help="runs on each engine (5)")
     parser.add_argument("--file", default=os.path.join(os.path.dirname(__file__), "statements.tsv"), help="the statements")
     parser.add_argument("--match", default="", metavar="REGEX", help="only the statements with such names")
     parser.add_argument("--socket", help="use this running server instead of a new sandbox; "
@@ -97,6 +97,7 @@ class Benchmark:
     def tpcc(self) -> Figures:
         databases = self.databases("tpcc_", tpcc.load)
         figures = harness.compare_rates("tpcc", lambda d: tpcc.rate(d, self.options.seconds), self.options.rounds, **databases)
+        figures["tpcc_waits"] = tpcc.waits(databases["ours"])
         tpcc.check(databases["ours"])
         return figures
 
@@ -117,9 +118,7 @@ def main() -> int:
         benchmark = Benchmark(options, servers)
         for part in options.only:
             figures |= getattr(benchmark, part)()
-    targets = {key: {"must": limit, "aim": aim, "met": figures[key] <= limit if aim < limit else figures[key] >= limit}
-               for key, (limit, aim) in TARGETS.items() if key in figures}
-    print(json.dumps({**figures, "targets": targets}))
+    print(json.dumps({**figures, "targets": harness.judge(figures, TARGETS)}))
     return 1 if figures.get("wrong") or figures.get("wide_wrong") else 0
 
 

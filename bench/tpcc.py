@@ -74,6 +74,17 @@ def rate(database: Database, seconds: int) -> float:
                                   f"--time={seconds}")
 
 
+def waits(database: Database, transactions: int = 5000) -> float:
+    """Round trips to the data nodes for each transaction, in one session."""
+    def trips() -> int:
+        return int(Session(database).rows("SHOW GLOBAL STATUS LIKE 'Ndb_round_trips'")[0][1])
+
+    before = trips()
+    database.sysbench(SCRIPT, f"--settings={database.session_settings()}", "--rand-seed=1", "--time=0",
+                      f"--events={transactions}", "run")
+    return round((trips() - before) / transactions, 1)
+
+
 def check(database: Database) -> None:
     session = Session(database)
     for condition, (first, second) in CONDITIONS.items():

@@ -7,6 +7,7 @@
 #include "cli/server_command.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
+#include "disk/noted_end.h"
 #include "engine/checkpoint_dump.h"
 #include "os/file_key.h"
 #include "os/files.h"
@@ -89,6 +90,13 @@ int dump_metadata(const std::string& path) {
   return 0;
 }
 
+int dump_noted_end(const std::string& directory) {
+  const std::uint64_t position = os::NotedEnd(directory).read();
+  std::cout << (position != 0 ? "the redo log was synced up to position " + std::to_string(position) + "\n"
+                              : "it notes no end of the redo log\n");
+  return 0;
+}
+
 int dump_lock(const std::string& path, Bytes head) {
   if (Failure f = os::check_unlocked(path)) {
     std::cout << f.sentence() << "\n";
@@ -107,6 +115,7 @@ int dump_file(const std::string& path) {
   if (input.head().starts_with("SQLite format 3")) return dump_metadata(path);
   const std::string name = path.substr(path.rfind('/') + 1);
   if (name == "lock" || name.ends_with(".lock") || name.ends_with(".pid")) return dump_lock(path, input.head());
+  if (name == os::NotedEnd::kName) return dump_noted_end(path.substr(0, path.size() - name.size()) + ".");
   const Result<std::string> text = input.dump();
   if (!text) return complain(text.failure());
   if (text->empty())

@@ -38,6 +38,17 @@ struct Report {
   }
 };
 
+// As a restart of the whole cluster might need it. A log that ends too early lacks at least one more epoch.
+store::Recovery::State run_as_far_as_stored(store::Recovery& recovery, Epoch durable) {
+  constexpr std::size_t kPieceBytes = std::size_t{16} << 20;
+  while (!recovery.awaits_epoch()) {
+    if (const auto state = recovery.step(kPieceBytes); state != store::Recovery::State::working) return state;
+  }
+  const store::Recovery::Reach reach = recovery.reach();
+  recovery.recover_to(std::max(durable, reach.is_short ? reach.epoch + 1 : reach.epoch));
+  return recovery.run();
+}
+
 // The files of one worker, and what the metadata file says about them.
 void check_worker(const std::string& dir, const std::string& name, const log::Stored& stored, NodeId id,
                   Report* report) {
@@ -60,8 +71,9 @@ void check_worker(const std::string& dir, const std::string& name, const log::St
   store::RecoveryOptions options{upto, false};
   if (stored.expected) options.rollbacks = stored.expected->history.rollbacks;
   options.last_copy = stored.cluster != 0 && meta::may_hold_last_log(*stored.expected, id);
+  options.asks_for_epoch = stored.cluster != 0;
   store::Recovery recovery(**disk, nobody, options);
-  if (recovery.run() == store::Recovery::State::failed) {
+  if (run_as_far_as_stored(recovery, upto) == store::Recovery::State::failed) {
     return report->wrong(name, "a start is refused: " + recovery.failure().sentence());
   }
   const auto& r = recovery.report();

@@ -190,8 +190,15 @@ class Transaction {
   // must turn ScanOptions::uses_directory off. Returns a checksum of these rows.
   // REQUIRES: locks_ranges(), a lock is asked for, and `wait` is not `skip`.
   Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait);
-  // The same for many ranges in one round trip, without waiting. Nothing: another transaction is in the way of that
-  // one, and a part of it may stay locked.
+  // The same. A short range that meets no conflict also brings its committed rows, in no order.
+  using RowsOfRange = std::optional<std::vector<std::string>>;
+  Result<std::uint64_t> lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock, Wait wait,
+                                   RowsOfRange* rows);
+  // At any level: locks only the rows of a short range, as they are at one moment. Nothing, and no lock: another
+  // transaction is in the way, this one has changed one of the rows, or the range is long.
+  Result<RowsOfRange> try_lock_rows(const Table& t, const RangeOptions& range, Lock lock);
+  // As lock_range() for many ranges in one round trip, without waiting. Nothing: another transaction is in the way of
+  // that one, and a part of it may stay locked.
   Result<std::vector<std::optional<std::uint64_t>>> try_lock_ranges(const Table& t,
                                                                     std::span<const RangeOptions> ranges, Lock lock);
   // The same, but from feature level 11 on it locks nothing from the first conflict on. So the caller may then wait for

@@ -25,6 +25,7 @@ class RangeRequest {
     }
     if (home_) head_.flags |= wire::RangeLock::kHome;
   }
+  bool is_whole_table() const { return head_.index == 0; }
   std::uint64_t hash() const { return home_.value_or(0); }
   void begin_at(FragmentId fragment) { head_.begin_at = fragment; }
   std::string payload(std::uint32_t serial, std::uint8_t flags) const {
@@ -39,6 +40,12 @@ class RangeRequest {
   std::string places_;
   std::optional<std::uint64_t> home_;
 };
+
+Transaction::RowsOfRange rows_in(Bytes result) {
+  std::vector<std::string> rows;
+  if (!wire::read_rows_of_range(result, [&](const wire::RowOfRange& row) { rows.emplace_back(row.image); })) return {};
+  return rows;
+}
 
 // Locks the first rows of a range by their keys, in the order of the range.
 Failure lock_rows_in_order(Transaction& x, Cluster& cluster, const Table& t, const RangeOptions& range, Lock lock) {
@@ -119,11 +126,32 @@ void Transaction::stop_waiting(bool may_stop, detail::Answer* answer) {
   core_->wait(may_stop ? core_->now() + kSecond : kNever, [&] { return (*answer = core_->answer(handle_)).ready; });
 }
 
+Result<Transaction::RowsOfRange> Transaction::try_lock_rows(const Table& t, const RangeOptions& range, Lock lock) {
+  if (std::max(range.first.size(), range.last.size()) > limits::kSortKeyBytesMax) return RowsOfRange();
+  const RangeRequest request(t, range);
+  if (request.is_whole_table() || lock_wait_ == kNodesLockWait || t.definition().disk.any()) return RowsOfRange();
+  if (Cluster(core_).catalog()->feature_level < meta::kLevelWithLockedReads) return RowsOfRange();
+  if (Failure f = execute()) return f;
+  constexpr auto kFlags = wire::RangeLock::kUntilConflict | wire::RangeLock::kWithRows | wire::RangeLock::kOnlyRows;
+  if (Failure f = collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(),
+                          request.hash(), {}, request.payload(++ranges_, kFlags), wire::kNoWait | wire::kRange))
+    return f;
+  RowsOfRange rows;
+  if (Failure f = execute([&](Error e, Bytes result) { rows = e == Error::ok ? rows_in(result) : RowsOfRange(); }))
+    return f;
+  return rows;
+}
+
+Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock,
+                                              Wait wait) {
+  return lock_range(t, range, lock, wait, nullptr);
+}
+
 // A range first tries all fragments at once. After a conflict, it waits in one of them before it goes to the others.
 // A range that has yielded releases all that it has got, and begins again in the fragment in which it was waiting.
 // To avoid starving, it then queues for its rows one after the other; at last it stops yielding.
 Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock,
-                                              Wait wait) {
+                                              Wait wait, RowsOfRange* rows) {
   if (Failure f = execute()) return f;
   if (range && std::max(range->first.size(), range->last.size()) > limits::kSortKeyBytesMax)
     return refuse({Error::bad_message, "the bound of a range is longer than any key"});
@@ -131,15 +159,23 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
   Error error = Error::ok;
   std::uint64_t result = 0;
   const auto send_range = [&](std::uint8_t flags) {
-    const Wait patience = flags == wire::RangeLock::kUntilConflict ? Wait::refuse : wait;
+    const Wait patience = (flags & wire::RangeLock::kUntilConflict) != 0 ? Wait::refuse : wait;
     const Failure f =
         collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(), request.hash(), {},
                 request.payload(ranges_, flags), flags_of_lock(patience) | wire::kRange);
-    return f ? f : execute([&](Error e, Bytes bytes) { error = e, result = Reader(bytes).u64(); });
+    if (f) return f;
+    return execute([&](Error e, Bytes bytes) {
+      error = e;
+      result = Reader(bytes).u64();
+      if (e == Error::ok && (flags & wire::RangeLock::kWithRows) != 0) *rows = rows_in(bytes);
+    });
   };
-  if (lock_wait_ != kNodesLockWait && Cluster(core_).catalog()->feature_level >= meta::kLevelWithLockOrder) {
+  const std::uint8_t level = Cluster(core_).catalog()->feature_level;
+  if (lock_wait_ != kNodesLockWait && level >= meta::kLevelWithLockOrder) {
     ranges_++;
-    if (Failure f = send_range(wire::RangeLock::kUntilConflict)) return f;
+    std::uint8_t flags = wire::RangeLock::kUntilConflict;
+    if (rows != nullptr && level >= meta::kLevelWithLockedReads) flags |= wire::RangeLock::kWithRows;
+    if (Failure f = send_range(flags)) return f;
     if (error == Error::ok) return result;
   }
   int yields_allowed = kYieldsMax;

@@ -157,8 +157,20 @@ void TransactionLog::add(Bytes operations, Bytes results, wire::Steps steps, Vie
     const Bytes image = answers.raw(result.bytes);
     if (!changes_locks(op, result.error)) continue;
     note_table(op.head.table, writes_row(op.head), rules_view, now);
-    entries_.push_back({static_cast<std::uint32_t>(operations_.size()), steps.step, digest_of(result.error, image)});
-    put_listed(operations_, op);
+    const auto note = [&](const Listed& done, Bytes found) {
+      entries_.push_back({static_cast<std::uint32_t>(operations_.size()), steps.step, digest_of(result.error, found)});
+      put_listed(operations_, done);
+    };
+    if (!has_read_flag(op.head, wire::kRange)) {
+      note(op, image);
+    } else if ((load<wire::RangeLock>(op.payload.data()).flags & wire::RangeLock::kOnlyRows) == 0) {
+      note(op, image.substr(0, sizeof(std::uint64_t)));  // a replay asks only for the sum
+    } else {
+      wire::read_rows_of_range(image, [&](const wire::RowOfRange& row) {
+        const auto key_bytes = static_cast<std::uint16_t>(row.key.size());
+        note({{op.head.kind, 0, key_bytes, 0, op.head.table, row.hash}, row.key, {}}, row.image);
+      });
+    }
   }
 }
 

@@ -244,7 +244,7 @@ class Transactions {
   void end_with(Slot& s, Handle h, Error verdict);
   static void name_anchor(Slot& s);
   void note_locked_rows(Slot& s) const;
-  static std::uint8_t flags_of_part(const Slot& s);  // wire::WaitFlags of a request that is no whole transaction
+  std::uint8_t flags_of_part(const Slot& s) const;  // wire::WaitFlags of a request that is no whole transaction
   void plan_again(Slot& s, Handle h, Time now, const wire::ExecuteReply& refusal);
   void start_over(Slot& s);
   std::uint8_t flags_of(const Slot& s) const;

@@ -16,6 +16,16 @@ namespace ndb::client {
 
 namespace {
 constexpr int kRacesMax = 3;  // after that an existing row is reported to the owner
+
+// An owner may vouch for such a row without having locked it.
+bool inserts_hidden_key(Bytes operations, const meta::Catalog& catalog) {
+  for (wire::ListedOperation op; wire::take_operation(&operations, &op);) {
+    if (op.head.kind != wire::Op::insert && op.head.kind != wire::Op::write) continue;
+    const meta::Table* table = catalog.table(op.head.table);
+    if (table == nullptr || table->hidden_key() >= 0) return true;
+  }
+  return false;
+}
 }  // namespace
 
 std::uint8_t Transactions::flags_of(const Slot& s) const {
@@ -32,10 +42,11 @@ std::uint8_t Transactions::flags_of(const Slot& s) const {
 }
 
 // The first refusal for a table may concern a plan from before the client's view. The second one is final.
-std::uint8_t Transactions::flags_of_part(const Slot& s) {
+std::uint8_t Transactions::flags_of_part(const Slot& s) const {
   if (!s.begun) return s.is_retried || (s.flags & wire::kCommit) != 0 ? wire::kRetried : 0;
   std::uint8_t flags = s.portion.first() && s.missed_tables < 2 ? wire::kResends : 0;
-  if (s.vouched == s.operations) flags |= wire::kLocked;  // so a plan has added nothing
+  const bool is_vouched = s.vouched == s.operations;  // so a plan has added nothing
+  if (is_vouched && !inserts_hidden_key(s.request.view().substr(kHead), *context_.catalog)) flags |= wire::kLocked;
   return flags;
 }
 

@@ -37,7 +37,7 @@ void EpochClock::on_application(Time now, const wire::EpochReport& r) {
 void EpochClock::on_report(const wire::EpochReport& r) {
   highest_ = std::max(highest_, r.now);
   if (!running_ || r.round != round_ || r.step != step_) return;
-  if (r.filled > epoch_) {  // wait for this copy: close an epoch whose end the filled node's files can hold
+  if (r.filled > epoch_) {  // close one that this node can, such as one whose end a filled node's files can hold
     NDB_PROBE("meta.epoch_again_for_a_filled_node");
     again_ = std::max(again_, r.filled);
     return;
@@ -59,8 +59,13 @@ void EpochClock::order(wire::EpochStep step) {
   step_ = step;
   for (auto& [id, t] : takers_) {
     t.answered = false;
-    orders.push_back({id, {round_, epoch_, step, time_ms_, view_}});
+    orders.push_back({id, present_order()});
   }
+}
+
+wire::EpochOrder EpochClock::present_order() const {
+  const bool must_be_new = is_new_to_view_ && step_ == wire::EpochStep::enter;
+  return {round_, epoch_, step_, time_ms_, view_, must_be_new, must_be_new && has_joiner_};
 }
 
 void EpochClock::begin(Time now, const meta::Catalog& c, Epoch epoch) {
@@ -71,6 +76,9 @@ void EpochClock::begin(Time now, const meta::Catalog& c, Epoch epoch) {
   round_++;
   view_ = c.view;
   epoch_ = epoch;
+  is_new_to_view_ = c.feature_level >= meta::kLevelWithPeerRounds;
+  const auto joins = [&](const auto& taker) { return c.node(taker.first)->state == meta::NodeState::joining; };
+  has_joiner_ = std::ranges::any_of(takers_, joins);
   repeat_ = now + kRepeat;
   if (running_) order(wire::EpochStep::enter);
 }
@@ -121,7 +129,7 @@ void EpochClock::step(Time now, Member& member, const Leader& leader, env::Outbo
     if (running_ && now >= repeat_) {
       repeat_ = now + kRepeat;
       for (const auto& [id, t] : takers_) {
-        if (!t.answered) orders.push_back({id, {round_, epoch_, step_, time_ms_, view_}});
+        if (!t.answered) orders.push_back({id, present_order()});
       }
     }
   }
@@ -156,7 +164,9 @@ void EpochClock::advance(Time now, Member& member, env::Outbox& out) {
   running_ = false;
   // A leader's first round tells it how far its predecessor had moved the nodes.
   if (std::exchange(first_round_, false) && highest_ > epoch_ + 1) next_ = now;
-  request_ = member.propose(now, {{}, 0, meta::EpochDurable{epoch_, member.catalog()->view}});
+  const View view = member.catalog()->view;
+  const bool allows_peer_rounds = is_new_to_view_ && !has_joiner_ && view_ == view;
+  request_ = member.propose(now, {{}, 0, meta::EpochDurable{epoch_, view, allows_peer_rounds}});
 }
 
 }  // namespace ndb::control

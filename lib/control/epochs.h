@@ -14,9 +14,10 @@
 //     |<---------------- flushed -----|
 //     |== log entry "epoch e durable" ==
 //
-// After the loss of the whole cluster, it is restored at exactly the last durable epoch (I7). A change among the nodes
-// in sync restarts the round, and so does a change of a node group's members before the flush. A round costs three
-// round trips and two fsyncs, one on every node at once and one of the log.
+// After the loss of the whole cluster, it is restored at the last durable epoch, or at a later one that the data nodes
+// have closed among themselves (I7, node/peer_rounds.h). A change among the nodes in sync restarts the round, and so
+// does a change of a node group's members before the flush. A round costs three round trips and two fsyncs, one on
+// every node at once and one of the log.
 //
 // A node shows its streams as soon as it has entered. The second trip is needed only if a participant may have heard
 // of a decision of e later than that. Its coordinator knows, because the participant's answer has moved it beyond e.
@@ -72,13 +73,15 @@ class EpochClock {
   bool must_begin_again(const meta::Catalog& c) const;
   void tick(Time now, const meta::Catalog& c, env::Outbox& out);
   void order(wire::EpochStep step);
+  wire::EpochOrder present_order() const;
   bool all_answered() const;
   std::map<NodeId, Taker> takers_of(const meta::Catalog& c) const;
 
   Time between_epochs_ = 0, between_durable_ = 0;
   std::map<NodeId, Taker> takers_;
   std::map<NodeId, Applicant> applicants_;
-  bool all_visible_ = false;  // by the reports of the step `enter` so far
+  bool is_new_to_view_ = false, has_joiner_ = false;  // as in the orders of this round
+  bool all_visible_ = false;                          // by the reports of the step `enter` so far
   bool running_ = false;
   bool was_leading_ = false;
   bool first_round_ = false;

@@ -75,6 +75,7 @@ void Leader::on_heartbeat(Time now, env::LinkId link, Bytes body, const Member& 
   ok.waiting = waiting_.text;
   ok.left_s = waiting_.left_s(now);
   ok.in_vain = waiting_.in_vain;
+  ok.target = target_;
   Writer& w = out.link(link);
   std::size_t at = wire::begin_message(w, wire::Type::heartbeat_ok, kControl, kControl);
   wire::encode(w, ok);
@@ -103,6 +104,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
   const bool away = was_away(now);
   if (stepped_ != 0 && now - stepped_ > limits::kMetaElection) woke_ = now;
   stepped_ = now;
+  target_.reset();
   if (!member.leading()) {
     since_ = kNever;
     return;

@@ -38,6 +38,7 @@
 // the owner, after Member's vectors were drained. A proposal made here may show up in Member::finished: ignore it.
 #pragma once
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -109,6 +110,7 @@ class Leader {
     }
   };
   const Waiting& waiting() const { return waiting_; }
+  const std::optional<wire::RestartTarget>& restart_target() const { return target_; }  // for the joining nodes
 
   void configure(const config::Settings& settings);  // before the first step, and after every change
 
@@ -151,6 +153,15 @@ class Leader {
   void watch_cuts(Time now, const meta::Catalog& catalog);
   bool replaceable(Time now, const meta::Catalog& catalog, const meta::Node& node, Time silent_since, env::Outbox& out);
   void start_cluster(Time now, Member& member, env::Outbox& out);
+  // Of the nodes that a restart may use, at one of its two stages.
+  struct Attendance {
+    std::vector<NodeId> ready;
+    std::vector<NodeId> absent;  // may have the rows that are needed, or still read their files
+  };
+  using Readiness = std::function<std::optional<bool>(const meta::Node&, const wire::Heartbeat&)>;  // nothing: not yet
+  Attendance attendance(Time now, const meta::Catalog& catalog, const Readiness& is_ready) const;
+  bool suffices(Time now, const meta::Catalog& catalog, const Attendance& nodes, Epoch epoch, env::Outbox& out);
+  std::optional<Epoch> choose_restart_epoch(Time now, const meta::Catalog& catalog, env::Outbox& out);
   void restart_cluster(Time now, Member& member, env::Outbox& out);
   void wait_until(Time now, std::string text, Time until, env::Outbox& out);
   const wire::Heartbeat* joining_report(
@@ -190,6 +201,7 @@ class Leader {
   std::map<NodeId, NodeId> zones_;  // meta::Layout::zones_of_votes()
   std::uint64_t zones_generation_ = 0;
   Waiting waiting_;
+  std::optional<wire::RestartTarget> target_;
   bool keep_votes_ = false;
   bool holds_placements_ = false;
   bool diskless_ = false;

@@ -23,6 +23,14 @@ std::size_t active_members(const meta::Catalog& catalog, const meta::Group& grou
       std::ranges::count_if(group.members, [&](NodeId id) { return may_restore(catalog, *catalog.node(id)); }));
 }
 
+// The latest epoch that the node's files restore, if that is the durable one or later. Such a node was in sync in every
+// peer round since, so it has every commit that was acknowledged as durable.
+std::optional<Epoch> reach_of(const meta::Catalog& catalog, const wire::Heartbeat& h) {
+  const Epoch reach = std::max(h.restored, h.reach.value_or(0));
+  if (reach <= catalog.durable_epoch) return std::nullopt;
+  return reach - 1;
+}
+
 Time sum(Time a, Time b) { return a == kNever || b == kNever ? kNever : a + b; }
 
 std::string nodes_text(const std::vector<NodeId>& nodes) {
@@ -57,8 +65,7 @@ bool Leader::replaceable(Time now, const meta::Catalog& catalog, const meta::Nod
                          env::Outbox& out) {
   const bool restored = std::ranges::any_of(catalog.group(node.group)->members, [&](NodeId id) {
     const wire::Heartbeat* h = joining_report(*catalog.node(id));
-    return h != nullptr && h->restored == catalog.durable_epoch + 1 && speaks(now, id) &&
-           !is_newcomer(catalog, *catalog.node(id));
+    return h != nullptr && reach_of(catalog, *h) && speaks(now, id) && !is_newcomer(catalog, *catalog.node(id));
   });
   if (!restored) return false;
   const Time until =
@@ -105,45 +112,38 @@ void Leader::start_cluster(Time now, Member& member, env::Outbox& out) {
   start_retry_ = now + kStartRetry;
 }
 
-// When no group has a member in sync, restarts the cluster from its disks, as soon as every group that holds fragments
-// has a member whose files restore the durable epoch exactly.
-void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
-  const auto catalog = member.catalog();
-  if (!catalog->started || (!restart_request_.none() && member.proposing(restart_request_))) return;
-  const std::set<NodeId> skip = not_waited_for(*catalog);
-  meta::RestartCluster x;
-  x.epoch = catalog->durable_epoch;
-  std::vector<NodeId> absent;  // may have the rows that are needed, or still reads its files
-  bool anybody = false;
-  std::map<GroupId, std::uint32_t> ready;
-  for (const auto& [id, node] : catalog->nodes) {
-    if (!may_restore(*catalog, node)) continue;
-    if (node.state == meta::NodeState::in_sync) {
-      restart_since_ = kNever;
-      return;
-    }
-    anybody |= node.state == meta::NodeState::joining;
+// A node with older files reports that when its recovery ends, and is not waited for.
+Leader::Attendance Leader::attendance(Time now, const meta::Catalog& catalog, const Readiness& is_ready) const {
+  const std::set<NodeId> skip = not_waited_for(catalog);
+  Attendance nodes;
+  for (const auto& [id, node] : catalog.nodes) {
+    if (!may_restore(catalog, node)) continue;
     const wire::Heartbeat* h = joining_report(node);
-    if (h != nullptr && h->restored == catalog->durable_epoch + 1 && speaks(now, id)) {
-      x.nodes.push_back({id, node.incarnation});
-      ready[node.group]++;
-    } else if (h == nullptr ? skip.count(id) == 0 : h->phase < 5 || !speaks(now, id)) {
-      absent.push_back(id);  // (a node with older files reports that when its recovery ends, and is not waited for)
+    if (h == nullptr && skip.contains(id)) continue;
+    // Its files may hold epochs that the last restart has undone, until it hears of that.
+    const bool is_current = h != nullptr && speaks(now, id) && h->version >= catalog.group(node.group)->restarted;
+    const std::optional<bool> verdict = is_current ? is_ready(node, *h) : std::nullopt;
+    if (verdict.value_or(false)) {
+      nodes.ready.push_back(id);
+    } else if (!is_current || (!verdict && h->phase < 5)) {
+      nodes.absent.push_back(id);
     }
   }
-  if (!anybody) {
-    restart_since_ = kNever;
-    return;
-  }
-  if (restart_since_ == kNever) restart_since_ = now;
+  return nodes;
+}
+
+// Whether every group that holds rows has a member that is ready, and nobody else is worth waiting for.
+bool Leader::suffices(Time now, const meta::Catalog& catalog, const Attendance& nodes, Epoch epoch, env::Outbox& out) {
+  const std::set<NodeId> skip = not_waited_for(catalog);
   bool some_group_complete = false;
-  for (const auto& [id, g] : catalog->groups) {
-    some_group_complete |= ready[id] != 0 && ready[id] == active_members(*catalog, g);
-    if (!holds_rows_that_count(*catalog, id) || ready[id] != 0) continue;
-    const bool can_come = std::any_of(g.members.begin(), g.members.end(), [&](NodeId n) {
-      return std::find(absent.begin(), absent.end(), n) != absent.end() || skip.count(n) != 0;
-    });
-    const std::string what = fmt::format("node group {} with the files of epoch {}", id, catalog->durable_epoch);
+  for (const auto& [id, g] : catalog.groups) {
+    const auto is_ready = [&](NodeId n) { return std::ranges::count(nodes.ready, n) != 0; };
+    const auto ready = static_cast<std::size_t>(std::ranges::count_if(g.members, is_ready));
+    some_group_complete |= ready != 0 && ready == active_members(catalog, g);
+    if (!holds_rows_that_count(catalog, id) || ready != 0) continue;
+    const bool can_come = std::ranges::any_of(
+        g.members, [&](NodeId n) { return std::ranges::count(nodes.absent, n) != 0 || skip.contains(n); });
+    const std::string what = fmt::format("node group {} with the files of epoch {}", id, epoch);
     wait_until(now,
                diskless_ && !can_come
                    ? "in vain: the nodes are Diskless; to begin anew without tables, start all servers with --initial"
@@ -151,17 +151,65 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
                           : fmt::format("in vain: none of nodes {} returned to {}", meta::listed(g.members), what),
                kNever, out);
     waiting_.in_vain = !can_come;
-    return;
+    return false;
   }
+  if (nodes.absent.empty()) return true;
   const Time partial = sum(restart_since_, partial_wait_);
   const Time partitioned = sum(partial, partitioned_wait_);
-  if (!absent.empty() && now < partial) {
-    return wait_until(now, "for " + nodes_text(absent) + " (StartPartialTimeout)", partial, out);
+  if (now < partial) {
+    wait_until(now, "for " + nodes_text(nodes.absent) + " (StartPartialTimeout)", partial, out);
+    return false;
   }
-  if (!absent.empty() && !some_group_complete && now < partitioned) {
-    return wait_until(now, "for " + nodes_text(absent) + " (StartPartitionedTimeout: no node group is complete)",
-                      partitioned, out);
+  if (some_group_complete || now >= partitioned) return true;
+  wait_until(now, "for " + nodes_text(nodes.absent) + " (StartPartitionedTimeout: no node group is complete)",
+             partitioned, out);
+  return false;
+}
+
+// The member with the longest log speaks for its group, since the end of another one may be damaged. The group with the
+// shortest decides. The choice may fall again, if the files of such a member fail later on.
+std::optional<Epoch> Leader::choose_restart_epoch(Time now, const meta::Catalog& catalog, env::Outbox& out) {
+  if (catalog.feature_level < meta::kLevelWithPeerRounds) return catalog.durable_epoch;
+  const Attendance nodes = attendance(now, catalog, [&](const meta::Node&, const wire::Heartbeat& h) {
+    return h.reach || h.restored != 0 ? std::optional(reach_of(catalog, h).has_value()) : std::nullopt;
+  });
+  if (!suffices(now, catalog, nodes, catalog.durable_epoch, out)) return std::nullopt;
+  std::map<GroupId, Epoch> reaches;
+  for (const NodeId id : nodes.ready) {
+    const meta::Group& group = *catalog.group(catalog.node(id)->group);
+    if (!holds_fragments(catalog, group.id) || is_young(catalog, group)) continue;
+    reaches[group.id] = std::max(reaches[group.id], reach_of(catalog, report(id)->last).value_or(0));
   }
+  Epoch epoch = reaches.empty() ? catalog.durable_epoch : UINT64_MAX;
+  for (const auto& [group, reach] : reaches) epoch = std::min(epoch, reach);
+  target_ = {epoch, catalog.view};
+  return epoch;
+}
+
+// When no group has a member in sync, restarts the cluster from its disks: it chooses an epoch, and waits until every
+// group that holds fragments has a member whose files have restored exactly that one.
+void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
+  const auto catalog = member.catalog();
+  if (!catalog->started || (!restart_request_.none() && member.proposing(restart_request_))) return;
+  const auto any_is = [&](meta::NodeState state) {
+    return std::ranges::any_of(
+        catalog->nodes, [&](const auto& n) { return n.second.state == state && may_restore(*catalog, n.second); });
+  };
+  if (any_is(meta::NodeState::in_sync) || !any_is(meta::NodeState::joining)) {
+    restart_since_ = kNever;
+    return;
+  }
+  if (restart_since_ == kNever) restart_since_ = now;
+  const std::optional<Epoch> epoch = choose_restart_epoch(now, *catalog, out);
+  if (!epoch) return;
+  const Attendance nodes = attendance(now, *catalog, [&](const meta::Node& node, const wire::Heartbeat& h) {
+    const bool is_empty = h.restored == catalog->durable_epoch + 1 && is_young(*catalog, *catalog->group(node.group));
+    return is_empty || h.restored == *epoch + 1 ? std::optional(true) : std::nullopt;
+  });
+  if (!suffices(now, *catalog, nodes, *epoch, out)) return;
+  meta::RestartCluster x;
+  x.epoch = *epoch;
+  for (const NodeId id : nodes.ready) x.nodes.push_back({id, catalog->node(id)->incarnation});
   out.log(env::Severity::info,
           fmt::format("restart of the cluster from {} data nodes' disks, epoch {}", x.nodes.size(), x.epoch));
   meta::Command c;

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utility>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -276,7 +277,7 @@ Failure FileDisk::remove_files(const std::string& directory) {
   for (const std::string& name : *names) {
     std::uint64_t n = 0;
     const bool ours = number_of(name, "redo", &n) || number_of(name, "checkpoint", &n) ||
-                      number_of(name, "spill", &n) || is_unfinished(name);
+                      number_of(name, "spill", &n) || is_unfinished(name) || name == NotedEnd::kName;
     if (!ours) continue;
     if (Failure f = remove_file(directory + "/" + name)) return f;
   }
@@ -307,6 +308,7 @@ store::Disk::Inventory FileDisk::list() {
   std::ranges::sort(i.spills);
   store::find_redo_range(layout(), impl_->headers, &i);
   i.next_lost = i.redo_end == 0 ? impl_->first_lost : impl_->headers[layout().file_of(i.redo_end)].layout.files == 0;
+  i.noted_end = NotedEnd(impl_->options.directory).read();
   impl_->ring_begin = i.ring_begin;
   return i;
 }
@@ -330,6 +332,8 @@ void FileDisk::start(std::uint64_t keep, std::uint64_t end) {
   for (std::uint32_t n = 0; n < impl_->files.size(); n++) impl_->places.emplace_back(impl_->redo_path(n));
   if (Failure f = impl_->remove_spills_beyond(end, list().spills)) impl_->fail(std::move(f));
   const Inventory found = list();
+  NotedEnd& noted_end = impl_->noted_end.emplace(impl_->options.directory);
+  if (Failure f = found.noted_end > end ? noted_end.remove() : Failure{}) impl_->fail(std::move(f));
   const auto watch = [&](const std::string& file) { impl_->kept[file] = FilePlace(file); };
   for (const std::uint64_t id : found.checkpoints) watch(impl_->checkpoint_path(id));
   for (const std::uint64_t first : found.spills) watch(impl_->spill_path(first));
@@ -371,14 +375,17 @@ bool FileDisk::append(Bytes blocks) {
   return true;
 }
 
-void FileDisk::flush(std::uint64_t tag) {
-  NDB_CHECK(impl_->started);
+void FileDisk::Impl::order_flush(std::uint64_t tag, bool is_noted) {
+  NDB_CHECK(started);
   {
-    std::lock_guard lock(impl_->mutex);
-    impl_->flushes.push_back({tag, impl_->end});
+    std::lock_guard lock(mutex);
+    flushes.push_back({tag, end, is_noted});
   }
-  impl_->changed.notify_all();
+  changed.notify_all();
 }
+
+void FileDisk::flush(std::uint64_t tag) { impl_->order_flush(tag, false); }
+void FileDisk::flush_and_note(std::uint64_t tag) { impl_->order_flush(tag, true); }
 
 void FileDisk::read_back(store::RedoFile from, std::uint64_t position, std::size_t bytes, std::uint64_t tag) {
   const RedoLayout& l = layout();

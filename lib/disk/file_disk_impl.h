@@ -16,6 +16,7 @@
 #include "disk/direct_file.h"
 #include "disk/file_disk.h"
 #include "os/files.h"
+#include "disk/noted_end.h"
 #include "disk/read_ahead.h"
 #include "disk/recent_redo.h"
 #include "env/limits.h"
@@ -66,6 +67,7 @@ struct FileDisk::Impl {
   std::uint64_t fresh_at = 0;  // its position
   struct Flush {
     std::uint64_t tag, position;
+    bool is_noted = false;
   };
   std::deque<Flush> flushes;
   std::deque<Order> orders;  // of checkpoints and spills
@@ -88,6 +90,7 @@ struct FileDisk::Impl {
   std::uint64_t checkpoint_at = 0, writing_id = 0;
   std::uint64_t too_little = 0;  // free bytes that were recently not enough for a checkpoint
   Time ran_out_at = 0;           // when
+  std::optional<NotedEnd> noted_end;
   std::thread thread;
 
   std::string path(const std::string& name) const { return options.directory + "/" + name; }
@@ -113,6 +116,7 @@ struct FileDisk::Impl {
   int copy_piece(Order& o);
   std::optional<int> continue_spill(Order& o);
   void order_gathered();
+  void order_flush(std::uint64_t tag, bool is_noted);
   void order(Order o) {
     std::lock_guard lock(mutex);
     orders.push_back(std::move(o));

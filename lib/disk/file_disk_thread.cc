@@ -87,6 +87,7 @@ void FileDisk::Impl::redo_round(const std::deque<Flush>& wanted, std::uint64_t a
     if (Failure f = sync_redo()) fail(std::move(f));
   }
   if (!broken) durable = at + writing.size();
+  if (!broken && std::ranges::any_of(wanted, &Flush::is_noted)) noted_end->write(durable);
   for (const Flush& f : wanted) {
     if (options.stored) options.stored(f.tag, broken ? 1 : 0);
   }

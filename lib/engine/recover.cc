@@ -9,7 +9,9 @@
 namespace ndb::store {
 
 Recovery::Recovery(DiskReader& disk, RecoverySink& sink, RecoveryOptions options)
-    : disk_(disk), sink_(sink), options_(options) {}
+    : disk_(disk), sink_(sink), options_(options) {
+  if (!options_.asks_for_epoch) target_ = options_.upto;
+}
 Recovery::~Recovery() = default;
 
 Recovery::State Recovery::step(std::size_t bytes_max) {
@@ -20,6 +22,8 @@ Recovery::State Recovery::step(std::size_t bytes_max) {
       return sink_.continue_reset() ? choose() : State::working;
     case Phase::scan:
       return scan(bytes_max);
+    case Phase::ask:
+      return target_ ? judge_scan() : State::working;
     case Phase::load:
       return load(bytes_max);
     case Phase::replay:
@@ -33,7 +37,7 @@ Recovery::State Recovery::step(std::size_t bytes_max) {
 bool Recovery::ready() {
   if (!begun_) begin();
   if (phase_ == Phase::scan || phase_ == Phase::replay) return disk_.redo_ready(redo_->reading_at());
-  if (phase_ == Phase::ended || candidates_.empty()) return true;
+  if (phase_ == Phase::ended || phase_ == Phase::ask || candidates_.empty()) return true;
   const std::uint64_t id = candidates_.back();
   if (phase_ == Phase::load) return disk_.checkpoint_ready(id, checkpoint_->offset());
   const auto size = disk_.checkpoint_bytes(id);  // a checkpoint is opened at both ends
@@ -72,6 +76,7 @@ Recovery::State Recovery::choose() {
   restarts_.clear();
   gaps_.clear();
   contained_.clear();
+  of_peers_ = 0;
   if (candidates_.empty()) {
     if (reasons_.empty() && inventory_.redo_end == 0 && !inventory_.next_lost) {
       report_.empty = true;
@@ -117,6 +122,7 @@ void Recovery::note_entry(const RedoEntry& e, std::uint64_t position) {
     complete_ = std::max(complete_, e.epoch);
     noted_durable_ = std::max(noted_durable_, e.sequence);
     if (e.record.size() < sizeof(EpochMark)) return;  // written by version 0.1
+    if (e.record.size() > sizeof(EpochMark)) of_peers_ = std::max(of_peers_, e.epoch);
     const Version completed = ndb::load<EpochMark>(e.record.data()).version;
     for (const meta::Rollback& r : options_.rollbacks) {
       if (r.version > completed) complete_ = std::min(complete_, r.epoch);
@@ -129,6 +135,7 @@ void Recovery::note_entry(const RedoEntry& e, std::uint64_t position) {
   } else if (e.kind == RedoKind::filled) {
     gaps_.push_back({complete_, e.epoch});
   }
+  of_peers_ = std::min(of_peers_, complete_);
 }
 
 Recovery::State Recovery::scan(std::size_t bytes_max) {
@@ -165,29 +172,50 @@ Epoch Recovery::complete_upto(Epoch e) const {
   return e;
 }
 
+Recovery::Reach Recovery::reach() const {
+  NDB_CHECK(awaits_epoch());
+  return {complete_upto(std::max(options_.upto, of_peers_)), redo_->position() < inventory_.noted_end};
+}
+
+void Recovery::recover_to(Epoch epoch) {
+  NDB_CHECK(awaits_epoch());
+  target_ = epoch;
+}
+
 Recovery::State Recovery::judge_scan() {
   if (options_.keeps_durable && noted_durable_ > options_.upto) {
     return fail({Error::version_moved,
                  fmt::format("the redo log proves that epoch {} was durable, but the metadata log ends with epoch {}",
                              noted_durable_, options_.upto)});
   }
+  if (!target_) {
+    phase_ = Phase::ask;
+    return State::working;
+  }
+  const Epoch needed = std::min(*target_, options_.upto);
   report_.end = redo_->position();
   report_.cut_bytes = redo_->cut_bytes();
   report_.keep = from_;
-  report_.epoch = complete_upto(options_.upto);
+  report_.epoch = complete_upto(*target_);
   // The log may have gone on in that file. Continuing it here would ruin it for the day when the file is found.
-  if (report_.epoch < options_.upto && inventory_.next_lost) {
+  if (report_.epoch < needed && inventory_.next_lost) {
     std::string text = fmt::format("the redo log ends with epoch {}, but may have gone on", report_.epoch);
     for (const std::string& n : inventory_.notes) text += "; " + n;
     return fail({Error::os_failed, std::move(text)});
   }
-  if ((options_.exactly || (options_.last_copy && report_.cut_bytes != 0)) && report_.epoch < options_.upto) {
+  if (report_.end < inventory_.noted_end && report_.epoch<*target_&& * target_> options_.upto) {
+    report_.tail_doubted = true;
+    return fail({Error::os_failed, disk_.redo_place(report_.end) +
+                                       ": the redo log ends here, but it was durable beyond that; "
+                                       "--force-older-epoch gives up the commits that are missing"});
+  }
+  if ((options_.exactly || (options_.last_copy && report_.cut_bytes != 0)) && report_.epoch < needed) {
     report_.tail_doubted = !options_.exactly;
     return fail(
         {Error::os_failed,
          fmt::format("{}: the redo log ends here ({}); it is complete up to epoch {} only, but epoch {} was durable",
                      disk_.redo_place(report_.end), redo_->reason().empty() ? "end of the file" : redo_->reason(),
-                     report_.epoch, options_.upto)});
+                     report_.epoch, needed)});
   }
   if (checkpoint_ && checkpoint_->end().newest > report_.epoch) {
     give_up_checkpoint(fmt::format("it holds epoch {}, but the redo log is complete up to epoch {} only",
@@ -336,6 +364,7 @@ const char* Recovery::doing() const {
     case Phase::choose:
       return "looking for a checkpoint";
     case Phase::scan:
+    case Phase::ask:
       return "checking the redo log";
     case Phase::load:
       return "reading checkpoint";

@@ -17,6 +17,7 @@
 #pragma once
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,8 @@ struct RecoveryOptions {
   bool last_copy = false;
   // Fails with version_moved if the redo log has noted a durable epoch after `upto`: the metadata log has gone back.
   bool keeps_durable = false;
+  // The owner names the epoch once the log has been read (Recovery::reach()). `upto` then only bounds the checkpoint.
+  bool asks_for_epoch = false;
 };
 
 class Recovery {
@@ -74,6 +77,14 @@ class Recovery {
     }
     return s;
   }
+  // What the log could give, after its first reading.
+  struct Reach {
+    Epoch epoch = 0;        // the last complete one that is RecoveryOptions::upto or earlier, or is of a peer round
+    bool is_short = false;  // the log ends before a place up to which it has been durable
+  };
+  bool awaits_epoch() const { return phase_ == Phase::ask; }
+  Reach reach() const;                                        // REQUIRES for these two: awaits_epoch()
+  void recover_to(Epoch epoch);                               // or as far as the log is complete
   bool replaying() const { return phase_ == Phase::replay; }  // report().checkpoint is final
   int percent() const;                                        // of the bytes to be read, as far as they are known
   const char* doing() const;                                  // "reading checkpoint", for messages
@@ -98,7 +109,7 @@ class Recovery {
   const Failure& failure() const { return failure_; }
 
  private:
-  enum class Phase : std::uint8_t { choose, scan, load, replay, ended };
+  enum class Phase : std::uint8_t { choose, scan, ask, load, replay, ended };
   State fail(Failure f);
   void begin();
   State choose();
@@ -139,6 +150,8 @@ class Recovery {
   std::uint64_t full_at_ = 0;  // units of work at which this step ends
   RedoPlace from_;
   Epoch complete_ = 0;
+  Epoch of_peers_ = 0;           // the last complete epoch of a peer round
+  std::optional<Epoch> target_;  // to recover to
   Epoch noted_durable_ = 0;
   std::vector<Restart> restarts_;                   // ascending positions; made so that epochs ascend too
   std::vector<Gap> gaps_;                           // ascending

@@ -96,16 +96,15 @@ void RedoCursor::advance(Epoch durable, const meta::History& history) {
     Bytes rest = Bytes(buffer_).substr(at_, block_end_ - at_);
     store::RedoEntry e;
     if (!store::next_redo_entry(rest, &e)) return lacks(durable);
-    bool is_mark = e.kind == store::RedoKind::complete && e.epoch > through_;
+    const bool is_mark = e.kind == store::RedoKind::complete && e.epoch > through_;
     if (is_mark && e.record.size() < sizeof(store::EpochMark)) return lacks(e.epoch);  // written by version 0.1
     const auto mark = is_mark ? load<store::EpochMark>(e.record.data()) : store::EpochMark{};
-    if (is_mark && history.undone(e.epoch, mark.version)) {
-      NDB_PROBE("feed.epoch_undone");
-      is_mark = false;
-    }
-    if (is_mark && e.epoch > durable) return;
+    const Epoch ended = is_mark ? history.left_of(e.epoch, mark.version) : 0;
+    if (is_mark && ended < e.epoch) NDB_PROBE("feed.epoch_undone");
+    // A mark also ends the epochs before its own, whose marks may follow it, or be missing after a restart.
+    if (ended > durable) return durable > through_ ? on_mark(durable, mark) : void();
     at_ = block_end_ - rest.size();
-    if (is_mark) on_mark(e, mark);
+    if (ended > through_) on_mark(ended, mark);
     if (e.kind == store::RedoKind::record) on_record(e);
     if (e.kind == store::RedoKind::writes && e.epoch > through_) {
       add_entry({.kind = EntryKind::writes, .fragment = e.ref.fragment, .table = e.ref.table, .epoch = e.epoch},
@@ -146,14 +145,14 @@ bool RedoCursor::open_block() {
   return true;
 }
 
-void RedoCursor::on_mark(const store::RedoEntry& e, const store::EpochMark& mark) {
+void RedoCursor::on_mark(Epoch epoch, const store::EpochMark& mark) {
   if (mark.covers_after > through_) return lacks(mark.covers_after);
-  if (unprepared_ <= e.epoch) {
+  if (unprepared_ <= epoch) {
     NDB_PROBE("feed.commit_without_prepare");
     return may_go_back_ ? start_over(8 * margin_ + kProbeBytes) : lacks(unprepared_);
   }
-  through_ = e.epoch;
-  time_ms_ = mark.time_ms;
+  through_ = epoch;
+  time_ms_ = std::max(time_ms_, mark.time_ms);  // the clocks of several servers have set them
 }
 
 Spool RedoCursor::spooled(Bytes changes) const {

@@ -53,7 +53,7 @@ class RedoCursor {
   Spool spooled(Bytes changes) const;
   void add_entry(const EntryHead& head, Bytes changes);
   void add_entries(const EntryHead& head, const Spool& changes);
-  void on_mark(const store::RedoEntry& e, const store::EpochMark& mark);
+  void on_mark(Epoch epoch, const store::EpochMark& mark);
   void start_over(std::uint64_t margin);
   void lacks(Epoch upto) { gap_ = std::max(upto, through_ + 1); }
 

@@ -40,6 +40,10 @@ bool passes_name_on(const meta::SchemaEvent& e) {
   return false;
 }
 
+bool have_same_order(const meta::Table& a, const meta::Table& b) {
+  return a.names(declared_columns(a)) == b.names(declared_columns(b));
+}
+
 }  // namespace
 
 // ---- what is known of the table
@@ -95,7 +99,9 @@ TableState TableEvent::matched_here(const TableState& before, const TableState& 
 }
 
 bool TableEvent::is_change(const meta::SchemaEvent& e) {
-  return e.before && e.after && !e.implied && (e.rebuilds() || !look_alike(e.before, e.after) || passes_name_on(e));
+  if (!e.before || !e.after || e.implied) return false;
+  return e.rebuilds() || !look_alike(e.before, e.after) || !have_same_order(*e.before.table, *e.after.table) ||
+         passes_name_on(e);
 }
 
 // The first such event here that the source has not repeated. Null: there is none.
@@ -178,8 +184,13 @@ Result<Order> TableEvent::drop() const {
 Order TableEvent::imitate() const {
   if (!target_.yields() || e_.number < link_.settled || own_change() != nullptr) return {};
   TableState here = matched(*here_.now.table, {e_.after, here_.now});
-  if (two_way_ && here.identity.columns != e_.after.identity.columns && same_content(here, e_.after))
-    return definition_order("redefine", {meta::Definition(renumbered(here, e_.after))}, true);
+  const bool is_in_order =
+      here.identity.columns == e_.after.identity.columns && have_same_order(*here.table, *e_.after.table);
+  if (two_way_ && !is_in_order && same_content(here, e_.after)) {
+    meta::Table ordered = renumbered(here, e_.after);
+    declare_order(declared_columns(*e_.after.table), &ordered);
+    return definition_order("redefine", {meta::Definition(std::move(ordered))}, true);
+  }
   here.identity.table = e_.after.identity.table;
   const auto is_other_source = [&](const StatusRow& row) {
     return row.number != 0 && row.source != hex(target_.source.cluster) &&

@@ -22,6 +22,9 @@ class CommittedRows {
   Result<bool> read(const client::Table& t, Bytes key, std::string* image) const {
     return snapshot_ ? snapshot_->read_key(t, key, image) : cluster_->read(t, key, image);
   }
+  void expect(const client::Table& t, Bytes key) const {  // for a later read()
+    if (snapshot_) snapshot_->expect(t, key);
+  }
   Result<bool> read_unique(const client::Table& t, std::size_t index, client::Values values, std::string* image) const {
     return snapshot_ ? snapshot_->read_unique(t, index, values, image) : cluster_->read_unique(t, index, values, image);
   }

@@ -21,7 +21,7 @@ Failure lock_parent_range(Transaction& x, const client::Table& parent, const met
     const Error e = set_range(store::SortOrder(*index, parent.shape()), values, {}, {}, &range.emplace());
     if (e != Error::ok) return {};  // no row can have these values
   }
-  return x.lock_range(parent, range, {.lock = client::Lock::shared});
+  return x.lock_range(parent, range, {.lock = client::Lock::shared}).failure();
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ Failure RangePieces::look_ahead() {
   return {};
 }
 
-Result<client::ScanOptions> RangePieces::lock_next(Locking locking) {
+Result<client::ScanOptions> RangePieces::lock_next(Locking locking, Transaction::RowsOfRange* rows) {
   if (locking.lock == client::Lock::none) return at_end_ = true, rest_;
   if (Failure f = look_ahead()) return f;
   client::ScanOptions piece = rest_, rest = rest_;
@@ -44,7 +44,9 @@ Result<client::ScanOptions> RangePieces::lock_next(Locking locking) {
     lower.last = upper.first = reached_;
     lower.behind_last = upper.behind_first = !descending;
   }
-  if (Failure f = x_.lock_range(table_, piece.range, locking)) return f;
+  Result<Transaction::RowsOfRange> locked = x_.lock_range(table_, piece.range, locking);
+  if (!locked) return locked.failure();
+  if (rows != nullptr) *rows = std::move(*locked);
   at_end_ = reached_.empty();
   rest_ = std::move(rest);
   return piece;

@@ -11,8 +11,9 @@ class RangePieces {
   RangePieces(Transaction& x, const client::Table& table, client::ScanOptions options, const store::SortOrder* order);
 
   bool at_end() const { return at_end_; }
-  Result<client::ScanOptions> lock_next(Locking locking);  // returns the scan of that piece
-  Bytes reached() const { return reached_; }               // the last sort key of that piece. REQUIRES: !at_end()
+  // Returns the scan of that piece, which is needless if its rows have come with the lock.
+  Result<client::ScanOptions> lock_next(Locking locking, Transaction::RowsOfRange* rows = nullptr);
+  Bytes reached() const { return reached_; }  // the last sort key of that piece. REQUIRES: !at_end()
 
  private:
   Failure look_ahead();

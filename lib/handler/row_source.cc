@@ -48,6 +48,7 @@ void RowSource::nothing() {
   counting_ = false;
   copy_ = nullptr;
   reversed_rows_ = {};
+  with_lock_.reset();
   scanned_.clear();
   ready_.clear();
   ahead_.reset();
@@ -354,6 +355,9 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     return next();
   }
   if (locks() && has_level && locking_.to_end && locking_.wait == client::Wait::wait) {
+    const Result<bool> has_rows = lock_while_reading();
+    if (!has_rows) return has_rows.failure();
+    if (*has_rows) return next();
     if (Failure f = lock_all_first()) return f;
   }
   for (int starts = 1;; starts++) {
@@ -362,34 +366,6 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     if (f.error != Error::row_changed || starts == kStartsMax || !locks() || !x_.open()) return f;
     nothing();
   }
-}
-
-Failure RowSource::scan_next_piece() {
-  if (Failure f = check_end_of_range()) return f;
-  const Result<client::ScanOptions> piece = pieces_ ? pieces_->lock_next(locking_) : Error::internal;
-  if (!piece) return piece.failure();
-  auto s = committed_.scan(table_, *piece);
-  if (!s) return s.failure();
-  scan_.emplace(std::move(*s));
-  scan_over_ = false;
-  return compare_with_snapshot(piece->range);
-}
-
-// A transaction that this scan waits for may add rows to it. So it waits for all first, and then reads again.
-Failure RowSource::lock_all_first() {
-  RowSource first(
-      x_, table_,
-      {.lock = locking_.lock, .batch = kLockedTogether, .reads_all = true, .provisional = locking_.provisional});
-  store::KeyBuffer buffer;
-  Failure f = first.scan(options_);
-  for (; !f && !first.at_end(); f = first.next())
-    locked_first_.insert(table_.shape().identity(table_.shape().key_of(first.image(), buffer)));
-  return f;
-}
-
-bool RowSource::has_locked(std::span<const Bytes> keys) const {
-  return !locked_first_.empty() &&
-         std::ranges::all_of(keys, [&](Bytes key) { return locked_first_.contains(table_.shape().identity(key)); });
 }
 
 Failure RowSource::start_scan() {
@@ -464,19 +440,21 @@ Failure RowSource::more() {
     merge_own_rows();
     return {};
   }
-  if (Failure f = !scan_ ? scan_next_piece() : Failure{}) return f;
+  if (Failure f = !scan_ && !with_lock_ ? scan_next_piece() : Failure{}) return f;
   const bool hurries = options_.range && options_.range->wanted != 0;  // it waits only for its first row
   piece_ = !options_.range || hurries ? kPieceBytes : std::clamp(2 * piece_, kFirstInOrder, kPieceBytes);
   Bytes image;
   for (std::size_t rows = 0; scanned_.bytes() < piece_ && (!locks_rows() || rows < lock_batch() || scanned_.empty());
        rows++) {
     if (rows % kRowsUninterrupted == 0 && x_.interrupted()) return {Error::cancelled, "interrupted"};
-    if (hurries && !scanned_.empty() && !scan_->has_row() && !(locks_rows() && rows < next_lock_batch())) break;
-    auto more = scan_->next(&image);
+    const bool would_wait = hurries && !scanned_.empty() && scan_ && !scan_->has_row();
+    if (would_wait && !(locks_rows() && rows < next_lock_batch())) break;
+    auto more = next_committed(&image);
     if (!more) return more.failure();
     if (!*more) {
       scan_over_ = !pieces_ || pieces_->at_end();
       scan_.reset();
+      with_lock_.reset();
       merge_.emplace().until = scan_over_ ? Bytes() : pieces_->reached();
       merge_own_rows();
       break;

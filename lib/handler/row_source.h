@@ -4,7 +4,7 @@
 // At a level that locks ranges, a locking scan locks its range and then reads it. Otherwise, and with SKIP LOCKED, it
 // first reads rows without locks, and then locks them and looks at them again. So it returns a row as it is now, and
 // only if that still matches. A row that has stopped matching in between stays locked, unless its lock is
-// provisional, or was taken with SKIP LOCKED.
+// provisional, or was taken with SKIP LOCKED. A short range that meets no conflict is locked and read in one request.
 #pragma once
 #include <unordered_set>
 
@@ -94,6 +94,9 @@ class RowSource {
   Failure start_scan();
   Failure scan_next_piece();
   Failure lock_all_first();
+  Result<bool> lock_while_reading();
+  void take_locked(const std::vector<std::string>& images);
+  Result<bool> next_committed(Bytes* image);
   Failure compare_with_snapshot(const std::optional<client::RangeOptions>& range);
   Failure check_scanned_row();
   Failure check_end_of_range();
@@ -144,6 +147,7 @@ class RowSource {
   std::unique_ptr<RangeConflicts> conflicts_;
   std::unordered_set<std::string> locked_first_;  // identities; lock_all_first()
   std::optional<client::Scan> scan_;
+  std::optional<Queue> with_lock_;  // instead of the scan: the rows that have come with the lock on their range
   Queue scanned_;
   Queue ready_;                                           // these come first, and need no lock any more
   std::shared_ptr<const Transaction::LockedRows> ahead_;  // the first rows of scanned_

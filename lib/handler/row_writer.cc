@@ -61,6 +61,14 @@ bool RowWriter::refills_own_gap(Bytes image) const {
   return own != nullptr && !own->has_value();
 }
 
+// Nothing can refuse a row without keys. Whoever locks such a table meets the transaction's earlier rows, and waits for
+// it as in InnoDB; so only the first row has to be there before its statement ends.
+bool RowWriter::cannot_collide(Bytes image) const {
+  const meta::Table& table = definition();
+  if (!policy_.batches || table.hidden_key() < 0 || table.has_rules() || table.disk.any()) return false;
+  return x_.changed(table.id) != nullptr && !may_move_in_index(table_.rows(), {}, image);
+}
+
 // Keys do not tell whether a CHECK or a running alteration refuses a row.
 bool RowWriter::can_probe() const {
   if (!policy_.probes || policy_.on_conflict == OnConflict::fail) return false;
@@ -166,7 +174,7 @@ WriteKind RowWriter::kind_of_insert(const NewRow& row, bool has_free_keys) {
 Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
   NDB_CHECK(!row.image.empty());
   Write write = make(Write::Operation::insert, {}, row.origin);
-  if (refills_own_gap(row.image)) {
+  if (refills_own_gap(row.image) || (!policy_.inserts_many && cannot_collide(row.image))) {
     const bool may_wait = may_move_in_index(table_.rows(), {}, row.image);
     write.kind = may_wait ? WriteKind::independent : WriteKind::unconditional;
     write.image = std::move(row.image);

@@ -66,6 +66,7 @@ class RowWriter {
   Result<Verdict> submit(Write write, Bytes before);
   Result<Verdict> update_current(Bytes before, Bytes after, const RowOrigin& origin);
   bool refills_own_gap(Bytes image) const;
+  bool cannot_collide(Bytes image) const;
   Result<ConflictProbe::Forecast> forecast(const NewRow& row, const NextRows& next);
   bool may_be_skipped_as_orphan(Bytes image);
   WriteKind kind_of_insert(const NewRow& row, bool has_free_keys);

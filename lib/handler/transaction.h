@@ -163,7 +163,12 @@ class Transaction {
   Result<std::shared_ptr<LockedRows>> lock_ahead(const client::Table& table, std::span<const Bytes> keys,
                                                  Locking locking);
   Result<bool> await_locks(const LockedRows& rows);
-  Failure lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range, Locking locking);
+  using RowsOfRange = client::Transaction::RowsOfRange;
+  Result<RowsOfRange> lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range,
+                                 Locking locking);
+  // As client::Transaction::try_lock_rows(). Only the rows that are wanted stay locked, and are returned.
+  Result<RowsOfRange> try_lock_rows(const client::Table& table, const client::RangeOptions& range, Locking locking,
+                                    const std::function<bool(Bytes image)>& is_wanted);
   // In one round trip, without waiting. False: that one is not locked, and its owner has to wait for it alone.
   Result<std::vector<bool>> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
                                             client::Lock lock);

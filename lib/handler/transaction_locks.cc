@@ -1,4 +1,6 @@
 // The locks of a Transaction.
+#include <deque>
+
 #include "client/any_key.h"
 #include "client/retry.h"
 #include "handler/transaction.h"
@@ -187,13 +189,38 @@ Result<bool> Transaction::await_locks(const LockedRows& rows) {
   return rows.answered == rows.asked;
 }
 
-Failure Transaction::lock_range(const client::Table& table, const std::optional<client::RangeOptions>& range,
-                                Locking locking) {
+Result<Transaction::RowsOfRange> Transaction::lock_range(const client::Table& table,
+                                                         const std::optional<client::RangeOptions>& range,
+                                                         Locking locking) {
   begin();
   if (Failure f = flush_for_locks()) return f;
-  const Result<std::uint64_t> checksum = client_->lock_range(table, range, locking.lock, locking.wait);
-  if (checksum && has_buffer()) report(table, {{}, locking.lock, {}, range, *checksum});
-  return checksum.failure();
+  RowsOfRange rows;
+  const Result<std::uint64_t> checksum = client_->lock_range(table, range, locking.lock, locking.wait, &rows);
+  if (!checksum) return checksum.failure();
+  if (has_buffer()) report(table, {{}, locking.lock, {}, range, *checksum});
+  return rows;
+}
+
+Result<Transaction::RowsOfRange> Transaction::try_lock_rows(const client::Table& table,
+                                                            const client::RangeOptions& range, Locking locking,
+                                                            const std::function<bool(Bytes)>& is_wanted) {
+  begin();
+  if (Failure f = flush_for_locks()) return f;
+  Result<RowsOfRange> locked = client_->try_lock_rows(table, range, locking.lock);
+  if (!locked) return locked;
+  RowsOfRange& rows = *locked;
+  if (!rows) return locked;
+  std::deque<std::string> keys;
+  std::vector<Key> unwanted;
+  store::KeyBuffer buffer;
+  std::erase_if(*rows, [&](const std::string& image) {
+    const Bytes key = table.shape().key_of(image, buffer);
+    if (is_wanted(image)) return note_lock(table, key, image, locking), false;
+    unwanted.push_back({&table, keys.emplace_back(key), locking.lock});
+    return true;
+  });
+  if (Failure f = unlock(unwanted)) return f;
+  return locked;
 }
 
 Result<std::vector<bool>> Transaction::try_lock_ranges(const client::Table& table,

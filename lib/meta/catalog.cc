@@ -502,7 +502,9 @@ bool may_hold_last_copy(const Catalog& c, NodeId node) {
 }
 
 bool may_hold_last_log(const Catalog& c, NodeId node) {
-  return may_hold_last_copy(c, node) && c.group(c.node(node)->group)->since != c.durable_epoch;
+  return may_hold_last_copy(c, node) && !is_young(c, *c.group(c.node(node)->group));
 }
+
+bool is_young(const Catalog& c, const Group& g) { return std::max(g.since, g.empty_until) == c.durable_epoch; }
 
 }  // namespace ndb::meta

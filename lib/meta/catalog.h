@@ -76,6 +76,7 @@ struct Group {
   std::map<NodeId, Passage> passages{};  // of members; without `none`
   bool leaving = false;   // all tables are drained from it, so it gets no new fragment; clients are not told
   View steady_since = 0;  // not 0: since this view, only members that serve nothing have changed; clients are not told
+  Epoch empty_until = 0;  // a restart at this epoch has taken the group back to `since`; clients are not told
   View primaries_view() const { return steady_since != 0 ? steady_since : view; }  // they are the same since then
   Passage passage(NodeId node) const {
     const auto i = passages.find(node);
@@ -249,6 +250,9 @@ struct Catalog {
   Requests requests;  // the last limits::kRequestIdsKept, oldest first
   SqlServers sql_servers{};
   std::shared_ptr<const Protection> protection{};  // null = nothing is stated or known; clients are not told
+  // The round of durable_epoch began in this view, so data nodes may close later epochs among themselves while it lasts
+  // (node/peer_rounds.h). 0 = they may not. Clients are not told.
+  View peer_view = 0;
 
   const Node* node(NodeId id) const {
     auto i = nodes.find(id);
@@ -331,6 +335,7 @@ bool has_lost_group(const Catalog& c);
 bool may_hold_last_copy(const Catalog& c, NodeId node);
 // The same, and the group had rows at the durable epoch: a restart may need this node's log up to that epoch.
 bool may_hold_last_log(const Catalog& c, NodeId node);
+bool is_young(const Catalog& c, const Group& g);  // it had no rows at the durable epoch
 // A group that the running job copies rows to, before its commit point, and that has no member in sync. Only copies are
 // lost, but the job cannot continue. nullptr = none.
 const Group* lost_target(const Catalog& c);

@@ -259,10 +259,13 @@ void take(Reader& r, AllowLease* x) {
 void put(Writer& w, const EpochDurable& x) {
   w.u64(x.epoch);
   w.u64(x.view);
+  if (x.allows_peer_rounds) w.u8(1);
 }
 void take(Reader& r, EpochDurable* x) {
   x->epoch = r.u64();
   x->view = r.u64();
+  x->allows_peer_rounds = r.left() != 0;
+  if (x->allows_peer_rounds && r.u8() != 1) r.fail();
 }
 
 void put(Writer& w, const RestartCluster& x) {

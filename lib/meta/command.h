@@ -140,10 +140,12 @@ struct SetNodeEnabled {
 struct EpochDurable {
   Epoch epoch = 0;
   View view = 0;
+  bool allows_peer_rounds = false;  // in that view; from kLevelWithPeerRounds on
 };
 // The cluster is restored from its disks: no node is in sync, and these (joining) nodes hold exactly the decisions up
-// to `epoch`, which must be the durable one. Every group that holds fragments has a node among them. They are in sync
-// at once. A reorganisation before its commit point is rolled back, or repeats its copying phase (resume_on_failure).
+// to `epoch`. That is the durable one, or a later one of a peer round, which becomes durable with this entry. Every
+// group that holds fragments has a node among them. They are in sync at once. A reorganisation before its commit point
+// is rolled back, or repeats its copying phase (resume_on_failure).
 struct RestartCluster {
   struct RestoredNode {
     NodeId node = 0;

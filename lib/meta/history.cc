@@ -8,9 +8,11 @@
 
 namespace ndb::meta {
 
-bool History::undone(Epoch epoch, Version completed) const {
-  return std::any_of(rollbacks.begin(), rollbacks.end(),
-                     [&](const Rollback& r) { return r.version > completed && r.epoch < epoch; });
+Epoch History::left_of(Epoch epoch, Version completed) const {
+  for (const Rollback& r : rollbacks) {
+    if (r.version > completed) epoch = std::min(epoch, r.epoch);
+  }
+  return epoch;
 }
 
 namespace {

@@ -31,7 +31,8 @@ struct History {
   std::vector<Rollback> rollbacks;
 
   // Whether an epoch that a node completed at this version was undone later.
-  bool undone(Epoch epoch, Version completed) const;
+  bool undone(Epoch epoch, Version completed) const { return left_of(epoch, completed) < epoch; }
+  Epoch left_of(Epoch epoch, Version completed) const;  // that epoch, or the last one before it that was not undone
 };
 
 // Brings c->history up to date with the log entry that is being applied.

@@ -19,6 +19,7 @@ void EpochOrders::pass_on() {
   const wire::EpochOrder& o = order_;
   if (!held_ || context_.catalog->view < o.view) return;
   held_ = false;
+  lowest_ = o.step == wire::EpochStep::enter ? entered_.note_order(o, context_.catalog->view) : 0;
   context_.workers.tell_all({.kind = Directive::Kind::epoch_step,
                              .a = static_cast<std::uint64_t>(o.step),
                              .b = o.epoch,
@@ -29,14 +30,16 @@ void EpochOrders::pass_on() {
 void EpochOrders::report_if_done(Epoch present) {
   if (!open_ || held_) return;
   const bool ready = context_.workers.every([&](const Status& s) { return s.epoch_done == number_; });
-  if (!ready && (!context_.in_sync() || context_.workers.filled_epoch() <= order_.epoch)) return;
+  // A joining node sits out instead.
+  const Epoch lowest = context_.in_sync() ? std::max(context_.workers.filled_epoch(), lowest_) : 0;
+  if (!ready && lowest <= order_.epoch) return;
   open_ = false;
   wire::EpochReport r;
   r.node = context_.options.node;
   r.incarnation = context_.incarnation;
   r.round = order_.round;
   r.now = present;
-  r.filled = context_.in_sync() ? context_.workers.filled_epoch() : 0;  // a joining node sits out instead
+  r.filled = lowest;
   r.step = order_.step;
   r.is_visible = ready && context_.workers.every([](const Status& s) { return s.epoch_is_visible; });
   context_.plane.report(r);

@@ -2,12 +2,14 @@
 // done.
 #pragma once
 #include "node/context.h"
+#include "node/entered_epochs.h"
 
 namespace ndb::node {
 
 class EpochOrders {
  public:
-  explicit EpochOrders(const Context& context) : context_(context) {}
+  EpochOrders(const Context& context, EnteredEpochs& entered) : context_(context), entered_(entered) {}
+  bool is_open() const { return open_; }
   bool is_news(const wire::EpochOrder& o) const;
   void begin(const wire::EpochOrder& o);
   Epoch closing() const { return order_.epoch; }
@@ -21,7 +23,9 @@ class EpochOrders {
 
  private:
   const Context& context_;
+  EnteredEpochs& entered_;
   wire::EpochOrder order_;
+  Epoch lowest_ = 0;  // that its round may close
   Time next_application_ = -limits::kBeat;
   bool open_ = false;
   bool held_ = false;         // not passed on yet

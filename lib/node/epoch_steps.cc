@@ -10,7 +10,7 @@ void EpochSteps::begin(std::uint64_t number, wire::EpochStep step, Epoch epoch, 
   has_begun_ = is_visible_ = false;
   if (step != wire::EpochStep::enter) return;
   sits_out_ = false;
-  worker_.note_round(epoch);
+  if (round_ == Round::of_leader) worker_.clients().note_round(epoch);
 }
 
 // A joining worker has no primaries, so the round loses nothing if it sits out. It always asks for the second trip,
@@ -22,7 +22,9 @@ void EpochSteps::advance(bool is_joining) {
     return;
   }
   const bool is_done = step_ == wire::EpochStep::enter ? enter() : step_ == wire::EpochStep::flush ? flush() : show();
-  if (is_done) done_ = number_;
+  if (!is_done) return;
+  done_ = number_;
+  if (round_ == Round::of_peers && step_ == wire::EpochStep::enter) worker_.clients().join_peer_round(epoch_);
 }
 
 bool EpochSteps::enter() {
@@ -38,8 +40,9 @@ bool EpochSteps::show() {
 }
 
 bool EpochSteps::flush() {
-  if (!std::exchange(has_begun_, true)) worker_.persistence().flush_epoch(epoch_, time_ms_);
-  return worker_.persistence().flushed_epoch() >= epoch_;
+  txn::Persistence& log = worker_.persistence();
+  if (!std::exchange(has_begun_, true)) log.flush_epoch(epoch_, time_ms_, round_);
+  return (round_ == Round::of_peers ? log.flushed_for_peers() : log.flushed_epoch()) >= epoch_;
 }
 
 }  // namespace ndb::node

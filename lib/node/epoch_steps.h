@@ -1,4 +1,4 @@
-// A worker's part in closing an epoch (control/epochs.h).
+// A worker's part in closing an epoch: for the leader (control/epochs.h), or for its peers (peer_rounds.h).
 #pragma once
 #include "txn/worker.h"
 
@@ -6,7 +6,8 @@ namespace ndb::node {
 
 class EpochSteps {
  public:
-  explicit EpochSteps(txn::Worker& worker) : worker_(worker) {}
+  using Round = txn::Persistence::Round;
+  EpochSteps(txn::Worker& worker, Round round) : worker_(worker), round_(round) {}
 
   void begin(std::uint64_t number, wire::EpochStep step, Epoch epoch, std::uint64_t time_ms);
   bool is_open() const { return number_ != done_; }
@@ -21,6 +22,7 @@ class EpochSteps {
   bool flush();
 
   txn::Worker& worker_;
+  const Round round_;
   wire::EpochStep step_ = wire::EpochStep::enter;
   Epoch epoch_ = 0;
   std::uint64_t time_ms_ = 0, number_ = 0, done_ = 0;

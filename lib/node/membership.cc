@@ -42,6 +42,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   const bool upgraded = context_.catalog && context_.catalog->feature_level != catalog->feature_level;
   context_.catalog = std::move(catalog);
   worker_links_.catalog_changed();
+  peer_rounds_.on_catalog();
   if (epoch_ <= context_.catalog->durable_epoch) {  // a decision in a durable epoch would be lost with it, undetected
     raise_epoch(context_.catalog->durable_epoch + 1);
   }
@@ -53,6 +54,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
       self->port == options_.port && self->state != NodeState::down) {
     apply_memory();  // it keeps what it has from now on, and that must not be the value of an older catalog
     start_ = StartStage::joined;
+    admitted_in_ = context_.catalog->version;
     context_.incarnation = self->incarnation;
     peers_.set_incarnation(context_.incarnation);
     log(env::Severity::info, fmt::format("admitted to the cluster, incarnation {}", context_.incarnation));
@@ -64,10 +66,34 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   if (start_ == StartStage::joined && (reconfigured || !was_joined) && context_.catalog->config() != nullptr)
     peers_.follow_servers(control::Peers::servers_of(*context_.catalog->config()));
   check_own_state();
+  const std::vector<meta::Rollback>& rollbacks = context_.catalog->history.rollbacks;
+  if (start_ == StartStage::joined && !was_in_sync_) {
+    for (const meta::Rollback& rollback : rollbacks) {
+      if (rollback.version > admitted_in_) check_recovery(rollback.epoch);
+    }
+  }
   if (start_ == StartStage::joined && stop_ != Stop::gone) {
     tell_state();
     workers_.tell_all({.kind = Directive::Kind::catalog, .catalog = context_.catalog});
   }
+}
+
+// With an older catalog, the workers might not know of a restart that has come in between.
+void Node::on_restart_target(const wire::RestartTarget& target) {
+  if (start_ != StartStage::joined || in_sync() || context_.catalog->view != target.view) return;
+  check_recovery(target.epoch);
+  if (epoch_ <= target.epoch) raise_epoch(target.epoch + 1);
+  highest_target_ = std::max(highest_target_, target.epoch);
+  workers_.tell_all({.kind = Directive::Kind::target, .a = target.epoch});
+  context_.out->wake_at(context_.now);
+}
+
+// A worker cannot take back what it has replayed, so another process has to begin again.
+void Node::check_recovery(Epoch restart_epoch) {
+  if (restart_epoch >= highest_target_) return;
+  NDB_PROBE("node.restart_epoch_falls");
+  leave_now(env::Severity::warning,
+            fmt::format("the cluster restarts at epoch {}, and not at {}; restarting", restart_epoch, highest_target_));
 }
 
 // Parameters that this node obeys. Limits of memory only grow while it runs.
@@ -237,13 +263,21 @@ void Node::extend_lease(Time until) {
   workers_.tell_all({.kind = Directive::Kind::lease, .a = static_cast<std::uint64_t>(serve_until_)});
 }
 
-Epoch Node::durable_wanted() const {
-  Epoch wanted = 0;
+Epoch Node::durable_wanted() {
+  Epoch wanted = peer_rounds_.wanted_of_leader();
   for (const WorkerProxy& w : workers_) wanted = std::max(wanted, w.status.durable_wanted);
   if (stop_ == Stop::flushing) wanted = std::max(wanted, stop_epoch_);
   const bool joins_with_next = epoch_orders_.is_applicant() && !in_sync() && epoch_orders_.flushed() == 0;
-  if (disk_watch_.epoch_is_late() || joins_with_next) wanted = std::max(wanted, context_.catalog->durable_epoch + 1);
+  if (disk_watch_.epoch_is_late() || joins_with_next || workers_.awaits_target())
+    wanted = std::max(wanted, context_.catalog->durable_epoch + 1);
   return wanted;
+}
+
+static work::StepTime longest_step_of(const Workers& workers, work::StepTime longest) {
+  for (const WorkerProxy& w : workers) {
+    if (w.details.longest_step.took > longest.took) longest = w.details.longest_step;
+  }
+  return longest;
 }
 
 void Node::heartbeat() {
@@ -285,12 +319,10 @@ void Node::heartbeat() {
   h.memory_used = std::min(h.memory_used, h.memory_total);
   h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
-  if (has_leaving_member(*context_.catalog)) h.handover = handover_of(workers_);
+  if (!in_sync() && context_.catalog->feature_level >= meta::kLevelWithPeerRounds) h.reach = workers_.reach();
+  if (has_leaving_member(*context_.catalog) || h.reach) h.handover = handover_of(workers_);
   if (!context_.catalog->disk.spaces().empty()) h.disk = disk_report_of(workers_);
-  work::StepTime longest = context_.out->longest_step;
-  for (const WorkerProxy& w : workers_) {
-    if (w.details.longest_step.took > longest.took) longest = w.details.longest_step;
-  }
+  const work::StepTime longest = longest_step_of(workers_, context_.out->longest_step);
   h.longest_step_us = static_cast<std::uint32_t>(std::min<Time>(longest.took / kMicrosecond, UINT32_MAX));
   h.longest_step = longest.text();
   h.phase = in_sync() ? 101
@@ -307,6 +339,7 @@ void Node::heartbeat() {
   if (member_.leading()) {
     progress_.cluster_waits(leader_.waiting().text, leader_.waiting().left_s(context_.now));
     cluster_in_vain_ = leader_.waiting().in_vain;
+    if (const auto& target = leader_.restart_target()) on_restart_target(*target);
     const std::uint64_t lease = leader_.heard(context_.now, h, member_);
     if (lease != 0) extend_lease(context_.now + static_cast<Time>(lease));
   }

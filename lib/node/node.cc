@@ -83,34 +83,62 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   out.epoch = epoch_;
   plane_.begin(now, out);
   workers_.begin(now, epoch_, out);
+  if (!on_event(event)) return;
+  if (now >= control_due_ || !step_briefly()) step_fully();
+  out.wake_at(workers_.wake());
+}
+
+bool Node::on_event(const env::Event& event) {
+  if (event.kind == EventKind::frame) [[likely]] {
+    client_leases_.on_frame(event.link);
+    dispatch(event.data, event.link, sender(event.link));
+    return true;
+  }
+  const bool is_of_worker = event.kind == EventKind::stored && (event.tag & txn::kDiskTag) != 0;
+  if (!is_of_worker) control_due_ = 0;
   switch (event.kind) {
     case EventKind::start:
-      if (!begin()) return;
-      break;
-    case EventKind::frame:
-      client_leases_.on_frame(event.link);
-      dispatch(event.data, event.link, sender(event.link));
-      break;
+      return begin();
     case EventKind::stored:
-      if ((event.tag & txn::kDiskTag) == 0) {
-        plane_.stored(event);
-      } else {
+      if (is_of_worker) {
         workers_.tell(txn::worker_of_tag(event.tag),
                       {.kind = Directive::Kind::stored, .status = event.status, .a = event.tag});
+      } else {
+        plane_.stored(event);
       }
       break;
     case EventKind::parcel:
       if (const Epoch e = workers_.on_parcel(event); e > epoch_) raise_epoch(e);
       break;
     case EventKind::crowded:
-      peers_.make_room(event.tag, out);
+      peers_.make_room(event.tag, *context_.out);
       break;
     case EventKind::stop:
       on_stop_signal();
       break;
     default:
-      if (!peers_.on_event(now, event, out)) worker_links_.on_event(event);
+      if (!peers_.on_event(context_.now, event, *context_.out)) worker_links_.on_event(event);
   }
+  return true;
+}
+
+bool Node::step_briefly() {
+  env::Outbox& out = *context_.out;
+  bool is_enough = workers_.run_briefly();
+  while (peer_rounds_.is_busy() && peer_rounds_.step()) is_enough = workers_.run_briefly();
+  if (out.epoch > epoch_) raise_epoch(out.epoch);
+  out.wake_at(control_due_);
+  return is_enough && (peer_rounds_.wanted() == 0 || peer_rounds_.is_allowed());
+}
+
+// Nobody waits for what the worker reports, apart from what WorkerPart::tell_briefly() compares.
+bool Node::is_steady() const {
+  if (!workers_.alone() || stop_ != Stop::no || !in_sync()) return false;
+  return drain_desk_.is_idle() && !epoch_orders_.is_open() && context_.catalog->current_job() == nullptr;
+}
+
+void Node::step_fully() {
+  env::Outbox& out = *context_.out;
   plane_.run();
   if (member_.failed) die(member_.failure);
   epoch_orders_.pass_on();
@@ -119,6 +147,8 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   tell_state();
   if (!drain_desk_.is_idle()) drain_desk_.tell_workers();
   workers_.run();
+  peer_rounds_.set_retired(stop_whole_ && lease_returned_);  // as in on_epoch_order()
+  while (peer_rounds_.is_busy() && peer_rounds_.step()) workers_.run();
   if (out.epoch > epoch_) raise_epoch(out.epoch);  // by its only worker, for a snapshot
   on_workers();
   if (!drain_desk_.is_idle()) drain_desk_.report();
@@ -135,10 +165,10 @@ void Node::step(Time now, const env::Event& event, env::Outbox& out) {
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) die_of_full_memory();
   out.wake_at(next_heartbeat_);
-  out.wake_at(workers_.wake());
-  if (stop_ != Stop::no && stop_ != Stop::gone) out.wake_at(now + kMillisecond);
+  if (stop_ != Stop::no && stop_ != Stop::gone) out.wake_at(context_.now + kMillisecond);
   out.hold_input = workers_.behind();
-  client_leases_.expire(now, out, [this](env::LinkId link) { log_expired_lease(link); });
+  client_leases_.expire(context_.now, out, [this](env::LinkId link) { log_expired_lease(link); });
+  control_due_ = is_steady() ? out.wake : 0;
 }
 
 // ---- messages
@@ -176,6 +206,9 @@ void Node::dispatch(Bytes payload, env::LinkId link, NodeId from) {
 }
 
 void Node::on_control(const wire::Message& m, env::LinkId link) {
+  if (static_cast<wire::Type>(m.type) == wire::Type::peer_progress)
+    return peer_rounds_.on_progress(sender(link), m.body);
+  control_due_ = 0;
   if (worker_links_.on_message(link, m) || plane_.on_message(link, m)) return;
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::heartbeat_ok: {
@@ -187,6 +220,7 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
       }
       progress_.cluster_waits(std::move(ok.waiting), ok.left_s);
       cluster_in_vain_ = ok.in_vain;
+      if (ok.target && peers_.kind_of(link) != wire::PeerKind::api) on_restart_target(*ok.target);
       extend_lease(static_cast<Time>(ok.sent + ok.lease_ns));
       return;
     }
@@ -275,6 +309,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   if (c.kind == Kind::turned_away && c.error == Error::wrong_cluster && c.peer == wire::PeerKind::mgm) follow_servers();
   if (c.peer == wire::PeerKind::data && c.node != 0) {
     if (c.kind == Kind::up) context_.out->send_first(c.link);
+    if (c.kind == Kind::up) peer_rounds_.on_link_up(c.node);
     if (c.kind == Kind::up) workers_.tell_all({.kind = Directive::Kind::node_up, .node = c.node, .link = c.link});
     if (c.kind == Kind::down) workers_.tell_all({.kind = Directive::Kind::node_down, .node = c.node});
   }

@@ -4,6 +4,9 @@
 //   frame in -> messages to worker kControl: here
 //            -> messages to worker w: its reorg::Mover, else txn::Worker
 //
+// A step that only brings requests for the only worker is *brief*: it leaves out the control plane, which runs at its
+// own messages and timers.
+//
 // A start: learn the log's leader -> ask for admission (NodeJoins) -> fill the replicas from their primaries -> flush
 // an epoch -> ask to be in sync (NodeInSync) -> serve -> leave (NodeDown). A node that finds itself declared dead ends
 // with kExitRestart: its rows are stale, and it has to come back as a node restart.
@@ -26,6 +29,7 @@
 #include "node/server_desk.h"
 #include "node/start_progress.h"
 #include "node/memory_budget.h"
+#include "node/peer_rounds.h"
 #include "node/peer_watch.h"
 #include "node/worker_links.h"
 
@@ -63,7 +67,13 @@ class Node : public env::Machine, private control::Plane::Owner {
  private:
   enum class Stop : std::uint8_t { no, draining, flushing, leaving, gone };  // it serves as usual while it drains
 
-  NodeId sender(env::LinkId link) const;  // the data node behind it; 0 = none
+  NodeId sender(env::LinkId link) const;   // the data node behind it; 0 = none
+  bool on_event(const env::Event& event);  // false: the process ends
+  bool step_briefly();                     // false: the rest of the node has news
+  void step_fully();
+  bool is_steady() const;
+  void on_restart_target(const wire::RestartTarget& target);
+  void check_recovery(Epoch restart_epoch);
   void on_stop_signal();
   void die_of_full_memory();
   void dispatch(Bytes payload, env::LinkId link, NodeId from);
@@ -94,7 +104,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   bool awaits_disk() const;
   void join();
   void ask_for_sync(const meta::Node& self);
-  Epoch durable_wanted() const;
+  Epoch durable_wanted();
   const char* reason_to_leave() const;
   void check_own_state();
   void follow_servers();
@@ -125,7 +135,9 @@ class Node : public env::Machine, private control::Plane::Owner {
   Context context_;
   Reports reports_{context_};
   StartProgress progress_{context_};
-  EpochOrders epoch_orders_{context_};
+  EnteredEpochs entered_epochs_;
+  EpochOrders epoch_orders_{context_, entered_epochs_};
+  PeerRounds peer_rounds_{context_, entered_epochs_, [this](Epoch e) { raise_epoch(std::max(e, epoch_)); }};
   PeerWatch peer_watch_{context_};
   DiskWatch disk_watch_{context_};
   WorkerLinks worker_links_{context_};
@@ -157,6 +169,9 @@ class Node : public env::Machine, private control::Plane::Owner {
   Time start_until_ = 0;  // StartFailureTimeout; 0 = the start has not begun
 
   Epoch epoch_ = 1;
+  Version admitted_in_ = 0;
+  Epoch highest_target_ = 0;  // of a restart, that the workers have been told
+  Time control_due_ = 0;      // steps may be brief until then
 
   Stop stop_ = Stop::no;
   int stop_status_ = kExitStop;

@@ -96,7 +96,7 @@ bool Node::drained() {
     stop_epochs_left_--;
     stop_epoch_ = epoch_;
   }
-  return durable >= stop_epoch_ &&
+  return durable >= stop_epoch_ && (!in_sync() || peer_rounds_.wanted() == 0) &&
          workers_.every([&](const Status& s) { return s.quiet && (!in_sync() || s.durable_wanted <= durable); });
 }
 

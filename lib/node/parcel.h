@@ -51,6 +51,9 @@ struct Directive {
     heartbeats,   // of clients: every a ns
     old_rows,     // a: changes carry before images
     epoch_step,   // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
+    peer_step,    // the same in a peer round, with PeerStatus::done
+    peer_stored,  // a peer round has stored epoch a
+    target,       // a: wire::RestartTarget::epoch
     no_new,       // if a is 1, no new transactions: the node is about to stop; if b is 1, at once and alone
     stored,       // an order to its disk has ended: tag a, status
     report_on,    // table a: its fragments are in the reports that follow; b: so are its buckets
@@ -78,6 +81,14 @@ enum State : std::uint64_t {
   kStalled = 8,  // commits do not become durable: no new writes
 };
 
+// What peer_rounds.h needs to know of a worker.
+struct PeerStatus {
+  Epoch wanted = 0;  // to be stored, for commits that wait
+  std::uint64_t done = 0;
+  bool is_visible = false;
+  friend bool operator==(const PeerStatus&, const PeerStatus&) = default;
+};
+
 // A consistent state: all values are of the same moment.
 struct Status {
   std::uint64_t heard = 0;  // the node's directives up to this mark
@@ -86,8 +97,10 @@ struct Status {
   Epoch durable_wanted = 0;
   Epoch filled_epoch = 0;
   Epoch restored = 0;
-  Epoch flushed = 0;  // joining: as in meta::NodeInSync
+  Epoch flushed = 0;                        // joining: as in meta::NodeInSync
+  std::optional<Epoch> reach, recovers_to;  // txn::RecoveryTarget
   std::uint64_t epoch_done = 0;
+  PeerStatus peer;
   std::uint64_t flush_awaited = 0;     // the tag of the oldest one
   std::uint64_t data_files_stall = 0;  // txn::DiskData::stall()
   std::uint64_t fetched_rows = 0;

@@ -25,7 +25,7 @@ void StartProgress::describe(bool wanted, bool damaged, wire::Heartbeat* h) {
                                                          : "waiting to be admitted";
   } else if (damaged) {
     what = "its files are damaged; waiting for a node of its group that has its rows";
-  } else if (!context_.workers.recovered()) {
+  } else if (!context_.workers.recovered() && !awaits_leader()) {
     for (const WorkerProxy& w : context_.workers) {  // the slowest one counts
       const int p = w.details.recovered_percent;
       if (w.status.recovered || (!what.empty() && p >= percent)) continue;
@@ -61,6 +61,8 @@ void StartProgress::describe(bool wanted, bool damaged, wire::Heartbeat* h) {
   }
 }
 
+bool StartProgress::awaits_leader() const { return context_.workers.awaits_target() && !cluster_waits_.empty(); }
+
 void StartProgress::cluster_waits(std::string why, std::uint32_t left_s) {
   cluster_waits_s_ = left_s;
   if (why == cluster_waits_) return;
@@ -82,8 +84,8 @@ std::string StartProgress::standing(bool wanted, bool damaged) const {
   if (damaged && context_.self() != nullptr && context_.self()->group == kNoGroup)
     return who + " holds no rows, and starts again without its damaged files";
   if (damaged) return who + " is waiting for a node of its group that has its rows: its own files are damaged";
-  const bool waits =
-      context_.workers.recovered() && !cluster_waits_.empty() && context_.now >= cluster_waits_since_ + kHeardOf;
+  const bool has_read = context_.workers.recovered() || awaits_leader();
+  const bool waits = has_read && !cluster_waits_.empty() && context_.now >= cluster_waits_since_ + kHeardOf;
   const bool for_itself = cluster_waits_.starts_with("for " + who + " (");  // the leader has yet to hear of it
   return waits && !for_itself ? who + " is waiting " + cluster_waits_ : std::string();
 }

@@ -21,6 +21,8 @@ class StartProgress {
   const std::vector<std::uint64_t>& milestones_ms() const { return milestones_ms_; }  // wire::NodeSurvey::start_ms
 
  private:
+  bool awaits_leader() const;  // for the epoch of a restart
+
   const Context& context_;
   Time began_ = 0;
   std::vector<std::uint64_t> milestones_ms_;

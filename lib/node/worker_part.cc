@@ -94,25 +94,25 @@ void WorkerPart::obey(const Directive& w) {
     case Kind::state:
       return set_state(w.a);
     case Kind::lease:
-      worker_.serve_until(static_cast<Time>(w.a));
-      break;
+      return worker_.serve_until(static_cast<Time>(w.a));
     case Kind::memory:
-      worker_.set_memory(w.a);
-      break;
+      return worker_.set_memory(w.a);
     case Kind::lock_wait:
-      worker_.set_lock_wait(static_cast<Time>(w.a));
-      break;
+      return worker_.set_lock_wait(static_cast<Time>(w.a));
     case Kind::inactive:
-      worker_.set_inactive(static_cast<Time>(w.a));
-      break;
+      return worker_.set_inactive(static_cast<Time>(w.a));
     case Kind::heartbeats:
-      client_leases_.set_interval(static_cast<Time>(w.a));
-      break;
+      return client_leases_.set_interval(static_cast<Time>(w.a));
     case Kind::old_rows:
-      worker_.set_before_images(w.a != 0);
-      break;
+      return worker_.set_before_images(w.a != 0);
     case Kind::epoch_step:
       return epoch_steps_.begin(w.number, static_cast<wire::EpochStep>(w.a), w.b, w.time_ms);
+    case Kind::peer_step:
+      return peer_steps_.begin(w.number, static_cast<wire::EpochStep>(w.a), w.b, w.time_ms);
+    case Kind::peer_stored:
+      return worker_.clients().on_stored(w.a);
+    case Kind::target:
+      return worker_.persistence().on_restart_target(w.a);
     case Kind::no_new:
       stopping_ = w.a != 0;
       worker_.set_stopping(stopping_);
@@ -164,7 +164,7 @@ void WorkerPart::run() {
   epoch_ = std::max(epoch_, worker_.epoch());  // a keeper's round may have ended it
   if (!worker_.roles_settled()) return;
   if (!deferred_) disk_progress();
-  if (epoch_steps_.is_open()) epoch_progress();
+  if (epoch_steps_.is_open() || peer_steps_.is_open()) epoch_progress();
 }
 
 // Handles the messages of worker and mover to themselves until none is left. The others are for other workers.
@@ -209,7 +209,8 @@ void WorkerPart::disk_progress() {
 }
 
 void WorkerPart::epoch_progress() {
-  epoch_steps_.advance(joining_);
+  if (epoch_steps_.is_open()) epoch_steps_.advance(joining_);
+  if (peer_steps_.is_open()) peer_steps_.advance(false);
   if (self_.empty()) return;
   run_loopback();
   epoch_ = std::max(epoch_, worker_.epoch());
@@ -227,6 +228,16 @@ Time WorkerPart::wake() const {
 
 // ---- out
 
+PeerStatus WorkerPart::peer_status() const {
+  return {worker_.clients().stored_wanted(), peer_steps_.done(), peer_steps_.is_visible()};
+}
+
+[[gnu::flatten]] bool WorkerPart::tell_briefly(Status* s) const {
+  s->peer = peer_status();
+  return s->oldest_open == worker_.oldest_open() && s->durable_wanted == worker_.durable_wanted() &&
+         !worker_.out_of_memory() && !worker_.persistence().disk_failed();
+}
+
 [[gnu::flatten]] void WorkerPart::tell_status(Status* s) const {
   s->heard = heard_;
   s->version = version();
@@ -235,6 +246,9 @@ Time WorkerPart::wake() const {
   s->filled_epoch = worker_.persistence().filled_epoch();
   s->recovered = worker_.persistence().recovered();
   s->restored = s->recovered ? worker_.persistence().restored() : 0;
+  s->reach = worker_.persistence().reach();
+  s->recovers_to = worker_.persistence().recovers_to();
+  s->peer = peer_status();
   s->epoch_done = epoch_steps_.done();
   s->epoch_is_visible = epoch_steps_.is_visible();
   s->fetched_rows = worker_.counters().fetched_rows;

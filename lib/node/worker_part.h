@@ -41,6 +41,8 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   void run();
   // The state after the step, and what else is new. Details only when they are requested, or due and wanted.
   void tell(FromWorker* r, bool details = true);
+  // After a step that has only served requests. False: more than Status::peer has news that cannot wait for a timer.
+  bool tell_briefly(Status* s) const;
 
   // --- as a part
   void step(Time now, const env::Event& event, env::Outbox& out) override;
@@ -56,6 +58,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   Version version() const { return worker_.roles_settled() ? worker_.catalog().version : settled_version_; }
   void epoch_progress();
   void tell_status(Status* s) const;
+  PeerStatus peer_status() const;
   void tell_details(Details* d);
   void tell_backup(FromWorker* r);
   void tell_job(FromWorker* r);
@@ -136,7 +139,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   std::uint64_t state_ = 0;  // the node's view of itself
   bool stopping_ = false;
   bool joining_ = false;  // it fills replicas
-  EpochSteps epoch_steps_{worker_};
+  EpochSteps epoch_steps_{worker_, EpochSteps::Round::of_leader}, peer_steps_{worker_, EpochSteps::Round::of_peers};
   Version settled_version_ = 0;
   std::uint64_t reports_ = 0, reports_told_ = 0;
   std::map<TableId, std::uint64_t> reported_;  // tables that were asked about, and for which report last

@@ -243,7 +243,7 @@ void Workers::send_pieces(const FromWorker& r) {
 
 [[gnu::flatten]] void Workers::accept(WorkerProxy& w, FromWorker& r) {
   news_.fills |= w.status.filled_epoch == 0 && r.status.filled_epoch != 0;
-  news_.recovered |= !w.status.recovered && r.status.recovered;
+  news_.recovered |= (!w.status.recovered && r.status.recovered) || (!w.status.reach && r.status.reach);
   w.status = r.status;
   if (r.has_details) std::swap(w.details, r.details);
   if (r.has_job) {
@@ -310,6 +310,16 @@ Epoch Workers::restored() const {
   Epoch e = UINT64_MAX;
   for (const WorkerProxy& w : all_) e = std::min(e, w.status.restored);
   return recovered() ? e : 0;
+}
+
+std::optional<Epoch> Workers::reach() const {
+  std::optional<Epoch> lowest = UINT64_MAX;
+  for (const WorkerProxy& w : all_) lowest = std::min(lowest, w.status.reach);
+  return lowest;
+}
+
+bool Workers::awaits_target() const {
+  return any([](const Status& s) { return s.reach && !s.recovers_to && !s.recovered && !s.damaged; });
 }
 
 Epoch Workers::filled_epoch() const {

@@ -48,6 +48,10 @@ class Workers {
   void set_epoch(Epoch epoch);  // the node has moved forward to it
   void look();                  // the state of the only worker, as it is within the step
   void run();
+  bool run_briefly() {  // the only one; as WorkerPart::tell_briefly()
+    all_[0].part->run();
+    return all_[0].part->tell_briefly(&all_[0].status);
+  }
   Time wake() const { return alone() ? all_[0].part->wake() : kNever; }
   // Since the last call: whether a worker has begun to be filled, has read its files, or is at another stage of a
   // backup.
@@ -94,8 +98,10 @@ class Workers {
   }
   std::vector<TableId> indexing() const;  // tables with ordered indexes that some worker has not finished
   bool recovered() const;
-  Epoch restored() const;      // 1 + the epoch that all workers' files gave back exactly
-  Epoch filled_epoch() const;  // the latest; see txn::Worker
+  Epoch restored() const;              // 1 + the epoch that all workers' files gave back exactly
+  std::optional<Epoch> reach() const;  // as in wire::Heartbeat
+  bool awaits_target() const;          // some recovery waits for the cluster (txn::RecoveryTarget)
+  Epoch filled_epoch() const;          // the latest; see txn::Worker
 
  private:
   static constexpr unsigned kUnderWayMax = 2;  // one in work, one waiting; further directives collect in the next

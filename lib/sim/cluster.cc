@@ -181,6 +181,7 @@ ProcessId Cluster::add_client(Actor& actor, Time deadline, bool outlives_nodes) 
     o.slots = 64;
     o.deadline = deadline;
     o.outlives_nodes = outlives_nodes;
+    if (info.seed % 3 == 0) o.is_local = [](const std::string& address) { return address.ends_with('1'); };
     if (settings_.slice_rows < limits::kSliceRowsMin && info.seed % 4 != 0) o.portion_bytes = 64u << info.seed % 4;
     for (std::uint32_t i = 0; i < settings_.management; i++)
       o.management.push_back({host("m", i + 1), kManagementPort});

@@ -107,6 +107,7 @@ class Cluster {
   static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
   void hang_disks(ProcessId p, std::uint32_t disks);
   void fill_disks(NodeId id, bool full) { processes_[data_[id - 1u]].rows->set_full(full); }
+  MemoryDisk& redo_disk(NodeId id, WorkerId w) { return processes_[data_[id - 1u]].rows->disk(w); }
   MemoryDataFiles& data_files(NodeId id, WorkerId w) { return processes_[data_[id - 1u]].rows->data_files(w); }
   bool log_survives_loss(NodeId id);
   std::uint64_t restarts() const { return restarts_; }      // of the whole cluster from its disks

@@ -38,6 +38,7 @@ class MemoryDisk : public store::Disk {
     for (const auto& [first, bytes] : spills_) i.spills.push_back(first);
     store::find_redo_range(layout_, files_, &i);
     ring_begin_ = i.ring_begin;
+    i.noted_end = noted_end_;
     for (const auto& [id, bytes] : checkpoints_) i.checkpoints.push_back(id);
     return i;
   }
@@ -69,6 +70,7 @@ class MemoryDisk : public store::Disk {
     ring_begin_ = 0;
     trim_ = keep;
     position_ = durable_ = end;
+    if (noted_end_ > end) noted_end_ = 0;
     started_ = true;
   }
 
@@ -98,6 +100,10 @@ class MemoryDisk : public store::Disk {
     return true;
   }
   void flush(std::uint64_t tag) override { order({Kind::flush, tag, 0, position_, written_ + writes_.size(), {}}); }
+  void flush_and_note(std::uint64_t tag) override {
+    flush(tag);
+    orders_.back().id = position_;
+  }
   void trim(std::uint64_t position) override {
     NDB_CHECK(position <= position_);
     trim_ = std::max(trim_, position);
@@ -179,6 +185,7 @@ class MemoryDisk : public store::Disk {
   // The process dies, and the power with it when `power`: else everything written is kept.
   void crash(Prng& prng, bool power = true) {
     keep_some(prng, power);
+    if (power && noted_end_ != 0 && prng.chance(0.5)) noted_end_ = 0;
     writes_.clear();
     for (Order& o : orders_) {
       if (o.kind == Kind::flush || (power && prng.chance(0.5))) continue;
@@ -208,7 +215,7 @@ class MemoryDisk : public store::Disk {
     spills_.clear();
     std::fill(ring_.begin(), ring_.end(), char{0});
     std::fill(files_.begin(), files_.end(), store::RedoFileHeader{});
-    position_ = durable_ = trim_ = 0;
+    position_ = durable_ = trim_ = noted_end_ = 0;
   }
 
  private:
@@ -216,7 +223,7 @@ class MemoryDisk : public store::Disk {
   struct Order {
     Kind kind;
     std::uint64_t tag;
-    std::uint64_t id;        // of a checkpoint; the first position of a spill
+    std::uint64_t id;        // of a checkpoint; the first position of a spill; the end that a flush notes
     std::uint64_t position;  // flush: durable then
     std::uint64_t writes;    // flush: so many, counted from the start
     std::string content;
@@ -258,6 +265,7 @@ class MemoryDisk : public store::Disk {
           writes_.pop_front();
         }
         durable_ = o.position;
+        noted_end_ = std::max(noted_end_, o.id);
         return;
       case Kind::finish:
         checkpoints_[o.id] = std::move(o.content);
@@ -298,7 +306,7 @@ class MemoryDisk : public store::Disk {
   std::uint64_t ring_begin_ = 0;  // from list() to start()
 
   bool started_ = false;
-  std::uint64_t trim_ = 0, position_ = 0, durable_ = 0;
+  std::uint64_t trim_ = 0, position_ = 0, durable_ = 0, noted_end_ = 0;
   std::deque<Write> writes_;  // not durable
   std::uint64_t written_ = 0;
   std::map<std::uint32_t, std::uint64_t> entering_;  // headers since start()

@@ -60,6 +60,7 @@ class DiskReader {
     std::vector<std::uint64_t> checkpoints{};  // finished ones, ascending
     bool next_lost = false;                    // the ring's file after redo_end is missing, or has a damaged header
     std::vector<std::string> notes{};          // what looked wrong, one sentence each
+    std::uint64_t noted_end = 0;               // the log has once been durable up to here (Disk::flush_and_note)
   };
 
   virtual ~DiskReader() = default;
@@ -98,7 +99,10 @@ class Disk : public DiskReader {
   virtual std::size_t backlog() const = 0;  // bytes appended and not written yet
   // Whole blocks (redo.h). False: no room, nothing was taken.
   [[nodiscard]] virtual bool append(Bytes blocks) = 0;
-  virtual void flush(std::uint64_t tag) = 0;      // all that was appended before
+  virtual void flush(std::uint64_t tag) = 0;  // all that was appended before
+  // The same, and it notes that end apart from the log, so that a start can tell a damaged end from a torn one. The
+  // note survives the process, but not always a loss of power.
+  virtual void flush_and_note(std::uint64_t tag) { flush(tag); }
   virtual void trim(std::uint64_t position) = 0;  // the ring need not keep the redo before it
   // Reads durable redo for a feed, up to the end of its file. One read at a time. Once the tag has ended, read_result()
   // has the bytes; they are void if the ring has come round to them, or their spill was removed, meanwhile.

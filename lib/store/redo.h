@@ -65,8 +65,9 @@ struct RedoEntryHead {
   Epoch epoch;
 };
 static_assert(sizeof(RedoEntryHead) == 28);
-// The record of a `complete` entry; only feeds read it (docs/internals/FEED.md).
+// The record of a `complete` entry (docs/internals/FEED.md). That of a peer round is followed by kOfPeers.
 struct EpochMark {
+  static constexpr char kOfPeers = 1;
   Version version = 0;        // of the worker's catalog
   Epoch covers_after = 0;     // in this life, the log has every change of the epochs after this one
   std::uint64_t time_ms = 0;  // when the epoch ended, since 1970
@@ -126,6 +127,12 @@ class RedoWriter {
   // `durable`, in place of a sequence number: an epoch that the metadata log has called durable; 0 = not told.
   void complete(Epoch epoch, const EpochMark& mark = {}, Epoch durable = 0) {
     add(RedoKind::complete, {}, durable, epoch, {reinterpret_cast<const char*>(&mark), sizeof mark});
+  }
+  void complete_among_peers(Epoch epoch, const EpochMark& mark, Epoch durable) {
+    char record[sizeof mark + 1];
+    save(record, mark);
+    record[sizeof mark] = EpochMark::kOfPeers;
+    add(RedoKind::complete, {}, durable, epoch, {record, sizeof record});
   }
   void created(const FragmentRef& ref, Epoch epoch) { add(RedoKind::created, ref, 0, epoch, {}); }
   void dropped(const FragmentRef& ref, Epoch epoch) { add(RedoKind::dropped, ref, 0, epoch, {}); }

@@ -91,6 +91,8 @@ inline constexpr std::uint16_t kBranchRelayed = 4;
 inline constexpr std::uint16_t kBranchUnheard = 8;
 // branch_abort: the transaction has met no conflict, and its client may replay it. The branch becomes an orphan.
 inline constexpr std::uint16_t kBranchKept = 16;
+// branch_give_up: all fragments have answered a range with wire::RangeLock::kOnlyRows.
+inline constexpr std::uint16_t kBranchOnlyRows = 32;
 // In place of the participant's number for such a branch, which the coordinator does not know yet.
 inline constexpr std::uint32_t kUnnumberedBranch = UINT32_MAX;
 

@@ -191,6 +191,7 @@ struct Replica {
   // ---- in which ReplicaLists it is
   bool dirty = false, ack_due = false, commit_untold = false;  // Replication: something to send
   bool late = false, since_mark = false, mark_open = false;    // Replication: something to apply; marks
+  bool unsettled = false;                                      // Replication: not all is visible everywhere
   bool decides = false, filling = false, in_doubt = false;     // Coordinator, FillSender, Takeover
 
   // The outcome of a transaction that was already answered or is forbidden. A request may arrive late, over a link that

@@ -34,7 +34,7 @@ Worker::Worker(const WorkerOptions& options)
       numbers_(context_, replicas_, clients_),
       dropped_(context_),
       requests_(context_, replicas_, clients_, participant_, coordinator_, numbers_, dropped_),
-      snapshots_(context_, replicas_, clients_, participant_, coordinator_),
+      snapshots_(context_, replicas_, replication_, clients_, participant_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
       backup_(context_, replicas_, recorder_),
       files_(context_, clients_, persistence_, backup_, dropped_),
@@ -177,6 +177,8 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
     case Type::round:
     case Type::round_answer:
     case Type::holds:
+    case Type::settled_wanted:
+    case Type::settled:
       return snapshots_.on_message(m, from);
     case Type::waits:
     case Type::waits_wanted:

@@ -12,7 +12,7 @@
 //                        RecordEffects ◀┘     └── Takeover, FillSender, FillReceiver      roles, joining replicas
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
-//   Snapshots ──▶ Keeper, Holds                                         one moment of the cluster, for clients
+//   Snapshots ──▶ Keeper, Holds, SettledEpochs                          one moment of the cluster, for clients
 //   Precedence ──▶ LockHistory                                          replays lock first at a new primary
 //   Deadlocks                                                           cycles of waits for locks, across workers
 //   Counters                                                            AUTO_INCREMENT numbers, for clients
@@ -128,7 +128,6 @@ class Worker {
   }
   int filled_percent(std::set<NodeId>* from) const { return fill_receiver_.filled_percent(from); }
   const std::vector<std::pair<NodeId, std::uint32_t>>& awaited() const { return fill_sender_.awaited(); }
-  void note_round(Epoch closing) { clients_.note_round(closing); }
   Epoch durable_wanted() const;  // the newest epoch that a client or a checkpoint waits for; 0 = none
 
   // ---- parts with an interface of their own for the node
@@ -139,6 +138,8 @@ class Worker {
   DiskData& disk_data() { return disk_data_; }
   const DiskData& disk_data() const { return disk_data_; }
   Replication& replication() { return replication_; }
+  Clients& clients() { return clients_; }
+  const Clients& clients() const { return clients_; }
   Coordinator& coordinator() { return coordinator_; }
   DrainGate& drains() { return drains_; }
   const DrainGate& drains() const { return drains_; }

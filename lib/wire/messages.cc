@@ -103,6 +103,7 @@ void encode(Writer& w, const Heartbeat& h) {
   if (h.disk.version == 0) w.u64(0);  // in the place of the report
   w.u8(h.handover->owes_checkpoint ? 1 : 0);
   w.u64(h.handover->feed_position);
+  if (h.reach) w.u64(*h.reach);
 }
 bool decode(Reader& r, Heartbeat* h) {
   h->node = r.u16();
@@ -139,6 +140,8 @@ bool decode(Reader& r, Heartbeat* h) {
   if (no_report) r.u64();
   if (!no_report && !r.bad() && !r.done() && !decode(r, &h->disk)) return false;
   if (no_report || (!r.bad() && !r.done())) h->handover = Handover{r.u8() != 0, r.u64()};
+  h->reach.reset();
+  if (!r.bad() && !r.done()) h->reach = r.u64();
   return !r.bad() && h->node != 0 && h->node <= limits::kNodeIdMax;
 }
 
@@ -149,6 +152,7 @@ void encode(Writer& w, const HeartbeatOk& h) {
   w.u32(h.left_s);
   w.u8(h.in_vain ? 1 : 0);
   w.bytes32(h.waiting);
+  if (h.target) w.put(*h.target);
 }
 bool decode(Reader& r, HeartbeatOk* h) {
   h->sent = r.u64();
@@ -157,6 +161,8 @@ bool decode(Reader& r, HeartbeatOk* h) {
   h->left_s = r.u32();
   h->in_vain = r.u8() != 0;
   h->waiting = r.text();
+  h->target.reset();
+  if (r.left() > 0) h->target = r.get<RestartTarget>();
   return !r.bad();
 }
 
@@ -166,6 +172,7 @@ void encode(Writer& w, const EpochOrder& o) {
   w.u8(static_cast<std::uint8_t>(o.step));
   w.u64(o.time_ms);
   w.u64(o.view);
+  if (o.must_be_new) w.u8(o.has_joiner ? 1 : 0);
 }
 bool decode(Reader& r, EpochOrder* o) {
   o->round = r.u64();
@@ -173,6 +180,8 @@ bool decode(Reader& r, EpochOrder* o) {
   o->step = static_cast<EpochStep>(r.u8());
   o->time_ms = r.left() > 0 ? r.u64() : 0;  // version 0.1 sends neither
   o->view = r.left() > 0 ? r.u64() : 0;
+  o->must_be_new = r.left() > 0;
+  o->has_joiner = o->must_be_new && r.u8() != 0;
   return !r.bad() && o->step >= EpochStep::enter && o->step <= EpochStep::flush;
 }
 void encode(Writer& w, const EpochReport& o) {

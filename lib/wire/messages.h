@@ -139,6 +139,11 @@ enum class Type : std::uint16_t {
   lost_release,
   view_news,
   lost_notice,
+  // --- between data nodes
+  peer_progress = 190,  // wire/peer_progress.h
+  // --- between the workers of a node group: txn/reads/settled_epochs.h
+  settled_wanted,
+  settled,
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -258,10 +263,19 @@ struct Heartbeat {
   std::vector<TableId> indexing;
   static constexpr std::size_t kIndexingTold = 32;
   DiskReport disk;                   // omitted while its version is 0
-  std::optional<Handover> handover;  // only while some member is leaving its group
+  std::optional<Handover> handover;  // only while some member is leaving its group, and with `reach`
+  // Joining, once it has looked through its redo logs: 1 + the latest epoch that they restore. 0 = they cannot vouch
+  // for the last acknowledged commit. From meta::kLevelWithPeerRounds on.
+  std::optional<Epoch> reach;
 };
 void encode(Writer& w, const Heartbeat& h);
 bool decode(Reader& r, Heartbeat* h);
+
+// No node is in sync in this view, and the cluster will restart at this epoch.
+struct RestartTarget {
+  Epoch epoch = 0;
+  View view = 0;
+};
 
 struct HeartbeatOk {
   std::uint64_t sent = 0;      // echoed
@@ -270,6 +284,7 @@ struct HeartbeatOk {
   std::uint32_t left_s = 0;  // of what follows
   bool in_vain = false;      // all members of a node group are there, none with its rows
   std::string waiting;       // what a start of the cluster waits for: "for node 2 (StartPartialTimeout)"
+  std::optional<RestartTarget> target;
 };
 void encode(Writer& w, const HeartbeatOk& h);
 bool decode(Reader& r, HeartbeatOk* h);
@@ -288,6 +303,9 @@ struct EpochOrder {
   EpochStep step = EpochStep::enter;
   std::uint64_t time_ms = 0;  // flush: since 1970, by the leader's clock; no decision of the epoch is later
   View view = 0;              // in which the round began
+  // From meta::kLevelWithPeerRounds on, and only with the step `enter`:
+  bool must_be_new = false;  // no round of an earlier view may have entered this epoch or a later one
+  bool has_joiner = false;   // a joining node takes part, so there are no more peer rounds in this view
 };
 void encode(Writer& w, const EpochOrder& o);
 bool decode(Reader& r, EpochOrder* o);
@@ -296,7 +314,7 @@ struct EpochReport {
   std::uint32_t incarnation = 0;
   std::uint64_t round = 0;  // 0: a joining node asks to take part in the next rounds
   Epoch now = 0;            // the epoch that the node is in
-  Epoch filled = 0;         // enter: its peers filled it in this epoch; its files hold no end of an earlier one
+  Epoch filled = 0;         // enter: it can close no earlier epoch, as when its peers have filled it in this one
   EpochStep step = EpochStep::enter;
   bool is_visible = false;  // enter: if every node says so, the step make_visible has nothing left to do
 };

@@ -2,6 +2,9 @@
 //
 // The coordinator sends it to one fragment, and then to the others. Its result is a u64: the sum of the hashes of the
 // committed rows that it has locked or, after range_yielded, the fragment in which it was waiting.
+//
+// With kWithRows, a u8 follows the sum: 1 if the rows follow, too, in no order. Each has its hash, a u16 and its key,
+// and a u32 and its committed image.
 #pragma once
 #include <optional>
 
@@ -21,7 +24,13 @@ struct RangeLock {
     // On all operations of a request, with kNoWait: the first range that meets a conflict locks nothing, and neither
     // do those behind it. Ignored below meta::kLevelWithLockOrder.
     kUntilConflict = 32,
+    // These two need meta::kLevelWithLockedReads, and kUntilConflict on the only operation of a request.
+    kWithRows = 64,  // the result has the rows, if they are few, in memory and not moving
+    // With kWithRows. Only the rows stay locked, each as by a read of its key. It counts as a conflict if the result
+    // would lack them, or if the transaction has changed one of them.
+    kOnlyRows = 128,
   };
+  static constexpr std::size_t kRowsMax = 256, kRowBytesMax = std::size_t{64} << 10;  // that one fragment returns
   static constexpr std::uint16_t kAnyFragment = UINT16_MAX;
 
   std::uint64_t index = 0;   // meta::OrderedIndex::id; 0 = the whole table
@@ -37,6 +46,25 @@ struct LockedRange {
   RangeLock head;
   Bytes first, last;
 };
+
+struct RowOfRange {
+  std::uint64_t hash = 0;
+  Bytes key, image;
+};
+
+// Calls each(const RowOfRange&). False: the result has no rows.
+template <class Each>
+bool read_rows_of_range(Bytes result, Each each) {
+  Reader in(result);
+  in.u64();
+  if (in.u8() == 0) return false;
+  while (in.left() > 0) {
+    const RowOfRange row{in.u64(), in.bytes16(), in.bytes32()};
+    if (in.bad()) return false;
+    each(row);
+  }
+  return true;
+}
 
 inline std::optional<LockedRange> read_range_lock(Bytes payload) {
   Reader in(payload);

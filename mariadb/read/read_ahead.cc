@@ -114,10 +114,15 @@ bool ReadAhead::next_values(const std::function<bool(client::Values)>& each) con
   });
 }
 
-void ReadAhead::next_values_of_recursion(const std::function<bool(client::Values)>& each) const {
+// The table that supplies them is not the cluster's.
+void ReadAhead::next_keys_from_elsewhere(Bytes key, const handler::Prefetcher::EachKey& each) const {
   const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
   if (!is_planned_ || tab == nullptr || tab->ref.key != static_cast<int>(present_->key)) return;
-  const bool has_position = preview_recursion(*tab, [&](longlong key) { return each({{store::Value::of_int(key)}}); });
+  const client::Lookups& lookups = present_->rows->lookups();
+  present_->staged.each_after(key, {*tab, binding_, lookups}, each);
+  std::string next;
+  const bool has_position = preview_recursion(
+      *tab, [&](longlong value) { return !lookups.encode({{store::Value::of_int(value)}}, &next) || each(next); });
   NDB_CHECK(has_position);
 }
 
@@ -233,13 +238,9 @@ Result<ReadAhead::Rows> ReadAhead::rows_of(Bytes key) {
     if (locking.lock != client::Lock::none &&
         (locking.wait != client::Wait::wait || has_limit(*binding_.form().in_use->lex)))
       return;
+    if (ref_ == nullptr) return next_keys_from_elsewhere(key, each);
     std::string next;
-    const auto add = [&](client::Values values) { return !rows.lookups().encode(values, &next) || each(next); };
-    if (ref_ != nullptr) {
-      next_values(add);
-    } else {
-      next_values_of_recursion(add);
-    }
+    next_values([&](client::Values values) { return !rows.lookups().encode(values, &next) || each(next); });
   });
   count_batches(rows);
   return found;

@@ -10,6 +10,7 @@
 
 #include "cursor.h"
 #include "handler/value_prefetcher.h"
+#include "staged_keys.h"
 
 namespace ndb::mariadb {
 
@@ -35,6 +36,7 @@ class ReadAhead {
       : binding_(binding), session_(session), buffer_(buffer), cursor_(cursor) {}
 
   // ---- for the handler
+  const Binding& binding() const { return binding_; }
   bool can_foresee(const TABLE_REF& ref) const;
   void will_look_up(uint key, const uchar* tuple);      // as the plan says, or otherwise
   bool reads_one_value() const { return is_planned_; }  // so MariaDB wants no row beyond that look-up
@@ -67,11 +69,12 @@ class ReadAhead {
     uint key;
     Binding::Fields fields;
     std::unique_ptr<handler::Prefetcher> rows;
+    StagedKeys staged{};
   };
   std::vector<Source> sources_of(const TABLE_REF& ref) const;
   Index open(uint key, client::Access::Way way, const Cursor::Options& options) const;
   bool next_values(const std::function<bool(client::Values)>& each) const;
-  void next_values_of_recursion(const std::function<bool(client::Values)>& each) const;
+  void next_keys_from_elsewhere(Bytes key, const handler::Prefetcher::EachKey& each) const;
   bool next_rows(const std::function<bool()>& each);
   bool next_sorted(READ_RECORD& rows, const std::function<bool()>& each);
   bool show(Rows rows, const std::function<bool()>& each);

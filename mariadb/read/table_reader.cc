@@ -1,5 +1,6 @@
 #include "table_reader.h"
 
+#include "constant_tables.h"
 #include "errors.h"
 #include "ha_ndb.h"
 #include "settings.h"
@@ -219,6 +220,8 @@ int TableReader::seek(uchar* record, const uchar* key, key_part_map parts, ha_rk
   const std::string tuple(view_of(key, calculate_key_len(&form_, owner_.active_index, key, parts)));
   if (caller_ == Caller::range) return begin_range(record, {tuple, how == HA_READ_AFTER_KEY});
   if (ahead_) ahead_->will_look_up(owner_.active_index, key);
+  if (ahead_ && caller_ == Caller::constant && row_lock() == client::Lock::none)
+    expect_other_constant_tables(form_, buffer_.transaction());
   const bool is_announced = !tuple.empty() && tuple == list_.announced;
   list_.announced.clear();
   if (auto range = std::exchange(list_.whole, {}); range && how != HA_READ_KEY_EXACT)

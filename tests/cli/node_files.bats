@@ -171,7 +171,7 @@ last_block_is_damaged() {
   ndb-mgm wait --timeout=30
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, n INT)'
   for node in "${@:2}"; do ndb-mgm stop "$node" --wait; done
-  ndb-sql --durable -e 'INSERT INTO t VALUES (3, 4242)'
+  ndb-sql --durable -e "${EARLIER:-}INSERT INTO t VALUES (3, 4242)"
   kill -9 "$(cat "$DIR/node1.started")"
   until_true ended "$DIR/node1.started"
   FS=$DIR/ndb_1_fs file=$DIR/ndb_1_fs/w0/redo.0000
@@ -199,6 +199,10 @@ last_block_is_damaged() {
 }
 
 @test "so does the only current copy" { last_block_is_damaged 1 2; }
+
+@test "so does one whose last commit the metadata log has yet to record" {
+  EARLIER='INSERT INTO t VALUES (1, 0); INSERT INTO t VALUES (2, 0); ' last_block_is_damaged 1
+}
 
 @test "a first start says why it cannot do without a node" {
   start_mgmd 1 2

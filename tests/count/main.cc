@@ -16,16 +16,18 @@ namespace {
 
 constexpr std::uint64_t kRows = 16384;
 constexpr std::uint64_t kInFlight = 64;
+constexpr std::uint64_t kLone = 1024;  // transactions that go one by one, so that each pays for whole steps
 
 enum class Kind : std::uint8_t { insert, read, update, two_fragments };
 
-// Sends transactions in rounds of kInFlight, so that the size of frames does not depend on the order of events.
+// Sends transactions in rounds of a fixed size, so that the size of frames does not depend on the order of events.
 class Driver : public sim::Actor {
  public:
   explicit Driver(const TestTable& table) : table_(table) {}
 
-  void begin(Kind kind, std::uint64_t transactions) {
+  void begin(Kind kind, std::uint64_t transactions, std::uint64_t in_flight) {
     kind_ = kind;
+    in_flight_ = in_flight;
     sent_ = answered_ = 0;
     wanted_ = transactions;
   }
@@ -36,7 +38,7 @@ class Driver : public sim::Actor {
     if (!ready() && m.catalog() && m.catalog()->table(table_.id()) != nullptr) make_rows(m);
     if (done()) return now + kMillisecond;
     if (sent_ != answered_) return kNever;
-    for (const std::uint64_t end = std::min(sent_ + kInFlight, wanted_); sent_ < end; sent_++) send(m);
+    for (const std::uint64_t end = std::min(sent_ + in_flight_, wanted_); sent_ < end; sent_++) send(m);
     return kNever;
   }
   void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
@@ -79,7 +81,7 @@ class Driver : public sim::Actor {
   std::vector<Row> rows_;
   std::string patch_;
   Kind kind_ = Kind::read;
-  std::uint64_t wanted_ = 0, sent_ = 0, answered_ = 0;
+  std::uint64_t wanted_ = 0, in_flight_ = 0, sent_ = 0, answered_ = 0;
 };
 
 }  // namespace
@@ -91,8 +93,8 @@ int main() {
   Driver driver(run.table);
   NDB_CHECK(run.begin());
   run.world.start(run.cluster.add_client(driver, kClientLimit));
-  const auto phase = [&](const char* name, Kind kind, std::uint64_t transactions) {
-    driver.begin(kind, transactions);
+  const auto phase = [&](const char* name, Kind kind, std::uint64_t transactions, std::uint64_t in_flight = kInFlight) {
+    driver.begin(kind, transactions, in_flight);
     NDB_CHECK(run.world.run_until([&] { return driver.done(); }, kRecoveryLimit));
     ndb_count_phase_ends(name, transactions);
   };
@@ -102,4 +104,6 @@ int main() {
   phase("read", Kind::read, kRows);
   phase("update", Kind::update, kRows);
   phase("two_fragments", Kind::two_fragments, kRows / 2);
+  phase("lone_read", Kind::read, kLone, 1);
+  phase("lone_update", Kind::update, kLone, 1);
 }

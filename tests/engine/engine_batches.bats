@@ -286,3 +286,36 @@ loads_in_batches() {
         BEGIN DECLARE EXIT HANDLER FOR 1205 SET @late = 1; INSERT INTO effect VALUES (); END' --delimiter=//
   gives 1 "$update; SELECT @late, n FROM cause" '1 1'
 }
+
+@test "constant tables share a round trip, and a short range is locked as it is read" {
+  on 1 "CREATE TABLE shelves (room INT, name VARCHAR(9), n INT, PRIMARY KEY (room, name));
+        INSERT INTO shelves SELECT seq DIV 10, seq, seq FROM seq_1_to_99"
+  joined="SELECT a.n + b.n FROM shelves a, shelves b WHERE a.room = 1 AND a.name = '12' AND b.room = a.room AND b.name = '13'"
+  gives 1 "$joined" 25
+  opening=$(trips "BEGIN; SELECT n FROM shelves WHERE room = 9 AND name = '91'; ROLLBACK")
+  within $((opening + 1)) "BEGIN; SELECT n FROM shelves WHERE room = 9 AND name = '91'; $joined; ROLLBACK"
+  gives 1 "BEGIN; UPDATE shelves SET n = 0 WHERE room = 1 AND name = '13'; $joined; ROLLBACK" 12
+  one_key=$(trips "BEGIN; SELECT n FROM shelves WHERE room = 9 AND name = '91' FOR UPDATE; ROLLBACK")
+  writes_within "$one_key" 'SELECT n FROM shelves WHERE room = 4 FOR UPDATE'
+}
+
+@test "keys from a temporary table of any engine go in batches" {
+  for engine in InnoDB MyISAM Aria MEMORY; do
+    staged="CREATE TEMPORARY TABLE staged (id BIGINT, email CHAR(20)) ENGINE = $engine;
+            INSERT INTO staged SELECT nullif(seq, 7), concat('u', seq) FROM seq_1_to_900"
+    within 20 "$staged; SELECT sum(n) FROM staged STRAIGHT_JOIN users USING (id)"
+    within 20 "$staged; SELECT sum(n) FROM staged STRAIGHT_JOIN users USING (email)"
+    gives 1 "$staged; SELECT count(*), sum(users.id) FROM staged STRAIGHT_JOIN users USING (id)" '899 405443'
+  done
+}
+
+@test "later rows of a table without keys go with the commit, and others still wait for them" {
+  on 1 'CREATE TABLE journal (n INT)'
+  one=$(trips 'BEGIN; INSERT INTO journal VALUES (1); COMMIT')
+  within "$one" "BEGIN; $(seq -f 'INSERT INTO journal VALUES (%g);' 20) COMMIT"
+  open_session 2
+  say 'BEGIN; INSERT INTO journal VALUES (1); INSERT INTO journal VALUES (2)'
+  fails 1 'SELECT count(*) FROM journal FOR UPDATE NOWAIT' 1205
+  say COMMIT
+  gives 1 'SELECT count(*) FROM journal' $((3 + 3 * 20 + 2))
+}

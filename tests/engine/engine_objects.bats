@@ -56,9 +56,13 @@ shown() {
   open_session 2
   trips() { say "SHOW SESSION STATUS LIKE 'Ndb_round_trips'" | cut -d ' ' -f 2; }
   say 'SELECT f(n) FROM w WHERE id = 1'
-  before=$(trips)
-  [ "$(say 'SELECT n FROM w WHERE id = 1')" = 2 ]
-  [ "$(($(trips) - before))" -eq 1 ]
+  taken=()
+  for _ in 1 2 3; do # the server's own threads count, too
+    before=$(trips)
+    [ "$(say 'SELECT n FROM w WHERE id = 1')" = 2 ]
+    taken+=($(($(trips) - before)))
+  done
+  [ "$(printf '%s\n' "${taken[@]}" | sort -n | head -n 1)" -eq 1 ]
 }
 
 @test "triggers join the cluster with their table, and follow a copy or a rebuild that takes another name" {

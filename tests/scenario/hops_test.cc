@@ -94,7 +94,7 @@ TEST_CASE("common operations wait for their recorded hops") {
   };
   takes("first read of a snapshot", 16, 16, [&](auto key) { c.read_row(key, Lock::none); });
   takes("range in a new snapshot", 16, 16, [&](auto key) { c.read_range(key, Lock::none); });
-  takes("locking range", 48, 48, [&](auto key) { c.read_range(key, Lock::exclusive); });
+  takes("locking range", 32, 32, [&](auto key) { c.read_range(key, Lock::exclusive); });
   takes("insert", 32, 32, [&](auto key) { c.write("plain", Verb::insert, {{1000 + key, 99, 1}}); });
   takes("insert with a unique key", 48, 62, [&](auto key) { c.write("users", Verb::insert, {{1000 + key, -key, 1}}); });
   takes("insert with a foreign key", 64, 74, [&](auto key) { c.write("posts", Verb::insert, {{1000 + key, key, 1}}); });

@@ -100,6 +100,44 @@ TEST_CASE("isolation: many ranges are locked at once, but for those in which ano
   CHECK_FALSE(writer.commit());
 }
 
+TEST_CASE("isolation: a short range brings its rows with its lock, and can give its gaps up") {
+  const bool keeps_gaps = GENERATE(false, true);
+  Accounts w;
+  REQUIRE(w.a("CREATE TABLE r (k BIGINT UNSIGNED PRIMARY KEY, n INT, INDEX (k))").empty());
+  REQUIRE(w.a("INSERT INTO r VALUES (1, 0), (3, 0), (5, 0), (7, 0), (20, 0)").empty());
+  w.table = *w.a.cluster->table("r");
+  client::RangeOptions range;
+  set_range(*w.table.orders().back(), {}, client::IndexBound{Value::of_uint(2)}, client::IndexBound{Value::of_uint(9)},
+            &range);
+  const auto try_remove = [&](std::uint64_t k) {
+    client::Transaction other = w.begin(Isolation::read_committed);
+    REQUIRE_FALSE(other.remove(w.table, {{Value::of_uint(k)}}));
+    return other.commit().error;
+  };
+  client::Transaction writer = w.begin(Isolation::read_committed), x = w.begin(Isolation::repeatable_read);
+  w.image_of(writer, 5, Lock::exclusive);
+  CHECK_FALSE(x.try_lock_rows(w.table, range, Lock::exclusive)->has_value());
+  CHECK(try_remove(7) == Error::ok);  // the attempt has left no lock
+  REQUIRE_FALSE(writer.commit());
+
+  const std::uint64_t sent = w.a.cluster->counts().sent;
+  client::Transaction::RowsOfRange rows;
+  if (keeps_gaps) {
+    REQUIRE(x.lock_range(w.table, range, Lock::exclusive, client::Wait::wait, &rows));
+  } else {
+    rows = *x.try_lock_rows(w.table, range, Lock::exclusive);
+  }
+  CHECK(w.a.cluster->counts().sent == sent + 1);
+  CHECK(rows.value_or(std::vector<std::string>()).size() == 2);
+  CHECK(try_remove(3) == Error::lock_wait_timeout);
+  CHECK(try_remove(5) == Error::lock_wait_timeout);
+  CHECK(try_remove(1) == Error::ok);
+  for (const std::uint64_t k : {2u, 4u, 6u, 8u, 9u})
+    CHECK(w.try_insert(k) == (keeps_gaps ? Error::lock_wait_timeout : Error::ok));
+  CHECK_FALSE(x.commit());
+  CHECK(try_remove(3) == Error::ok);
+}
+
 // Opens one snapshot when it is told to.
 class Reader : public sim::Actor {
  public:

@@ -20,6 +20,8 @@ using wire::Op;
 constexpr std::uint64_t kGrave = 1'000'000;  // a deleted row leaves its writers at its key plus this, out of all ranges
 constexpr std::uint64_t kValuesMax = 100;
 constexpr Time kEndless = 3600 * kSecond;
+constexpr std::uint8_t kRangeWithRows = wire::RangeLock::kUntilConflict | wire::RangeLock::kWithRows;
+constexpr std::uint8_t kWaysToLock[] = {0, kRangeWithRows, kRangeWithRows | wire::RangeLock::kOnlyRows};
 
 enum class Flaw : std::uint8_t { no_range_locks, no_key_locks, no_snapshots, none };  // of the clients
 
@@ -73,6 +75,7 @@ class IsolatedSession : public sim::Actor {
     client::ResultReader(r).next(&error, &result);
     const Step& step = steps_.front();
     if (std::exchange(releasing_, false)) return lock_range(m, 0);
+    if (const std::uint8_t flags = std::exchange(with_rows_, 0)) return take_locked_rows(now, m, flags, error, result);
     if (error == Error::range_yielded) {
       range_.begin_at = static_cast<FragmentId>(Reader(result).u64());
       releasing_ = true;
@@ -175,6 +178,7 @@ class IsolatedSession : public sim::Actor {
     locking_ = model_.begin();
     state_ = State::thinking;
     releasing_ = writing_ = false;
+    with_rows_ = 0;
   }
 
   void step_done(Time now) {
@@ -208,8 +212,24 @@ class IsolatedSession : public sim::Actor {
     } else {
       range_ = {};
       yields_ = 0;
-      lock_range(m, 0);
+      if (m.catalog()->feature_level >= meta::kLevelWithLockedReads && step.read.high != UINT64_MAX)
+        with_rows_ = kWaysToLock[prng_.below(std::size(kWaysToLock))];
+      lock_range(m, with_rows_);
     }
+  }
+
+  // Without its gaps, a range counts as reads of its rows.
+  void take_locked_rows(Time now, client::ClientMachine& m, std::uint8_t flags, Error error, Bytes result) {
+    if (error != Error::ok) return lock_range(m, 0);
+    std::vector<std::string> images;
+    if (!wire::read_rows_of_range(result, [&](const wire::RowOfRange& row) { images.emplace_back(row.image); }))
+      return scan(m, 0);
+    if ((flags & wire::RangeLock::kOnlyRows) == 0) return note(locking_, images), step_done(now);
+    for (const std::string& image : images) {
+      steps_.front().read = {.key = table_.id_of(image)};
+      note(locking_, {image});
+    }
+    step_done(now);
   }
 
   std::optional<client::RangeOptions> range_of(const client::ClientMachine& m) const {
@@ -226,7 +246,7 @@ class IsolatedSession : public sim::Actor {
 
   void lock_range(client::ClientMachine& m, std::uint8_t flags) {
     const client::RangeOptions range = range_of(m).value_or(client::RangeOptions{});
-    if (flags == 0) range_.serial = ++serials_;
+    if (flags != wire::RangeLock::kRelease) range_.serial = ++serials_;
     range_.index = range.index;
     range_.first_bytes = static_cast<std::uint16_t>(range.first.size());
     range_.last_bytes = static_cast<std::uint16_t>(range.last.size());
@@ -235,7 +255,8 @@ class IsolatedSession : public sim::Actor {
     Writer payload;
     payload.put(range_);
     payload.raw(range.first + range.last);
-    m.add(handle_, steps_.front().lock, table_.id(), 0, {}, payload.view(), wire::kRange | wire::kFailsAlone);
+    m.add(handle_, steps_.front().lock, table_.id(), 0, {}, payload.view(),
+          wire::kRange | (with_rows_ != 0 ? wire::kNoWait : wire::kFailsAlone));
     m.send(handle_, 0);
   }
 
@@ -373,6 +394,7 @@ class IsolatedSession : public sim::Actor {
   wire::RangeLock range_;
   std::uint32_t serials_ = 0;
   int yields_ = 0;
+  std::uint8_t with_rows_ = 0;  // the flags of the range under way, if it asks for its rows
   bool releasing_ = false, writing_ = false;
 };
 

@@ -400,13 +400,22 @@ struct Restarts {
     };
     run.cluster.op().order(std::move(o));
   }
+  void upgrade_soon() {
+    run.world.after(static_cast<Time>(10 + prng.below(2000)) * kMillisecond, [this] {
+      if (stopped || run.cluster.newest()->feature_level == meta::kNewestLevel) return;
+      run.cluster.op().order({"ndb upgrade", {}, {}, true, [this](const text::Answer&) { upgrade_soon(); }, {}});
+    });
+  }
   std::vector<std::unique_ptr<Scanner>> old_scanners;  // their processes refer to them
 };
 
 }  // namespace
 
 Verdict run_restart(std::uint64_t seed) {
-  ClusterRun run(seed);
+  Prng drawn(seed ^ 0x72657374);
+  sim::ClusterSettings settings = sim::ClusterSettings::draw(drawn);
+  if (seed % 5 == 0) settings.first_level = meta::kLevelWithPeerRounds - 1;  // it is upgraded under faults
+  ClusterRun run(seed, settings);
   Restarts all(run);
   if (run.begin()) {
     const std::uint64_t n = run.prng.between(1, 4), ids = run.prng.between(5, 300);
@@ -418,6 +427,7 @@ Verdict run_restart(std::uint64_t seed) {
     }
     all.watch();
     run.world.run_for(static_cast<Time>(run.prng.below(1000)) * kMillisecond);
+    if (settings.first_level != 0) all.upgrade_soon();
     const bool diskless = run.cluster.settings().diskless;
     if (diskless || run.prng.chance(0.5)) all.order_restarts();
     sim::NemesisOptions options = run.cluster.ruthless_options();

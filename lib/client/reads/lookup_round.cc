@@ -40,10 +40,13 @@ LookupRound::LookupRound(Calls& calls, const store::RowShape& shape, const store
       for (const FragmentId f : routing.scanned(table)) shares_[f].keys.push_back(k);
     }
   }
-  for (std::size_t f = 0; f < shares_.size(); f++) {
-    shares_[f].route = moment_ != nullptr ? moment_->route(*context.catalog, table, static_cast<FragmentId>(f))
-                                          : routing.fragment(table, static_cast<FragmentId>(f));
-    shares_[f].route.fragment = static_cast<FragmentId>(f);
+  std::size_t asked = 0;
+  for (const Share& share : shares_) asked += share.keys.size();
+  for (FragmentId f = 0; f < shares_.size(); f++) {
+    const bool is_in_moment = moment_ != nullptr && !shares_[f].keys.empty();
+    shares_[f].route = is_in_moment ? moment_->route(*context.catalog, table, f, Moment::company_of(asked))
+                                    : routing.fragment(table, f);
+    shares_[f].route.fragment = f;
     ask(shares_[f]);
   }
 }
@@ -60,6 +63,7 @@ void LookupRound::take_answers() {
     if (s.call == 0 || !calls_.answered(s.call)) continue;
     const Result<std::string> answer = calls_.take(std::exchange(s.call, 0));
     if (!answer) calls_.context().refresh();
+    if (!answer && moment_ != nullptr) moment_->uses_backups = false;
     const bool is_valid = answer && take(*answer, s);
     is_valid ? ask(s) : give_up(s);
   }

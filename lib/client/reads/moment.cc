@@ -5,9 +5,30 @@
 
 namespace ndb::client {
 
-Route Moment::route(const meta::Catalog& now, TableId table, FragmentId fragment) const {
+// Rows on disk stay with their primaries, so that the replicas' caches hold different ones.
+Route Moment::choose_replica(TableId table, FragmentId fragment, Company company) const {
+  const meta::Catalog& c = routing->catalog();
+  const Route primary = routing->fragment(table, fragment);
+  if (is_proposed || !uses_backups || primary.node == 0) return primary;
+  if (company == Company::apart && (local.test(primary.node) || local.none())) return primary;
+  const meta::Table& definition = *c.table(table);
+  if (c.feature_level < meta::kLevelWithBackupReads || definition.disk.any()) return primary;
+  const std::vector<NodeId>& members = c.group(definition.distribution.groups[fragment])->members;
+  constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;  // successive snapshots choose different members
+  const std::size_t first = (epoch * kSpread >> 32) % members.size();
+  NodeId chosen = 0;
+  for (std::size_t i = 0; i < members.size(); i++) {
+    const NodeId id = members[(first + i) % members.size()];
+    if (c.node(id)->state != meta::NodeState::in_sync) continue;
+    if (chosen == 0 || (local.test(id) && !local.test(chosen))) chosen = id;
+  }
+  if (company == Company::apart && !local.test(chosen)) return primary;
+  return {chosen, c.worker(*c.node(chosen), fragment), fragment};
+}
+
+Route Moment::route(const meta::Catalog& now, TableId table, FragmentId fragment, Company company) const {
   const meta::Catalog& then = routing->catalog();
-  if (now.view == then.view) return routing->fragment(table, fragment);
+  if (now.view == then.view) return choose_replica(table, fragment, company);
   const auto has_held_it = [&](NodeId id) {
     const meta::Node *was = then.node(id), *is = now.node(id);
     return was != nullptr && is != nullptr && was->state == meta::NodeState::in_sync && is->state == was->state &&

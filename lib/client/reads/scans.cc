@@ -107,15 +107,15 @@ const std::shared_ptr<const Routing>& Scans::routing_for(const Scan& s) const {
   return s.moment != nullptr ? s.moment->routing : context_.routing;
 }
 
-Route Scans::route_of(const Scan& s, FragmentId fragment) const {
-  return s.moment != nullptr ? s.moment->route(*context_.catalog, s.table, fragment)
-                             : context_.routing->fragment(s.table, fragment);
+Route Scans::route_of(const Scan& s, const Cursor& c) const {
+  if (s.moment == nullptr) return context_.routing->fragment(s.table, c.fragment);
+  return s.moment->route(*context_.catalog, s.table, c.fragment, Moment::company_of(c.is_long ? 1 : s.cursors.size()));
 }
 
 // They never answer.
 void Scans::forget_dead_nodes(Scan& s) {
   for (Cursor& c : s.cursors) {
-    if (c.request != 0 && c.node != route_of(s, c.fragment).node) c.request = 0;
+    if (c.request != 0 && c.node != route_of(s, c).node) c.request = 0;
   }
 }
 
@@ -209,7 +209,7 @@ void Scans::flush_scan(Scan& s, Time now, env::Outbox& out) {
     Cursor& c = s.cursors[i];
     if (busy >= s.options.parallel) break;
     if (c.request != 0 || c.cursor == store::kScanEnd || (s.options.range && !wants_rows(s, i))) continue;
-    const Route route = route_of(s, c.fragment);
+    const Route route = route_of(s, c);
     if (route.lost && s.moment != nullptr) return scan_failed(s, Error::snapshot_interrupted);
     if (route.node == 0) context_.refresh();
     const bool continues = can_continue(c, route);
@@ -380,6 +380,7 @@ Scans::Cursor* Scans::answered(std::uint32_t request, Error error, View view, Ti
   s.deadline = s.next_try = 0;
   s.attempts = 0;
   c->begun = c->held;
+  c->is_long = true;
   return &*c;
 }
 
@@ -433,6 +434,7 @@ void Scans::scan_failed(Scan& s, Error e) {
 }
 
 void Scans::scan_pauses(Scan& s, Time now, Error e) {
+  if (s.moment != nullptr) s.moment->uses_backups = false;
   s.error = e;
   context_.counts.retries++;
   if (e == Error::lock_timeout && s.owner_takes_refusals) s.deadline = 0;

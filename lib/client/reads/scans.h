@@ -112,8 +112,9 @@ class Scans {
     env::LinkId link = 0;
     Time sent_at = 0;  // or when the owner came back from a pause
     WorkerId worker = 0;
-    bool held = false;   // the worker at that link may have a cursor for it
-    bool begun = false;  // a cursor has answered, and the next batch has to come from the same one
+    bool held = false;     // the worker at that link may have a cursor for it
+    bool begun = false;    // a cursor has answered, and the next batch has to come from the same one
+    bool is_long = false;  // its first batch was not its last
   };
   struct Unwanted {  // a cursor at a node that is to be closed
     env::LinkId link;
@@ -191,7 +192,7 @@ class Scans {
   static std::uint32_t next_request(Scan& s);
   static std::uint8_t use_of(const Scan& s, const Cursor& c);
   const std::shared_ptr<const Routing>& routing_for(const Scan& s) const;
-  Route route_of(const Scan& s, FragmentId fragment) const;
+  Route route_of(const Scan& s, const Cursor& c) const;
   void forget_dead_nodes(Scan& s);
   static void put_snapshot(const Scan& s, Writer& w);
   const Peer* peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out);

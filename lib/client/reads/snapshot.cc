@@ -12,29 +12,6 @@ namespace ndb::client {
 namespace {
 Failure snapshot_is_closed() { return {Error::txn_aborted, "the snapshot is closed"}; }
 
-Result<Snapshots::Images> read_once(detail::Core& core, SnapshotId snapshot, const Table& t,
-                                    std::span<const std::string> keys) {
-  std::vector<Snapshots::Key> hashed;
-  hashed.reserve(keys.size());
-  for (const std::string& key : keys) {
-    if (!t.shape().valid_key(key)) return {Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"};
-    hashed.push_back({t.shape().hash(key), key});
-  }
-  ReadId id = 0;
-  std::optional<Result<Snapshots::Images>> images;
-  core.exchange([&](ClientMachine& m) { id = m.snapshots().read(snapshot, t.id(), std::move(hashed)); }, true,
-                [&] {
-                  Snapshots& all = core.machine().snapshots();
-                  if (!images && all.answered(id)) {
-                    images = all.take(id);
-                    if (Failure outdated = check_replaced_columns(t, core.machine())) images = std::move(outdated);
-                  }
-                  return images.has_value();
-                });
-  if (!images) core.with([&](ClientMachine& m) { m.snapshots().cancel(id); });
-  return std::move(images).value_or(Error::cancelled);
-}
-
 Result<std::vector<std::string>> read_converted(Snapshot& snapshot, const RebuiltTable& rebuilt, const Table& present,
                                                 std::span<const std::string> former_keys) {
   std::vector<std::string> keys;
@@ -96,6 +73,7 @@ Snapshot& Snapshot::operator=(Snapshot&& other) noexcept {
   if (this == &other) return *this;
   close();
   core_ = std::move(other.core_);
+  expected_ = std::exchange(other.expected_, {});
   id_ = other.id_;
   number_ = other.number_;
   epoch_ = other.epoch_;
@@ -103,14 +81,72 @@ Snapshot& Snapshot::operator=(Snapshot&& other) noexcept {
 }
 
 void Snapshot::close() {
-  if (core_ != nullptr && id_ != 0 && !core_->inherited())
-    detail::unless_broken([&] { core_->with([&](ClientMachine& m) { m.snapshots().close(id_); }); });
+  const auto end_all = [&](ClientMachine& m) {
+    for (const Expected& e : expected_) {
+      if (e.read != 0) m.snapshots().cancel(e.read);
+    }
+    if (id_ != 0) m.snapshots().close(id_);
+  };
+  if (core_ != nullptr && (id_ != 0 || !expected_.empty()) && !core_->inherited())
+    detail::unless_broken([&] { core_->with(end_all); });
+  expected_.clear();
   core_.reset();
+}
+
+void Snapshot::expect(const Table& t, Bytes key) {
+  constexpr std::size_t kExpectedMax = 16;
+  const auto is_same = [&](const Expected& e) { return e.table == t.id() && e.key.bytes == key; };
+  if (!open() || !t.shape().valid_key(key) || std::ranges::any_of(expected_, is_same)) return;
+  if (expected_.size() == kExpectedMax) {
+    if (const ReadId read = expected_.front().read) core_->with([&](ClientMachine& m) { m.snapshots().cancel(read); });
+    expected_.erase(expected_.begin());
+  }
+  expected_.push_back({t.id(), {t.shape().hash(key), std::string(key)}});
+}
+
+ReadId Snapshot::begin_read(Snapshots& all, TableId table, std::vector<Snapshots::Key> keys) {
+  for (Expected& e : expected_) {
+    if (e.read != 0 && e.number != number_) all.cancel(std::exchange(e.read, 0));  // of a proposal that has failed
+  }
+  const auto same = std::ranges::find_if(expected_, [&](const Expected& e) {
+    return keys.size() == 1 && e.table == table && e.key.bytes == keys.front().bytes;
+  });
+  const ReadId begun = same != expected_.end() ? same->read : 0;
+  if (same != expected_.end()) expected_.erase(same);
+  if (begun != 0) return begun;
+  for (Expected& e : expected_) {
+    if (e.read == 0) e.read = all.read_along(id_, e.table, {e.key});
+    e.number = number_;
+  }
+  return all.read(id_, table, std::move(keys));
+}
+
+Result<Snapshots::Images> Snapshot::read_once(const Table& t, std::span<const std::string> keys) {
+  detail::Core& core = *core_;
+  std::vector<Snapshots::Key> hashed;
+  hashed.reserve(keys.size());
+  for (const std::string& key : keys) {
+    if (!t.shape().valid_key(key)) return {Error::bad_row_image, "a key that does not fit table '" + t.name() + "'"};
+    hashed.push_back({t.shape().hash(key), key});
+  }
+  ReadId id = 0;
+  std::optional<Result<Snapshots::Images>> images;
+  core.exchange([&](ClientMachine& m) { id = begin_read(m.snapshots(), t.id(), std::move(hashed)); }, true,
+                [&] {
+                  Snapshots& all = core.machine().snapshots();
+                  if (!images && all.answered(id)) {
+                    images = all.take(id);
+                    if (Failure outdated = check_replaced_columns(t, core.machine())) images = std::move(outdated);
+                  }
+                  return images.has_value();
+                });
+  if (!images) core.with([&](ClientMachine& m) { m.snapshots().cancel(id); });
+  return std::move(images).value_or(Error::cancelled);
 }
 
 Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<const std::string> keys) {
   if (!open()) return snapshot_is_closed();
-  const auto read = [&] { return read_once(*core_, id_, t, keys); };
+  const auto read = [&] { return read_once(t, keys); };
   auto images = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return read_early(read); });
   if (images || epoch_ == 0) return images;
   std::shared_ptr<const RebuiltTable> rebuilt;

@@ -41,6 +41,8 @@ class Snapshot {
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
   // Many rows, from all nodes at once: an image for each encoded key, empty if there was no such row.
   Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
+  // Says that a later read_key() will probably ask for this row. It is then fetched along with the next other key.
+  void expect(const Table& t, Bytes key);
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});
   // A TEXT or BLOB value of one of its rows, in pieces (side_table.h).
@@ -67,8 +69,17 @@ class Snapshot {
     }
   }
   Failure await_moment(bool takes_proposal);  // or, with that, a proposal that is new
+  struct Expected {
+    TableId table = 0;
+    Snapshots::Key key;
+    ReadId read = 0;           // 0: it has not been asked for
+    std::uint64_t number = 0;  // of the moment of that read
+  };
+  Result<Snapshots::Images> read_once(const Table& t, std::span<const std::string> keys);
+  ReadId begin_read(Snapshots& all, TableId table, std::vector<Snapshots::Key> keys);
 
   std::shared_ptr<detail::Core> core_;
+  std::vector<Expected> expected_;
   SnapshotId id_ = 0;
   std::uint64_t number_ = 0;
   Epoch epoch_ = 0;

@@ -82,11 +82,25 @@ void Snapshots::begin_own_round() {
   }
 }
 
+std::shared_ptr<Moment> Snapshots::make_moment(const Snapshot& s, bool is_proposed) {
+  const meta::Catalog& catalog = s.routing->catalog();
+  if (context_.options.is_local != nullptr && std::exchange(local_view_, catalog.view) != catalog.view) {
+    local_.reset();
+    for (const auto& [id, node] : catalog.nodes) {
+      if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
+      const auto [known, is_new] = is_local_.try_emplace(node.address);
+      if (is_new) known->second = context_.options.is_local(node.address);
+      local_.set(id, known->second);
+    }
+  }
+  return std::make_shared<Moment>(Moment{s.epoch, s.routing, is_proposed, local_});
+}
+
 void Snapshots::take_proposal(Snapshot& s) {
   release(s);
   s.epoch = rounds_.epoch();
   s.number = ++last_;
-  s.own = std::make_shared<Moment>(Moment{s.epoch, s.routing, true});
+  s.own = make_moment(s, true);
   context_.moments[s.number] = s.own;
   rounds_.use(s.epoch);
 }
@@ -186,7 +200,7 @@ Failure Snapshots::await_catalog(Snapshot& s, Time now) {
   if (const View known = s.routing->catalog().view; known != s.view)
     return {known > s.view || now >= s.retries.deadline ? Error::stale_view : Error::ok, {}};
   s.number = ++last_;
-  context_.moments[s.number] = std::make_shared<Moment>(Moment{s.epoch, s.routing});
+  context_.moments[s.number] = make_moment(s, false);
   s.opened_at = now;
   s.stage = Stage::open;
   return {};
@@ -249,11 +263,15 @@ Failure Snapshots::advance(Snapshot& s, Time now, env::Outbox& out) {
 // ---- reading by key
 
 ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
+  if (!is_proposed(id)) context_.counts.sent++;  // otherwise it shares the trip of the round
+  return read_along(id, table, std::move(keys));
+}
+
+ReadId Snapshots::read_along(SnapshotId id, TableId table, std::vector<Key> keys) {
   const Snapshot& s = all_.at(id);
   Read& r = reads_[++last_];
   r.number = s.number;
   r.moment = context_.moment(s.number);
-  if (s.stage != Stage::proposed) context_.counts.sent++;  // otherwise it shares the trip of the round
   r.table = table;
   r.keys = std::move(keys);
   r.images.resize(r.keys.size());
@@ -282,7 +300,7 @@ void Snapshots::cancel(ReadId id) {
 Failure Snapshots::ask(const Read& r, Part& p) {
   Writer keys;
   if (r.moment != nullptr) {
-    const Route route = r.moment->route(*context_.catalog, r.table, p.fragment);
+    const Route route = r.moment->route(*context_.catalog, r.table, p.fragment, Moment::company_of(r.keys.size()));
     if (route.lost) return {Error::snapshot_interrupted, {}};
     p.member = {route.node, route.worker};
     keys.u64(r.moment->view());
@@ -301,6 +319,7 @@ Failure Snapshots::advance(Read& r, Part& p, Time now) {
     if (const Error e = answer.error(); e != Error::ok) {
       const bool has_moved = e == Error::node_failure || e == Error::stale_view;
       if (has_moved && r.moment == nullptr) return {Error::snapshot_interrupted, {}};
+      if (r.moment != nullptr) r.moment->uses_backups = false;
       if (has_moved) context_.refresh();
       if (e == Error::lock_timeout && context_.for_sql_server) return answer.failure();  // table_lock_wait.h
       if (may_resend(e) && pause(p.retries, now)) return {};

@@ -52,6 +52,7 @@ class Snapshots {
   std::uint64_t number(SnapshotId id) const { return all_.at(id).number; }  // for ScanOptions::snapshot
   std::shared_ptr<const Moment> moment(std::uint64_t number) const { return context_.moment(number); }
   ReadId read(SnapshotId id, TableId table, std::vector<Key> keys);
+  ReadId read_along(SnapshotId id, TableId table, std::vector<Key> keys);  // on the round trip of another read
   bool answered(ReadId id) const { return reads_.at(id).parts.empty(); }
   Result<Images> take(ReadId id);  // ends it. REQUIRES: answered(id)
   void cancel(ReadId id);          // at any time
@@ -122,6 +123,7 @@ class Snapshots {
   void run_own_rounds(Time now, env::Outbox& out);
   void begin_own_round();
   void take_proposal(Snapshot& s);
+  std::shared_ptr<Moment> make_moment(const Snapshot& s, bool is_proposed);
   void name_users(NodeId node, Time now, env::Outbox& out);
   Failure await_catalog(Snapshot& s, Time now);
   void attempt_failed(Snapshot& s, Failure f, Time now);
@@ -140,6 +142,9 @@ class Snapshots {
   std::set<SnapshotId> opening_;
   std::map<ReadId, Read> reads_;
   std::vector<CallId> ending_;
+  std::map<std::string, bool> is_local_;  // by address
+  NodeSet local_;                         // in this view:
+  View local_view_ = 0;
   std::uint64_t last_ = 0;  // of ids and numbers
   Epoch least_epoch_ = 0;
   Time named_with_ = 0;  // the list of that time

@@ -171,13 +171,27 @@ CommandResult run(Change& change, const EpochDurable& x) {
     return refuse(std::move(f));
   }
   change.c.durable_epoch = x.epoch;
+  if (change.c.feature_level >= kLevelWithPeerRounds) change.c.peer_view = x.allows_peer_rounds ? x.view : 0;
   return done();
+}
+
+// A young group has got its fragments after the last peer round, so it has no share in that epoch.
+static void adopt_stored_epoch(Catalog& c, Epoch epoch) {
+  NDB_PROBE("meta.restart_at_stored_epoch");
+  for (auto& [id, g] : c.groups) {
+    if (!is_young(c, g)) continue;
+    g.empty_until = epoch;
+    for (Tenure& t : c.history.tenures) {
+      if (t.group == id && t.until == Tenure::kOpen) t.since = epoch;
+    }
+  }
+  c.durable_epoch = epoch;
 }
 
 CommandResult run(Change& change, const RestartCluster& x) {
   Catalog& c = change.c;
   if (!c.started) return refuse(Error::bad_node_state, "the cluster has never been started");
-  if (x.epoch != c.durable_epoch) {
+  if (x.epoch < c.durable_epoch || (x.epoch > c.durable_epoch && c.feature_level < kLevelWithPeerRounds)) {
     return refuse(Error::version_moved, fmt::format("epoch {} is not the durable one, {}", x.epoch, c.durable_epoch));
   }
   for (const auto& [id, n] : c.nodes) {
@@ -206,6 +220,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
     }
   }
   NDB_PROBE("meta.restart_cluster");
+  if (x.epoch > c.durable_epoch) adopt_stored_epoch(c, x.epoch);
   for (const auto& m : x.nodes) c.nodes[m.node].state = NodeState::in_sync;
   for (auto& [id, n] : c.nodes) n.failed_s = 0;  // the log cannot record the last stops of a shutdown
   give_up_lost_copies(change, true);

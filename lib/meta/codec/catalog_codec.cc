@@ -267,12 +267,14 @@ void decode_generation(Reader& r, Catalog* c) {
   if (!r.bad()) c->generations.put(number, std::move(g));
 }
 
-// What kLevelWithPlacement adds to nodes, groups and jobs, in their order.
+// What feature level 12 adds to the catalog itself, and to nodes, groups and jobs, in their order.
 void encode_placement_state(Writer& w, const Catalog& c) {
+  w.u64(c.peer_view);
   for (const auto& [id, node] : c.nodes) w.u64(node.host_memory);
   for (const auto& [id, group] : c.groups) {
     flag(w, group.leaving);
     w.u64(group.steady_since);
+    w.u64(group.empty_until);
   }
   for (const auto& [id, job] : c.jobs) {
     flag(w, job.spreads);
@@ -281,10 +283,12 @@ void encode_placement_state(Writer& w, const Catalog& c) {
 }
 
 void decode_placement_state(Reader& r, Catalog* c) {
+  c->peer_view = r.u64();
   for (auto& [id, node] : c->nodes) node.host_memory = r.u64();
   for (auto& [id, group] : c->groups) {
     group.leaving = flag(r);
     group.steady_since = r.u64();
+    group.empty_until = r.u64();
   }
   for (auto& [id, job] : c->jobs) {
     job.spreads = flag(r);

@@ -378,8 +378,7 @@ void ClientRequests::on_outcome(const wire::Message& m, env::LinkId link) {
   if (e == Error::ok && !reader) e = find_outcome(txn, anchor, hash, age, &outcome);
   // The epoch of the decision is not remembered; it is not later than the current one.
   if (epoch == 0) epoch = context_.epoch;
-  const bool later =
-      (durable || context_.stopping) && outcome == Outcome::committed && epoch > context_.catalog->durable_epoch;
+  const bool later = (durable || context_.stopping) && outcome == Outcome::committed && epoch > clients_.stored();
   if (later) clients_.want_durable(std::min(epoch, context_.epoch));
   Writer& w = context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::outcome_reply, m.from, context_.worker);

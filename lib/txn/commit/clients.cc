@@ -118,7 +118,7 @@ void Clients::refuse(env::LinkId link, WorkerId to, std::uint32_t request, Error
 }
 
 void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
-  if (epoch <= context_.catalog->durable_epoch) {
+  if (epoch <= stored()) {
     context_.writer(link).raw(message);
     return;
   }
@@ -130,7 +130,7 @@ void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
 
 void Clients::release_replies() {
   const std::size_t waiting = held_.size();
-  while (!held_.empty() && held_.front().epoch <= context_.catalog->durable_epoch) {
+  while (!held_.empty() && held_.front().epoch <= stored()) {
     const HeldReply& h = held_.front();
     if (h.link != 0) context_.writer(h.link).raw(h.message);
     held_.pop_front();
@@ -139,16 +139,26 @@ void Clients::release_replies() {
   plan_asking();
 }
 
+void Clients::on_stored(Epoch epoch) {
+  stored_ = epoch;
+  release_replies();
+}
+
+// No peer round has to wait for that one.
 void Clients::note_round(Epoch closing) {
+  if (context_.catalog->peer_view == context_.catalog->view) return;
   group_.note_round(context_.now, closing);
   plan_asking();
 }
 
+void Clients::join_peer_round(Epoch closing) {
+  if (!held_.empty() && held_.front().epoch <= closing) asked_ = std::max(asked_, closing);
+  plan_asking();
+}
+
 void Clients::plan_asking() {
-  const bool awaits_round = asked_ > context_.catalog->durable_epoch;
-  ask_at_ = held_.empty() || awaits_round ? kNever
-            : context_.stopping           ? 0
-                                          : group_.due(held_.size(), context_.catalog->durable_epoch);
+  const bool awaits_round = asked_ > stored();
+  ask_at_ = held_.empty() || awaits_round ? kNever : context_.stopping ? 0 : group_.due(held_.size(), stored());
 }
 
 void Clients::ask_for_epoch() {

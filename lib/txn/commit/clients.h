@@ -58,12 +58,17 @@ class Clients {
   // A reply without results.
   void refuse(env::LinkId link, WorkerId to, std::uint32_t request, Error e,
               wire::TxnState state = wire::TxnState::aborted);
-  // Sends the message now, or when the epoch is durable.
+  // No restart goes back behind this epoch: it is durable, or a peer round has stored it (node/peer_rounds.h).
+  Epoch stored() const { return std::max(stored_, context_.catalog->durable_epoch); }
+  void on_stored(Epoch epoch);
+  // Sends the message now, or when the epoch is stored.
   void reply_when_durable(env::LinkId link, Epoch epoch, Bytes message);
   void release_replies();  // the catalog is new
   void want_durable(Epoch epoch) { wanted_ = std::max(wanted_, epoch); }
-  Epoch durable_wanted() const { return std::max(wanted_, asked_); }  // for clients; 0 = none
-  void note_round(Epoch closing);
+  Epoch durable_wanted() const { return wanted_; }                        // for clients; 0 = none
+  Epoch stored_wanted() const { return asked_ > stored() ? asked_ : 0; }  // for held replies
+  void note_round(Epoch closing);                                         // of the leader
+  void join_peer_round(Epoch closing);                                    // it holds all replies up to that epoch
   Time wake() const { return ask_at_; }
   void ask_for_epoch();  // at wake()
 
@@ -87,6 +92,7 @@ class Clients {
   std::map<std::uint64_t, Claimant> claimants_;
   GroupCommit group_;
   Epoch asked_ = 0;  // for held replies
+  Epoch stored_ = 0;
   Time ask_at_ = kNever;
 };
 

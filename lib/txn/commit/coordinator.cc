@@ -2,6 +2,7 @@
 
 #include "base/probe.h"
 #include "txn/commit/operation_input.h"
+#include "wire/range_lock.h"
 
 namespace ndb::txn {
 
@@ -432,6 +433,7 @@ void Coordinator::round_done(std::uint32_t n) {
     if (has_double_writes(c)) return send_round(n, true);
   }
   if ((c.flags & wire::kCommit) != 0) return begin_commit(n);
+  if (is_lone_range_with(c, wire::RangeLock::kOnlyRows)) release_gaps(n);
   c.state = CoordinationState::open;
   c.since = context_.now;
   reply(c, failed ? TxnState::undone : TxnState::open);

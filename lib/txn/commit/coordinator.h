@@ -106,7 +106,9 @@ class Coordinator {
   // coordinator_ranges.cc
   std::vector<FragmentId> fragments_of_range(const Coordination& c, const RequestedOperation& o) const;
   FragmentId first_of_range(const Coordination& c, const RequestedOperation& o, FragmentId usual) const;
-  static void take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error, Bytes sum);
+  bool is_lone_range_with(const Coordination& c, std::uint8_t flag) const;  // of wire::RangeLock
+  void take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error, Bytes result);
+  void release_gaps(std::uint32_t n);
   // coordinator_commit.cc
   void end_waits(std::uint32_t n);
   void plan_finale(Coordination& c) const;

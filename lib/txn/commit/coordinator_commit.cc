@@ -77,6 +77,19 @@ void Coordinator::end_waits(std::uint32_t n) {
   }
 }
 
+// Until now, the range has kept new rows out of each fragment, so all of them have answered for one moment.
+void Coordinator::release_gaps(std::uint32_t n) {
+  const Coordination& c = coordinations_[n];
+  Bytes key, payload;
+  const TableId table = operation_at(c, c.operations.front(), &key, &payload).table;
+  for (std::uint32_t i = 0; i < c.branches_used; i++) {
+    const RemoteBranch& b = c.branches[i];
+    BranchMessage m = message_for(n, c, i);
+    m.flags = kBranchOnlyRows;
+    if (b.ref.table == table && b.branch != 0) context_.send(b.node, b.worker, Type::branch_give_up, m);
+  }
+}
+
 // No branch may be prepared while another one waits for a lock, because readers wait for prepared rows.
 [[gnu::noinline]] void Coordinator::plan_finale(Coordination& c) const {
   if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return;

@@ -41,18 +41,32 @@ FragmentId Coordinator::first_of_range(const Coordination& c, const RequestedOpe
   return std::ranges::count(fragments_of_range(c, o), asked) != 0 ? asked : usual;
 }
 
+bool Coordinator::is_lone_range_with(const Coordination& c, std::uint8_t flag) const {
+  if (c.operations.size() != 1 || !c.operations.front().range) return false;
+  Bytes key, payload;
+  operation_at(c, c.operations.front(), &key, &payload);
+  return (load<wire::RangeLock>(payload.data()).flags & flag) != 0;
+}
+
 void Coordinator::take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error,
-                                    Bytes sum) {
+                                    Bytes result) {
+  const bool wants_rows = is_lone_range_with(c, wire::RangeLock::kWithRows);
   if (!std::exchange(o.executed, true)) {
     o.result_at = static_cast<std::uint32_t>(c.results.size());
     o.result_bytes = sizeof(std::uint64_t);
     c.results.u64(0);
+    if (wants_rows) c.results.u8(1);
   }
   if (o.error != Error::ok) return;
   o.error = error;
   o.doubled = o.doubled && error == Error::ok;
-  const std::uint64_t total = load<std::uint64_t>(c.results.data() + o.result_at) + Reader(sum).u64();
+  Reader in(result);
+  const std::uint64_t total = load<std::uint64_t>(c.results.data() + o.result_at) + in.u64();
   c.results.patch(o.result_at, error == Error::ok ? total : std::uint64_t{fragment});
+  if (!wants_rows) return;
+  if (in.u8() == 0) c.results.patch(o.result_at + sizeof total, std::uint8_t{0});
+  if (c.results.view()[o.result_at + sizeof total] != 0) c.results.raw(in.raw(in.left()));
+  o.result_bytes = static_cast<std::uint32_t>(c.results.size() - o.result_at);
 }
 
 }  // namespace ndb::txn

@@ -91,7 +91,7 @@ Counters::Counter& Counters::follow(TableId table, const store::CounterRow& row)
   }
   if (row.holder != c.holder) c.taken = c.skipped = 0;
   c.next = c.next_under(row);
-  if (c.epoch <= catalog.durable_epoch) c.durable_ceiling = c.ceiling;
+  if (c.epoch <= clients_.stored()) c.durable_ceiling = c.ceiling;
   if (row.ceiling != c.ceiling) {
     c.ceiling = row.ceiling;
     c.durable_ceiling = std::min(c.durable_ceiling, c.ceiling);  // a change feed can lower it

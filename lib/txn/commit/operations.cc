@@ -245,10 +245,16 @@ Progress Operations::refuse(std::uint32_t id, const Operation& op) {
   if (!range) return fail(branch, Error::bad_message);
   if ((range->head.flags & wire::RangeLock::kRelease) != 0)
     return ranges_.release(id, range->head.serial), succeed(branch);
+  if (std::vector<store::RowRef> rows; (range->head.flags & wire::RangeLock::kOnlyRows) != 0) {
+    if (!branch.attempts()) return fail(branch, Error::bad_message);
+    if (!find_rows_of(id, *range, &rows)) return fail(branch, Error::lock_timeout);  // before it has locked them all
+  }
   std::uint64_t sum = 0;
+  Writer result;
   switch (ranges_.lock(id, *range, mode_of(op), &sum)) {
     case RangeLocks::Grant::granted:
-      return succeed(branch, Bytes(reinterpret_cast<const char*>(&sum), sizeof sum));
+      if (!write_range_result(id, *range, sum, result)) return fail(branch, Error::lock_timeout);
+      return succeed(branch, result.view());
     case RangeLocks::Grant::unfinished:
       return Progress::unfinished;
     case RangeLocks::Grant::full:

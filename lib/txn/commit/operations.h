@@ -83,6 +83,8 @@ class Operations {
   void undo_last_change(Branch& branch);
   Error charge(Branch& branch);
   Progress lock_range(std::uint32_t id, const wire::Operation& op, Bytes payload);
+  bool find_rows_of(std::uint32_t id, const wire::LockedRange& range, std::vector<store::RowRef>* rows);
+  bool write_range_result(std::uint32_t id, const wire::LockedRange& range, std::uint64_t sum, Writer& w);
   Progress blocked(std::uint32_t id, const wire::Operation& op);
   bool enters_range(std::uint32_t id, const Touched& t, Bytes key, Bytes image);
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);

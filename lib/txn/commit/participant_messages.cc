@@ -28,7 +28,9 @@ void Participant::on_message(const wire::Message& m, NodeId from) {
   if (type == Type::branch_commit) on_commit(b, from, m.from);
   if (type == Type::branch_abort) on_abort(b);
   if (type == Type::branch_answer) on_answer(b);
-  if (const std::uint32_t id = type == Type::branch_give_up ? find(b) : 0) refuse_waits(id, Error::lock_wait_timeout);
+  const std::uint32_t id = type == Type::branch_give_up ? find(b) : 0;
+  if (id == 0) return;
+  (b.flags & kBranchOnlyRows) != 0 ? ranges_.keep_only_rows(id) : refuse_waits(id, Error::lock_wait_timeout);
 }
 
 void Participant::on_answer(const BranchMessage& m) {

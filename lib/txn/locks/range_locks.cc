@@ -177,6 +177,7 @@ RangeLocks::Range& RangeLocks::begin(std::uint32_t id, const wire::LockedRange& 
   State& own = state_of(id);
   const Branch& branch = branches_[id];
   if (own.last && own.last->head.serial == range.head.serial && !own.last->abandoned) return *own.last;
+  keep_only_rows(id);
   if (own.last && own.last->granted) own.merge_last();
   own.arrival = ++arrivals_;
   Range& r = own.last.emplace(Range());
@@ -285,7 +286,7 @@ RangeLocks::Grant RangeLocks::lock(std::uint32_t id, const wire::LockedRange& wa
   State& own = state_of(id);
   own.arrival = 0;
   *sum = range.order == nullptr ? branches_[id].replica->rows.checksum() : range.sum;
-  if (branches_[id].attempts()) {
+  if (branches_[id].attempts() && (wanted.head.flags & wire::RangeLock::kOnlyRows) == 0) {
     own.range_undo.push_back(own.merge_last());
     own.range_undo.back().operation = branches_[id].results_count;
   }
@@ -325,6 +326,13 @@ void RangeLocks::release(std::uint32_t id, std::uint32_t serial) {
     if (touched.back().grants.is_pinned() || touched.back().inserted) break;
     locks_.release(id, touched.back(), false);
   }
+  own->last.reset();
+  wake_behind(id);
+}
+
+void RangeLocks::keep_only_rows(std::uint32_t id) {
+  State* own = find(id);
+  if (own == nullptr || !own->last || (own->last->head.flags & wire::RangeLock::kOnlyRows) == 0) return;
   own->last.reset();
   wake_behind(id);
 }

@@ -36,6 +36,7 @@ class RangeLocks {
   Grant lock(std::uint32_t id, const wire::LockedRange& range, LockMode mode, std::uint64_t* sum);
   void give_up(std::uint32_t id);  // a pending range; its rows stay locked
   void release(std::uint32_t id, std::uint32_t serial);
+  void keep_only_rows(std::uint32_t id);  // of the last range, if it has wire::RangeLock::kOnlyRows
   void unlock_key(std::uint32_t id, Bytes key, LockMode mode);  // cancels one lock_key()
   void begin_attempt(std::uint32_t id);                         // earlier locks can no longer be retracted
   void retract(std::uint32_t id);      // the keys and ranges behind Attempt::kept; not their rows

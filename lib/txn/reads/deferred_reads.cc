@@ -30,7 +30,7 @@ Error DeferredReads::defer(const wire::Message& m, const Origin& origin) {
   if (behind != nullptr) {
     NDB_PROBE("txn.read_waits_for_commit");
     d.behind = behind->ref;
-    d.mark = behind->appended + behind->committed;
+    d.mark = behind->appended + behind->committed + notices_;
     d.again = context_.now + std::max(kMillisecond, (context_.now + kDeferredWait - deadline) / 4);
   } else {
     NDB_PROBE("disk.request_deferred");
@@ -42,7 +42,7 @@ Error DeferredReads::defer(const wire::Message& m, const Origin& origin) {
 bool DeferredReads::waits(Deferred& d) const {
   if (context_.now >= d.deadline || d.again == 0) return context_.now < d.deadline && d.pins.waiting();
   const Replica* r = replicas_.find(d.behind);
-  return context_.now < d.again && r != nullptr && r->appended + r->committed == d.mark;
+  return context_.now < d.again && r != nullptr && r->appended + r->committed + notices_ == d.mark;
 }
 
 // Takes the first one.

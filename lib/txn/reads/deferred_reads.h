@@ -32,6 +32,7 @@ class DeferredReads {
   store::Pins& begin();
   void await_commits(const Replica& r) { awaited_ = &r; }  // instead of rows; defer() has to follow
   bool awaits_commits() const { return awaited_ != nullptr; }
+  void note_settled() { notices_++; }  // a primary has said so of an epoch, which counts as a move of its streams
   // Anything but ok: it is not delivered again.
   Error defer(const wire::Message& m, const Origin& origin);
   void end_cursor(const Origin& origin);  // its requests fail now, so that none disturbs the next cursor of that name
@@ -61,6 +62,7 @@ class DeferredReads {
   const Deliver deliver_;
   std::list<Deferred> all_;
   std::size_t bytes_ = 0;
+  std::uint64_t notices_ = 0;
   Time deadline_ = kNever;  // of the message that is being delivered again
   Time wake_ = kNever;
 };

@@ -73,6 +73,7 @@ bool Holds::can_vouch() const {
 void Holds::enter_round(OfKeeper& keeper, Epoch proposed) {
   context_.enter(proposed + 1);
   keeper.last_round = std::max(keeper.last_round, proposed);
+  last_round_ = std::max(last_round_, proposed);
   const Epoch from = std::max(proposed, context_.top);
   keeper.renewed = context_.now;
   if (keeper.open == nullptr || !keeper.open->lasts()) keeper.open = std::make_unique<Hold>(*this, from, true);

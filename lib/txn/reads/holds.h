@@ -58,6 +58,7 @@ class Holds {
 
   // The catalog of a snapshot that can be read here.
   Result<const meta::Catalog*> catalog_of(Epoch epoch, View view) const;
+  Epoch last_round() const { return last_round_; }  // its epoch
   View oldest_view() const { return views_.empty() ? UINT64_MAX : views_.begin()->first; }
 
  private:
@@ -97,6 +98,7 @@ class Holds {
 
   Context& context_;
   Replicas& replicas_;
+  Epoch last_round_ = 0;
   std::map<NodeId, Round> waiting_;  // until this worker can vouch for their view
   std::map<std::uint64_t, OfKeeper> keepers_;
   std::map<View, KnownView> views_;

@@ -88,6 +88,8 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
 
 void Snapshots::on_message(const wire::Message& m, NodeId from) {
   const auto type = static_cast<wire::Type>(m.type);
+  if (type == wire::Type::settled_wanted) return settled_.on_wanted(m.body, {from, m.from});
+  if (type == wire::Type::settled) return settled_.on_settled(m.body, {from, m.from});
   if (type == wire::Type::round && m.body.size() > sizeof(Round)) return delegate_.on_round(m.body, from);
   if (type != wire::Type::round_answer) return holds_.on_message(m, from);
   if (m.body.size() != sizeof(Round)) return;
@@ -194,7 +196,7 @@ Result<Snapshots::Moment> Snapshots::moment_of(const Name& name, TableId table) 
   return Error::snapshot_table_changed;
 }
 
-// A backup replica may lack records of the epoch until that is durable.
+// A backup replica may lack records of the epoch until that is durable, or its primary says otherwise.
 Result<Replica*> Snapshots::replica_of(const Moment& moment, FragmentRef fragment) {
   Replica* r = replicas_.find(fragment);
   const bool is_the_same = r != nullptr && r->made <= moment.catalog->view;
@@ -213,8 +215,13 @@ Result<Replica*> Snapshots::replica_of(const Moment& moment, FragmentRef fragmen
     NDB_PROBE("txn.snapshot_reads_backup_replica");
     return r;
   }
-  clients_.want_durable(moment.epoch);
-  return Error::not_ready;
+  if (context_.catalog->feature_level < meta::kLevelWithBackupReads) {
+    clients_.want_durable(moment.epoch);
+    return Error::not_ready;
+  }
+  const SettledEpochs::Verdict verdict = settled_.ask(*r, moment.epoch);
+  if (verdict == SettledEpochs::Verdict::asked) context_.deferred->await_commits(*r);
+  return verdict == SettledEpochs::Verdict::settled ? Result<Replica*>(r) : Error::not_ready;
 }
 
 Error Snapshots::await(const Moment& moment, const Replica& r) {

@@ -28,18 +28,21 @@
 #include "txn/reads/holds.h"
 #include "txn/reads/inheritance.h"
 #include "txn/reads/keeper.h"
+#include "txn/reads/settled_epochs.h"
 #include "txn/replicas.h"
 
 namespace ndb::txn {
 
 class Snapshots {
  public:
-  Snapshots(Context& context, Replicas& replicas, Clients& clients, Participant& participant, Coordinator& coordinator)
+  Snapshots(Context& context, Replicas& replicas, Replication& replication, Clients& clients, Participant& participant,
+            Coordinator& coordinator)
       : context_(context),
         replicas_(replicas),
         clients_(clients),
         participant_(participant),
-        coordinator_(coordinator) {}
+        coordinator_(coordinator),
+        settled_(context, replicas, replication, participant) {}
 
   struct Name {
     env::LinkId link = 0;
@@ -50,7 +53,7 @@ class Snapshots {
   };
 
   void on_call(const wire::Message& m, env::LinkId link);
-  void on_message(const wire::Message& m, NodeId from);  // round, round_answer, holds
+  void on_message(const wire::Message& m, NodeId from);  // round, round_answer, holds, settled_wanted, settled
 
   // How a request reads a fragment.
   struct Source {
@@ -66,9 +69,10 @@ class Snapshots {
       answer_settled();
     holds_.end_step();
     keeper_.end_step();
+    settled_.end_step(holds_.last_round());
   }
   View oldest_view() const { return holds_.oldest_view(); }  // of a kept snapshot, or at least the present one
-  Time wake() const { return std::min(keeper_.wake(), inheritance_.wake()); }
+  Time wake() const { return std::min(std::min(keeper_.wake(), inheritance_.wake()), settled_.wake()); }
   Inheritance& inheritance() { return inheritance_; }
   const Inheritance& inheritance() const { return inheritance_; }
   bool reads_departed_replicas() const { return replicas_.has_departed(); }  // no heir gets these
@@ -145,6 +149,7 @@ class Snapshots {
   Clients& clients_;
   Participant& participant_;
   Coordinator& coordinator_;
+  SettledEpochs settled_;
   Holds holds_{context_, replicas_};
   Keeper keeper_{context_};
   Delegate delegate_{context_};

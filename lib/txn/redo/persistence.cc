@@ -33,6 +33,7 @@ void Persistence::on_disk(std::uint64_t tag, int status) {
   if (flush != flushes_.end()) {
     NDB_CHECK(!no_room);
     flushed_epoch_ = std::max(flushed_epoch_, flush->epoch);
+    if (flush->round == Round::of_peers) flushed_for_peers_ = std::max(flushed_for_peers_, flush->epoch);
     flushed_at_ = context_.now;
     flushes_.erase(flush);
     return;
@@ -98,9 +99,9 @@ void Persistence::catalog_changed() {
     covers_after_ = std::max(covers_after_, context_.catalog->durable_epoch);
 }
 
-void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
+void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms, Round round) {
   if (!has_disk()) {
-    flushed_epoch_ = std::max(flushed_epoch_, e);
+    flushed_epoch_ = flushed_for_peers_ = std::max(flushed_epoch_, e);
     return;
   }
   if (!recovered()) return;
@@ -109,17 +110,18 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms) {
   if (exact_from_ == 0) exact_from_ = std::max(e, filled_);
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
   const meta::Catalog& c = *context_.catalog;
-  redo_->complete(e, {c.version, covers_after_, time_ms},
-                  c.feature_level >= meta::kLevelWithDurableNotes ? c.durable_epoch : 0);
+  const store::EpochMark mark{c.version, covers_after_, time_ms};
+  const Epoch durable = c.feature_level >= meta::kLevelWithDurableNotes ? c.durable_epoch : 0;
+  round == Round::of_peers ? redo_->complete_among_peers(e, mark, durable) : redo_->complete(e, mark, durable);
   end_step();
-  flush(e);
+  flush(e, round);
 }
 
 // `completed`: the epoch whose end it covers; 0 = none.
-void Persistence::flush(Epoch completed) {
+void Persistence::flush(Epoch completed, Round round) {
   const std::uint64_t tag = tags_.take();
-  flushes_.push_back({tag, completed});
-  disk_->flush(tag);
+  flushes_.push_back({tag, completed, round});
+  round == Round::of_peers ? disk_->flush_and_note(tag) : disk_->flush(tag);
 }
 
 void Persistence::probe_disk() {
@@ -159,6 +161,7 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
   if (unlogged_) return log_new_replicas();
   if (damaged_ || failed_ || context_.out_of_memory) return false;
   if (!recovery_) begin_recovery(sink);
+  if (!has_target()) return false;
   if (!recovery_->ready() || !value_log_keeps_up()) {
     recover_at_ = context_.now + kDeviceWait;
     return false;
@@ -185,12 +188,22 @@ bool Persistence::recover_some(store::RecoverySink& sink) {
 
 void Persistence::begin_recovery(store::RecoverySink& sink) {
   store::RecoveryOptions o;
-  o.upto = recovers_upto_ = context_.catalog->durable_epoch;
+  o.upto = target_.begin();
+  o.asks_for_epoch = true;
   o.exactly = false;
   o.keeps_durable = !context_.accepts_older_epoch;
   o.last_copy = meta::may_hold_last_log(*context_.catalog, context_.node);
   o.rollbacks = context_.catalog->history.rollbacks;
   recovery_ = std::make_unique<store::Recovery>(*disk_, sink, o);
+}
+
+// False: only a new catalog or the leader's choice can end the wait.
+bool Persistence::has_target() {
+  if (!recovery_->awaits_epoch()) return true;
+  const std::optional<Epoch> epoch = target_.choose(recovery_->reach());
+  if (epoch) recovery_->recover_to(*epoch);
+  recover_at_ = epoch ? 0 : kNever;
+  return epoch.has_value();
 }
 
 // The redo log may hold more Disk Data rows than memory can, so the replay writes them as it goes. No other checkpoint
@@ -220,11 +233,7 @@ store::RedoFile Persistence::file_with(std::uint64_t position) const {
 void Persistence::end_recovery() {
   const std::unique_ptr<store::Recovery> recovery = std::move(recovery_);
   const store::Recovery::Report& r = recovery->report();
-  // A group that held no fragment at the durable epoch had no rows then: without rows it is restored exactly.
-  const meta::Node* self = context_.catalog->node(context_.node);
-  const meta::Group* group = self == nullptr ? nullptr : context_.catalog->group(self->group);
-  const bool young = group != nullptr && group->since == recovers_upto_;
-  if (young || (!r.empty && r.epoch == recovers_upto_)) restored_ = recovers_upto_ + 1;
+  restored_ = target_.restored_by(r);
   context_.log(env::Severity::info,
                fmt::format("recovered epoch {}: {} rows of checkpoint {}, {} records of the redo log", r.epoch, r.rows,
                            r.checkpoint, r.applied));

@@ -13,6 +13,7 @@
 #include "store/redo.h"
 #include "txn/redo/checkpoints.h"
 #include "txn/context.h"
+#include "txn/redo/recovery_target.h"
 #include "txn/redo/redo_marks.h"
 #include "txn/replicas.h"
 
@@ -59,7 +60,9 @@ class Persistence {
   store::RedoFile file_with(std::uint64_t position) const;
 
   // ---- epochs
-  void flush_epoch(Epoch e, std::uint64_t time_ms = 0);
+  enum class Round : std::uint8_t { of_leader, of_peers };
+  void flush_epoch(Epoch e, std::uint64_t time_ms = 0, Round round = Round::of_leader);
+  Epoch flushed_for_peers() const { return flushed_for_peers_; }
   void catalog_changed();
   Epoch flushed_epoch() const { return flushed_epoch_; }
   // Whether recovery would reach exactly that epoch, as far as the flushes of this process show.
@@ -79,6 +82,9 @@ class Persistence {
   // exist but are not filled yet; peers supply what could not be restored.
   bool recover_some(store::RecoverySink& sink);
   Time recover_at() const { return recover_at_; }  // the next call has nothing to do before
+  void on_restart_target(Epoch epoch) { target_.on_restart_target(epoch); }
+  std::optional<Epoch> recovers_to() const { return target_.chosen(); }
+  std::optional<Epoch> reach() const { return damaged_ ? 0 : logs() ? restored_ : target_.reach(); }
   bool recovered() const { return !has_disk() || (logs() && !unlogged_); }
   // 1 + the epoch that was restored exactly, if nothing has been added since; 0 = none.
   Epoch restored() const { return restored_; }
@@ -99,13 +105,15 @@ class Persistence {
   bool value_log_keeps_up();
   void end_recovery();
   bool log_new_replicas();
-  void flush(Epoch completed);
+  bool has_target();
+  void flush(Epoch completed, Round round = Round::of_leader);
   std::uint64_t oldest_in_ring() const { return std::max(redo_begin_, disk_->layout().oldest(disk_->position())); }
 
   enum class Fill : std::uint8_t { none, under_way, over };
   struct Flush {
     std::uint64_t tag;
     Epoch epoch;
+    Round round;
   };
 
   Context& context_;
@@ -118,12 +126,12 @@ class Persistence {
   std::unique_ptr<store::Recovery> recovery_;  // while it runs
   std::optional<FragmentRef> unlogged_;        // after it: the log may not know the replicas from here on
   Time recover_at_ = 0;
-  Epoch recovers_upto_ = 0;  // the durable epoch when it began
+  RecoveryTarget target_{context_};
   std::unique_ptr<store::RedoWriter> redo_;
   std::unique_ptr<Checkpoints> checkpoints_;
   std::vector<Flush> flushes_;
   Time flushed_at_ = 0;
-  Epoch flushed_epoch_ = 0;
+  Epoch flushed_epoch_ = 0, flushed_for_peers_ = 0;
   Epoch restored_ = 0;
   Epoch filled_ = 0;
   Epoch exact_from_ = 0;    // the first epoch that has ended in the log since the fill

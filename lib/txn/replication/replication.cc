@@ -94,6 +94,7 @@ inline void Replication::appended(Replica& r) {
   space_.count(r);
   mark_dirty(r);
   unmarked_.add(r);
+  unsettled_.add(r);
 }
 
 void Replication::send_stream(Replica& r, RemoteReplica& p) {
@@ -292,10 +293,10 @@ void Replication::continue_commits() {
     Replica& r = *late_.take();
     if (r.is_primary()) {
       advance(r);
-    } else if (r.late_upto > r.committed) {
-      commit_to(r, std::min(r.late_upto, r.appended));
-      acks_.add(r);
+      continue;
     }
+    if (r.late_upto > r.committed) commit_to(r, std::min(r.late_upto, r.appended));
+    if (r.late_upto != 0) acks_.add(r);  // also if follow_commit() has done the rest
   }
 }
 
@@ -426,6 +427,7 @@ void Replication::lead(Replica& r, const std::vector<NodeId>& backups) {
   }
   unmarked_.add(r);
   marked_.add(r);
+  unsettled_.add(r);
   space_.count(r);
   mark_dirty(r);
   advance(r);
@@ -460,7 +462,7 @@ void Replication::reset(Replica& r, Sequence committed) {
 void Replication::forget(Replica& r) {
   while (r.committed < std::min(r.late_upto, r.appended)) commit_next(r, std::nullopt);
   reset(r, r.committed);
-  for (ReplicaList* list : {&dirty_, &acks_, &untold_, &late_, &unmarked_, &marked_}) list->remove(r);
+  for (ReplicaList* list : {&dirty_, &acks_, &untold_, &late_, &unmarked_, &marked_, &unsettled_}) list->remove(r);
 }
 
 void Replication::wake_resumes(const Replica& r) {
@@ -495,6 +497,20 @@ void Replication::continue_resuming() {
     const bool follows = r->role == Role::backup || (r->role == Role::joining && r->filled);
     if (follows && r->primary == node) resume(*r);
   }
+}
+
+// ---- reads at backups
+
+bool Replication::is_unsettled(const Replica& r) {
+  const auto is_behind = [&](const RemoteReplica& p) { return p.counts && p.visible < r.committed; };
+  if (r.role != Role::primary) return r.role == Role::takeover;
+  return r.committed < r.appended || !r.prepared.empty() || std::ranges::any_of(r.remotes, is_behind);
+}
+
+bool Replication::follow_commit(Replica& r, Sequence upto) {
+  if (r.role != Role::backup) return false;
+  if (r.committed < upto && upto <= r.appended && r.followed == r.group_view) commit_to(r, upto);
+  return r.committed >= upto;
 }
 
 // ---- epochs

@@ -98,7 +98,16 @@ class Replication {
   void mark_epoch();     // marks the end of each stream and tells the backups what is committed
   bool marks_visible();  // every replica has acknowledged the records up to the marks as visible
 
+  // ---- reads at backups (reads/settled_epochs.h)
+  // Each primary that has open records or transactions, or commits that a backup has not acknowledged.
+  template <class Each>
+  void each_unsettled(Each each) {
+    unsettled_.keep_if([&](Replica& r) { return is_unsettled(r) && (each(r), true); });
+  }
+  bool follow_commit(Replica& r, Sequence upto);  // of its primary. False: it cannot apply all of that now
+
  private:
+  static bool is_unsettled(const Replica& r);
   void on_stream(const wire::Message& m, NodeId from);
   void on_ack(const StreamAck& a, NodeId from);
   void on_resume(const StreamAck& a, NodeId from);
@@ -128,6 +137,7 @@ class Replication {
   ReplicaList late_{&Replica::late};             // more records are committed than were applied
   ReplicaList unmarked_{&Replica::since_mark};   // written to since the last mark
   ReplicaList marked_{&Replica::mark_open};      // the mark is not known to be visible everywhere
+  ReplicaList unsettled_{&Replica::unsettled};   // each_unsettled(), and some more
   std::size_t to_mark_ = 0;                      // the first of unmarked_, for the epoch that closes
   Time tell_commits_at_ = kNever;
   std::map<NodeId, FragmentRef> resuming_;  // by primary: the next replica to look at

@@ -481,3 +481,29 @@ TEST_CASE("a feed reads the same redo from memory as from the files") {
   CHECK(read_back(first) == both.substr(first));
   CHECK(read_back(0) == "failed");
 }
+
+TEST_CASE("file disk: a noted end outlasts the process, but not a cut before it or damage") {
+  Directory dir;
+  std::uint64_t noted = 0;
+  const auto reopened = [&](const std::function<void(Disk&)>& then) {
+    Disk d(dir.path);
+    REQUIRE_FALSE(d.open());
+    const std::uint64_t found = d.disk->list().noted_end;
+    then(d);
+    return found;
+  };
+  const auto write_and_note = [&](Disk& d) {
+    d.begin(0, 0, 5);
+    d.write(1);
+    d.disk->flush_and_note(1);
+    REQUIRE(d.wait(1));
+    noted = d.disk->durable();
+    d.write(2);
+    d.flush(2);
+  };
+  CHECK(reopened(write_and_note) == 0);
+  CHECK(reopened([](Disk& d) { d.begin(0, 0, 6); }) == noted);
+  CHECK(reopened(write_and_note) == 0);
+  REQUIRE(::truncate((dir.path + "/synced").c_str(), 12) == 0);
+  CHECK(reopened([](Disk&) {}) == 0);
+}

@@ -405,3 +405,18 @@ TEST_CASE("the transactions that a failure ends are aborted in many steps") {
   CHECK(w.replica(1).rows.rows_uncommitted() == 0);
   CHECK(w.replica(1).rows.rows() == 0);
 }
+
+TEST_CASE("a backup acknowledges a large commit although a read of a snapshot has applied the rest of it") {
+  LargeWorld w;
+  const std::uint32_t request = w.send(w.all(Op::insert, 1));
+  w.until([&] { return w.replica(2).late_upto > w.replica(2).committed; });
+  auto& backup = const_cast<txn::Replica&>(w.replica(2));
+  const Sequence all = backup.late_upto;
+  w.step(2, [&](txn::Worker& x) {
+    for (int slice = 0; slice < kLarge && !x.replication().follow_commit(backup, all); slice++) {
+    }
+  });
+  REQUIRE(backup.committed == all);
+  CHECK(w.await(request) == TxnState::committed);
+  w.until([&] { return w.replica(1).remotes.front().visible == all; });
+}
