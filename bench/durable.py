@@ -25,7 +25,8 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", help="the folder with ndb-sandbox")
     parser.add_argument("release", help="the same of the release to compare with")
-    parser.add_argument("--only", nargs="+", choices=["updates", "tpcc", "groups", "delay"], default=["updates", "tpcc", "groups"],
+    parser.add_argument("--only", nargs="+", choices=["updates", "tpcc", "groups", "delay"],
+                        default=["updates", "tpcc", "groups"],
                         help="the parts to measure; 'delay' needs root, and slows the others down")
     parser.add_argument("--rows", type=int, default=100_000, help="of the table for updates; at most 100,000 are used")
     parser.add_argument("--turns", type=int, default=5, help="runs on each server (5)")

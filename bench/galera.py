@@ -38,18 +38,18 @@ def await_members(socket: str, members: int, log: str) -> None:
 @contextlib.contextmanager
 def pair(programs: str, directory: str) -> Iterator[list[str]]:
     """Yields the sockets of two servers. The second begins with a copy of the first one's files."""
-    installed = f"{programs}/mariadb/server/usr"
+    usr = f"{programs}/mariadb/server/usr"
     addresses = [f"127.0.0.1:{port}" for port in cluster.free_ports(4)]
     servers = contextlib.ExitStack()
 
     def start(n: int) -> None:
-        options = [*INNODB, f"basedir={installed}", f"datadir={directory}/{n}", f"socket={directory}/{n}.sock",
+        options = [*INNODB, f"basedir={usr}", f"datadir={directory}/{n}", f"socket={directory}/{n}.sock",
                    f"user={os.geteuid()}", "skip_networking", "character_set_server=utf8mb4", "binlog_format=ROW",
                    "innodb_autoinc_lock_mode=2", "wsrep_on=ON", "wsrep_provider=/usr/lib/galera/libgalera_smm.so",
                    "wsrep_sst_method=copied", "wsrep_slave_threads=4", f"wsrep_node_address={addresses[n]}",
                    f"wsrep_cluster_address=gcomm://{addresses[0] if n else ''}", "wsrep_auto_increment_control=OFF",
                    f"wsrep_provider_options=gmcast.listen_addr=tcp://{addresses[n]};ist.recv_addr={addresses[2 + n]}"]
-        server = cluster.Process(["env", f"PATH={directory}:{os.environ['PATH']}", f"{installed}/sbin/mariadbd", "--no-defaults",
+        server = cluster.Process(["env", f"PATH={directory}:{os.environ['PATH']}", f"{usr}/sbin/mariadbd", "--no-defaults",
                                   *(f"--{option}" for option in options)], f"{directory}/{n}.log")
         server.start()
         servers.callback(server.kill, signal.SIGTERM)
@@ -58,7 +58,7 @@ def pair(programs: str, directory: str) -> Iterator[list[str]]:
     os.mkdir(directory)
     with open(os.open(f"{directory}/wsrep_sst_copied", os.O_WRONLY | os.O_CREAT, 0o700), "w", encoding="ascii") as script:
         script.write(STATE_TRANSFER)
-    output(f"{installed}/bin/mariadb-install-db", "--no-defaults", f"--basedir={installed}", f"--datadir={directory}/0",
+    output(f"{usr}/bin/mariadb-install-db", "--no-defaults", f"--basedir={usr}", f"--datadir={directory}/0",
            "--auth-root-authentication-method=normal", "--skip-test-db", "--skip-name-resolve", "--force",
            "--innodb-log-file-size=16M")
     with servers:

@@ -160,9 +160,8 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
   std::uint64_t result = 0;
   const auto send_range = [&](std::uint8_t flags) {
     const Wait patience = (flags & wire::RangeLock::kUntilConflict) != 0 ? Wait::refuse : wait;
-    const Failure f =
-        collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(), request.hash(), {},
-                request.payload(ranges_, flags), flags_of_lock(patience) | wire::kRange);
+    Failure f = collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(), request.hash(),
+                        {}, request.payload(ranges_, flags), flags_of_lock(patience) | wire::kRange);
     if (f) return f;
     return execute([&](Error e, Bytes bytes) {
       error = e;

@@ -46,8 +46,9 @@ void RowSource::take_locked(const std::vector<std::string>& images) {
   for (const std::string& image : images) rows.emplace_back(order_->sort_key(image, buffer), image);
   std::ranges::sort(rows);
   if (options_.range && options_.range->descending) std::ranges::reverse(rows);
-  Queue& queue = with_lock_.emplace();
+  Queue queue;
   for (const auto& [sort_key, image] : rows) queue.push(image);
+  with_lock_ = std::move(queue);
   scan_.reset();
   scan_over_ = false;
 }

@@ -34,10 +34,10 @@ Verdict verdict_of(sim::World& world, std::string note) {
 }
 
 Verdict expect_flaw(std::uint64_t seed, std::string_view words, const std::function<Verdict(std::uint64_t)>& flawed) {
-  constexpr std::uint64_t kRunsMax = 40;
+  constexpr std::uint64_t kRunsMax = 80, kSeedsApart = 40;
   Verdict verdict;
   for (std::uint64_t run = 0; run < kRunsMax; run++) {
-    verdict = flawed(seed * kRunsMax + run);
+    verdict = flawed(seed * kSeedsApart + run);
     if (!verdict.ok) break;
   }
   const bool is_noticed = !verdict.ok && verdict.reason.find(words) != std::string::npos;

@@ -42,7 +42,8 @@ LookupRound::LookupRound(Calls& calls, const store::RowShape& shape, const store
   }
   std::size_t asked = 0;
   for (const Share& share : shares_) asked += share.keys.size();
-  for (FragmentId f = 0; f < shares_.size(); f++) {
+  const auto fragments = static_cast<FragmentId>(shares_.size());
+  for (FragmentId f = 0; f < fragments; f++) {
     const bool is_in_moment = moment_ != nullptr && !shares_[f].keys.empty();
     shares_[f].route = is_in_moment ? moment_->route(*context.catalog, table, f, Moment::company_of(asked))
                                     : routing.fragment(table, f);
