@@ -50,6 +50,7 @@ bool is_session_interrupted() {
 void serve_sessions(client::Cluster& cluster) {
   cluster.name_users(name_present_user);
   cluster.act_for_sql_server();
+  cluster.cache_rows([] { return settings::row_cache_bytes() / std::max<std::size_t>(connections().size(), 1); });
   cluster.interrupt_when(is_session_interrupted);
   cluster.limit_lock_waits(internal_lock_wait_timeout);
   cluster.announce_waits(

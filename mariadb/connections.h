@@ -33,6 +33,7 @@ class Connections {
   // AUTO_INCREMENT blocks. unreachable says why there is none.
   Result<std::shared_ptr<client::Cluster>> get(const THD* session = nullptr) const;
   Pool all() const;
+  std::size_t size() const { return size_; }
   std::map<std::uint64_t, std::uint64_t> transaction_users() const;  // of all, as client::LockWaits::users_of()
   std::uint64_t generation() const { return generation_; }           // changes when a connection is replaced
   // False while the cluster is not connected, or does not answer. trouble() then says why.

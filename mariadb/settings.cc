@@ -19,6 +19,7 @@ char* connectstring_value = nullptr;
 char* search_path_value = nullptr;
 char* share_existing_value = nullptr;
 uint connections_value = 0, wait_connected_value = 0, lease_value = 0, node_id_value = 0;
+ulonglong row_cache_value = 0;
 constexpr uint kLockWaitDefault = 50;
 constexpr int kAtStart = PLUGIN_VAR_READONLY | PLUGIN_VAR_RQCMDARG;
 
@@ -32,6 +33,9 @@ MYSQL_SYSVAR_UINT(nodeid, node_id_value, kAtStart, "The node id of a [mysqld] se
 MYSQL_SYSVAR_UINT(connections, connections_value, kAtStart,
                   "Connections to the cluster at the start; sessions add more. 0 = by processors and max_connections",
                   nullptr, nullptr, 0, 0, 64, 0);
+MYSQL_SYSVAR_ULONGLONG(row_cache_size, row_cache_value, PLUGIN_VAR_RQCMDARG,
+                       "Bytes for the rows of tables that are often read by key and rarely written; 0 = none", nullptr,
+                       nullptr, 32ULL << 20, 0, 1ULL << 30, 0);
 MYSQL_SYSVAR_UINT(wait_connected, wait_connected_value, kAtStart,
                   "Seconds that the server's start waits for the cluster before it goes on without it", nullptr,
                   nullptr, 5, 0, 3600, 0);
@@ -114,6 +118,7 @@ st_mysql_sys_var** variables() {
     all.insert(all.end(), {MYSQL_SYSVAR(connectstring),
                            MYSQL_SYSVAR(tls_search_path),
                            MYSQL_SYSVAR(connections),
+                           MYSQL_SYSVAR(row_cache_size),
                            MYSQL_SYSVAR(wait_connected),
                            MYSQL_SYSVAR(definition_lease),
                            MYSQL_SYSVAR(autoincrement_prefetch_sz),
@@ -148,6 +153,7 @@ unsigned connections() {
   return std::clamp(std::max(std::thread::hardware_concurrency() / 8, by_sessions), 1u, 64u);
 }
 
+std::size_t row_cache_bytes() { return row_cache_value; }
 Time wait_connected() { return wait_connected_value * kSecond; }
 Time definition_lease() { return lease_value * kMillisecond; }
 // A definition is durable at once, so the rows that it copies must be, too: their original goes next.

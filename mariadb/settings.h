@@ -14,6 +14,7 @@ std::string connectstring();
 NodeId node_id();               // 0 = that of the connect string, if any
 std::string tls_search_path();  // empty = the default of ndb(7)
 unsigned connections();
+std::size_t row_cache_bytes();
 Time wait_connected();
 Time definition_lease();
 bool durable(THD* thd);

@@ -20,6 +20,7 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
   for (const auto& cluster : pool) {
     const client::ClientCounts counts = cluster->counts();
     sum.sent += counts.sent + counts.scan_waits;
+    sum.leased_reads += counts.leased_reads;
     sum.retries += counts.retries;
     sum.catalog_answers += counts.catalog_answers;
     sum.links_lost += counts.links_lost;
@@ -27,6 +28,7 @@ std::vector<std::pair<const char*, std::uint64_t>> status_figures() {
   return {{"batched_reads", counters.batched_reads},
           {"binlog_epoch", log_thread().epoch()},
           {"binlog_lag_ms", log_thread().lag_ms()},
+          {"cached_reads", sum.leased_reads},
           {"catalog_checks", sum.catalog_answers},
           {"connected", can_serve() ? 1 : 0},
           {"connections", pool.size()},

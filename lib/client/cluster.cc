@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "client/core.h"
+#include "client/reads/leased_read.h"
 #include "client/reads/table_lock_wait.h"
 #include "client/replaced_columns.h"
 #include "client/retry.h"
@@ -70,6 +71,8 @@ void Cluster::act_for_sql_server() {
   core_->with([](ClientMachine& m) { m.act_for_sql_server(); });
   follow_rebuilds(false);
 }
+
+void Cluster::cache_rows(std::size_t (*bytes)()) { core_->row_cache_bytes = bytes; }
 
 void Cluster::follow_rebuilds(bool on) {
   core_->with([&](ClientMachine& m) { m.follow_rebuilds(on); });
@@ -198,7 +201,7 @@ Failure Cluster::wait_for(Version version, Time timeout) {
 Result<bool> Cluster::read(const Table& t, Bytes key, std::string* image) { return read_row(t, key, image, 0); }
 
 Result<bool> Cluster::read_settled(const Table& t, Bytes key, std::string* image) {
-  return read_row(t, key, image, wire::kSettled);
+  return detail::read_leased(*core_, t, key, 0, image, [&] { return read_row(t, key, image, wire::kSettled); });
 }
 
 Result<bool> Cluster::read_row(const Table& t, Bytes key, std::string* image, std::uint8_t flags) {

@@ -450,6 +450,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // For the engine of an SQL server. The client may then write to tables with a meta::Table::server_rule, and leaves it
   // to its owner to repeat a transaction after lock_timeout, since each session has its own patience.
   void act_for_sql_server();
+  // The same: read_settled() and Snapshot::read_key() may use so much memory for the rows of quiet tables
+  // (client/reads/leased_rows.h). REQUIRES: no other thread uses the connection yet.
+  void cache_rows(std::size_t (*bytes)());
   void follow_rebuilds(bool on);  // off: all operations on a Table from before a rebuild fail with no_such_table
   // A thread that has waited a quarter of a second for rows or locks calls this now and then. If it returns true, the
   // call fails with `cancelled`, and its transaction is rolled back. A commit of writes is always awaited. A request

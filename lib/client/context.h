@@ -51,6 +51,7 @@ struct ClientCounts {
                 links_lost = 0;
   std::uint64_t scan_waits = 0;                   // for the rows of a scan or of look-ups, which `sent` does not count
   std::uint64_t replays = 0, failed_replays = 0;  // of transactions
+  std::uint64_t leased_reads = 0;                 // that needed no request
 };
 
 struct Context {

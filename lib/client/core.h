@@ -118,6 +118,7 @@ class Core {
   Time (*lock_wait_timeout)() = nullptr;                      // the same; Cluster::limit_lock_waits()
   void (*announce_wait)(bool begins) = nullptr;               // the same; Cluster::announce_waits()
   void (*name_user)(wire::SqlUser&) = [](wire::SqlUser&) {};  // the same; Cluster::name_users()
+  std::size_t (*row_cache_bytes)() = nullptr;                 // Cluster::cache_rows()
   // For side tables, by their ids. The first five: as machine().
   std::uint64_t long_values = 0, last_hidden_key = 0, counter_calls = 0, scan_waits = 0;
   std::map<TableId, std::uint64_t> next_sweep_ms;

@@ -41,6 +41,7 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
   } while (transactions_.continue_searches());
   if (transactions_.wants_flush()) note_need_for_steps();  // as after the first transaction that may be replayed
   calls_.flush(now, out);
+  if (leased_rows_.is_asking()) leased_rows_.take_answers();
   if (snapshots_.busy() || now >= snapshots_.due()) flush_snapshots(now, out);
   if (!snapshots_.busy()) out.wake_at(snapshots_.due());
   // The connection on which an SQL server keeps renewing its catalog also serves its health checks.

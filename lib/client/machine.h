@@ -53,6 +53,7 @@
 #include "client/context.h"
 #include "client/links/heartbeats.h"
 #include "client/links/links.h"
+#include "client/reads/leased_rows.h"
 #include "client/reads/scans.h"
 #include "client/reads/snapshots.h"
 #include "client/transactions.h"
@@ -140,6 +141,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
 
   Scans& scans() { return scans_; }
   Snapshots& snapshots() { return snapshots_; }
+  LeasedRows& leased_rows() { return leased_rows_; }
   Calls& calls() { return calls_; }
   Heartbeats& heartbeats() { return heartbeats_; }
 
@@ -174,6 +176,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   Scans scans_{context_, links_, calls_};
   Transactions transactions_{context_, links_, scans_, calls_};
   Snapshots snapshots_{context_, links_, calls_};
+  LeasedRows leased_rows_{context_, calls_};
   Heartbeats heartbeats_;
   std::atomic<bool> needs_steps_ = false;
   Time unix_offset_ = 0;  // as of the last step

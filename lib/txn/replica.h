@@ -24,6 +24,7 @@
 #include "txn/redo/state_rest.h"
 #include "txn/stream_buffer.h"
 #include "txn/txn_map.h"
+#include "wire/row_lease.h"
 
 namespace ndb::txn {
 
@@ -104,6 +105,20 @@ struct Fill {
   Time retry_at = 0;  // one of them could not be read
 };
 
+// What a primary knows of the leases on its rows (reads/row_leases.h).
+struct RowLeaseState {
+  Time until = 0;           // writes wait so long
+  bool is_watched = false;  // a client has asked for one
+  Sequence sequence = 0;    // Replica::appended at the last such question
+  Time quiet_since = 0;
+  Epoch since = 0;  // of the first lease after that time; 0 = there was none
+  void hold(Time now) { until = now + wire::kRowLeaseTermAtNode; }
+  void disturb(Time now) {
+    quiet_since = now;
+    since = 0;
+  }
+};
+
 struct TableState {
   std::shared_ptr<const meta::Table> table;
   store::RowShape shape;
@@ -162,6 +177,7 @@ struct Replica {
   // While buckets are compared, writes to them wait: [frozen_from, frozen_to).
   std::uint16_t frozen_from = 0, frozen_to = 0;
   std::vector<std::uint32_t> frozen_waiters;  // branches
+  RowLeaseState row_lease;
 
   // ---- takeover
   bool tail_committed = false;  // the old primary's records are committed

@@ -59,6 +59,7 @@
 #include "txn/replication/replication.h"
 #include "txn/replication/row_moves.h"
 #include "txn/redo/row_restorer.h"
+#include "txn/reads/row_leases.h"
 #include "txn/reads/scans.h"
 #include "txn/reads/snapshots.h"
 #include "txn/monitoring/surveyor.h"
@@ -186,6 +187,7 @@ class Worker {
   HeldMessages held_{context_, replicas_, clients_, participant_, drains_, std::bind_front(&Worker::on_message, this)};
   Precedence precedence_{context_, replicas_, clients_};
   Deadlocks deadlocks_{context_, participant_};
+  RowLeases row_leases_{context_, replicas_, clients_, participant_};
   Scans scans_;
   BackupWriter backup_;
   FileServer files_;

@@ -144,6 +144,8 @@ enum class Type : std::uint16_t {
   // --- between the workers of a node group: txn/reads/settled_epochs.h
   settled_wanted,
   settled,
+  // --- client -> worker; a call
+  row_lease = 200,  // wire/row_lease.h
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -178,6 +180,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::replay, "replay", env::Right::read, "as execute"},
     {Type::caught_up, "caught_up", env::Right::read, ""},
     {Type::lost_release, "lost_release", env::Right::read, ""},
+    {Type::row_lease, "row_lease", env::Right::read, "on the table"},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);

@@ -301,11 +301,11 @@ loads_in_batches() {
 
 @test "keys from a temporary table of any engine go in batches" {
   for engine in InnoDB MyISAM Aria MEMORY; do
-    staged="CREATE TEMPORARY TABLE staged (id BIGINT, email CHAR(20)) ENGINE = $engine;
-            INSERT INTO staged SELECT nullif(seq, 7), concat('u', seq) FROM seq_1_to_900"
-    within 20 "$staged; SELECT sum(n) FROM staged STRAIGHT_JOIN users USING (id)"
-    within 20 "$staged; SELECT sum(n) FROM staged STRAIGHT_JOIN users USING (email)"
-    gives 1 "$staged; SELECT count(*), sum(users.id) FROM staged STRAIGHT_JOIN users USING (id)" '899 405443'
+    fill="CREATE TEMPORARY TABLE staged (id BIGINT, email CHAR(20)) ENGINE = $engine;
+          INSERT INTO staged SELECT nullif(seq, 7), concat('u', seq) FROM seq_1_to_900"
+    within 20 "$fill; SELECT sum(n) FROM staged STRAIGHT_JOIN users USING (id)"
+    within 20 "$fill; SELECT sum(n) FROM staged STRAIGHT_JOIN users USING (email)"
+    gives 1 "$fill; SELECT count(*), sum(users.id) FROM staged STRAIGHT_JOIN users USING (id)" '899 405443'
   done
 }
 

@@ -6,7 +6,6 @@ namespace ndb::simtest {
 namespace {
 
 constexpr std::size_t kThreadStackBytes = std::size_t{1} << 20;
-constexpr Time kThreadPoll = 4 * kMillisecond;
 BlockingThread* entering_thread = nullptr;  // makecontext passes no pointer
 
 }  // namespace
@@ -19,7 +18,7 @@ class BlockingThread::Process final : public env::Machine {
     if (e.kind == env::EventKind::start) thread_.begin_life();
     if (!thread_.run_.world.paused(thread_.owner_)) thread_.resume();
     if (thread_.client_ != nullptr) thread_.client_->step(now, e, out);
-    out.wake_at(now + kThreadPoll);
+    out.wake_at(now + thread_.poll_);
   }
 
  private:
@@ -30,7 +29,7 @@ class BlockingThread::Host final : public client::Host {
  public:
   Host(BlockingThread& thread, env::Machine& client) : thread_(thread) { thread.client_ = &client; }
   ~Host() override { thread_.client_ = nullptr; }
-  Time now() override { return thread_.run_.world.local_time(thread_.process_); }
+  Time now() override { return thread_.run_.world.local_time(thread_.process_) / thread_.slowness_; }
   void pump(Time) override { thread_.yield(); }
   void kick() override {}
   void post(std::function<void()> f) override { f(); }

@@ -19,6 +19,8 @@ class BlockingThread {
   sim::ProcessId process() const { return process_; }
   void start();  // from the beginning of the body
   void kill();
+  void poll_every(Time period) { poll_ = period; }
+  void slow_clock_down(Time factor) { slowness_ = factor; }  // that of the blocking API only
 
   // ---- for the body
   std::shared_ptr<client::Cluster> connect();  // once in each life
@@ -39,6 +41,7 @@ class BlockingThread {
   std::vector<char> stack_;
   ucontext_t inside_{}, outside_{};
   env::Machine* client_ = nullptr;
+  Time poll_ = 4 * kMillisecond, slowness_ = 1;
   bool is_alive_ = false, is_killed_ = false;
 };
 

@@ -28,6 +28,8 @@ Verdict run_planted_objects(std::uint64_t seed);
 Verdict run_isolation(std::uint64_t seed);
 Verdict run_planted(std::uint64_t seed);
 Verdict run_unique_reads(std::uint64_t seed);
+Verdict run_quiet(std::uint64_t seed);
+Verdict run_planted_quiet(std::uint64_t seed);
 Verdict run_statements(std::uint64_t seed);
 Verdict run_workers(std::uint64_t seed);
 Verdict run_skew(std::uint64_t seed);
@@ -67,6 +69,8 @@ const std::vector<Workload>& workloads() {
        run_planted},
       {"unique_reads", "a read through a unique index in one round trip never misses a value that moves",
        run_unique_reads},
+      {"quiet", "a read from leased rows is never older than a commit or a read before it", run_quiet},
+      {"planted_quiet", "the checker of `quiet` notices clients that outstay their leases", run_planted_quiet},
       {"statements", "buffered statements give the rows and errors of statements that go row by row", run_statements},
       {"workers", "filled nodes get more or fewer workers, and tables spread over them evenly (I8)", run_workers},
       {"skew", "large customers spread evenly over unequal nodes, as the plan has predicted (I8)", run_skew},

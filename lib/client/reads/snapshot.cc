@@ -2,6 +2,7 @@
 
 #include "client/core.h"
 #include "client/rebuilt_table.h"
+#include "client/reads/leased_read.h"
 #include "client/reads/table_lock_wait.h"
 #include "client/replaced_columns.h"
 #include "client/side_table.h"
@@ -161,12 +162,16 @@ Result<std::vector<std::string>> Snapshot::read_keys(const Table& t, std::span<c
 }
 
 Result<bool> Snapshot::read_key(const Table& t, Bytes key, std::string* image) {
-  const std::string only(key);
-  auto images = read_keys(t, {&only, 1});
-  if (!images) return images.failure();
-  if (images->front().empty()) return false;
-  *image = std::move(images->front());
-  return true;
+  const auto read = [&]() -> Result<bool> {
+    const std::string only(key);
+    auto images = read_keys(t, {&only, 1});
+    if (!images) return images.failure();
+    if (images->front().empty()) return false;
+    *image = std::move(images->front());
+    return true;
+  };
+  const bool is_fixed = open() && epoch_ != 0;
+  return is_fixed ? detail::read_leased(*core_, t, key, number_, image, read) : read();
 }
 
 Result<bool> Snapshot::read(const Table& t, Values key, std::string* image) {

@@ -187,7 +187,8 @@ bool ClientRequests::run_direct(const Execute& head, const wire::DirectTarget& t
   const Clients::Client& client = *clients_.find(link);
   if (client.restricted && authorise(client, head, operations) != Error::ok) return false;
   const bool moves = !r->table.table->distribution.next.empty() || r->frozen_from != r->frozen_to;
-  return !moves && r->rows.cold() == nullptr && participant_.run_direct(head, operations, target, link, *r);
+  const bool may_park = moves || r->rows.cold() != nullptr || context_.now < r->row_lease.until;
+  return !may_park && participant_.run_direct(head, operations, target, link, *r);
 }
 
 // Finds the local replica that an operation goes to first. `locks`: it is a write or a locking read.

@@ -190,6 +190,8 @@ Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, B
     const Progress progress = read(id, op, key);
     return payload.empty() || progress != Progress::done ? progress : expect_row(branch, result_at, payload);
   }
+  if (context_.now < branch.replica->row_lease.until) [[unlikely]]
+    return await_row_lease(id);
   context_.counters.writes++;
   if (waits_for_comparison(id, op)) return Progress::pending;
   if (const Error e = space_.admit(*branch.replica, 0); e != Error::ok) return fail(branch, e);
@@ -274,6 +276,14 @@ inline bool Operations::enters_range(std::uint32_t id, const Touched& t, Bytes k
   if (r.ranged == 0) [[likely]]
     return false;
   return ranges_.blocks_image(id, key, image, t.inserted ? Bytes() : Bytes(std::string(r.rows.in_memory(t.row))));
+}
+
+[[gnu::noinline]] Progress Operations::await_row_lease(std::uint32_t id) {
+  NDB_PROBE("txn.write_waits_for_row_lease");
+  RowLeaseState& lease = branches_[id].replica->row_lease;
+  lease.disturb(context_.now);
+  locks_.park_until(id, lease.until);
+  return Progress::pending;
 }
 
 bool Operations::waits_for_comparison(std::uint32_t id, const Operation& op) {
@@ -606,6 +616,7 @@ bool Operations::plan_straight(const Replica& r, const RequestedWrite& write, st
                                store::RowRef* row) {
   const bool moves = !r.table.table->distribution.next.empty() || r.frozen_from != r.frozen_to;
   if (moves || r.ranged != 0 || r.rows.cold() != nullptr || context_.before_images) return false;
+  if (context_.now < r.row_lease.until) return false;
   if (context_.lock_history != nullptr) [[unlikely]]
     context_.lock_history->note(r, write.op);
   const Op kind = write.op.kind;

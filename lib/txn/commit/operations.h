@@ -99,6 +99,7 @@ class Operations {
   Progress lock(std::uint32_t id, store::RowRef row, LockMode mode, std::size_t* touched);
   template <class Release>
   bool release_rows(std::uint32_t id, Slice slice, Release release);
+  Progress await_row_lease(std::uint32_t id);
   bool waits_for_comparison(std::uint32_t id, const wire::Operation& op);
   Progress read_stored(std::uint32_t id, store::RowRef row, std::uint64_t hash);
   Progress read_held(std::uint32_t id, const Touched& t, std::uint64_t hash);

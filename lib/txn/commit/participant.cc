@@ -302,6 +302,7 @@ void Participant::run_ready() {
 }
 
 void Participant::expire_waits() {
+  locks_.wake_punctual();
   while (const std::uint32_t id = locks_.next_expired())
     fail(id, operations_.waits_for_disk(id) ? Error::disk_timeout : Error::lock_timeout);
 }

@@ -256,6 +256,18 @@ void LockTable::park(std::uint32_t id) {
   waits_.push_back({context_.now + context_.lock_wait, id, branch.wait_ticket});
 }
 
+void LockTable::park_until(std::uint32_t id, Time time) {
+  park(id);
+  punctual_.emplace(time, waits_.back());
+}
+
+void LockTable::wake_punctual() {
+  for (; !punctual_.empty() && punctual_.begin()->first <= context_.now; punctual_.erase(punctual_.begin())) {
+    const Wait& w = punctual_.begin()->second;
+    if (branches_.used(w.branch) && branches_[w.branch].wait_ticket == w.ticket) wake(w.branch);
+  }
+}
+
 void LockTable::park_for_lock(std::uint32_t id) {
   park(id);
   context_.counters.lock_waits += branches_[id].refusal == Error::ok ? 1 : 0;

@@ -53,13 +53,17 @@ class LockTable {
   void blockers(std::uint32_t lock, const std::function<void(std::uint32_t, Holder)>& each) const;
   void park(std::uint32_t id);
   void park_for_lock(std::uint32_t id);
+  void park_until(std::uint32_t id, Time time);  // wake_punctual() then makes it ready
+  void wake_punctual();
   void wake(std::uint32_t id);
   void leave(std::uint32_t id);  // it no longer waits
   // The next parked branch that is ready, or whose time is over (it has left its queue); 0 = none.
   std::uint32_t next_ready();
   std::uint32_t next_expired();
   Time next_deadline() const {
-    return !ready_.empty() ? context_.now : waits_.empty() ? kNever : waits_.front().deadline;
+    if (!ready_.empty()) return context_.now;
+    if (waits_.empty()) return kNever;
+    return std::min(waits_.front().deadline, punctual_.empty() ? kNever : punctual_.begin()->first);
   }
 
   // ---- for people (lock_listing.cc)
@@ -113,7 +117,8 @@ class LockTable {
   Pool<Lock> locks_;
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::size_t> further_sharers_;  // lock and branch: its Touched
   std::deque<std::uint32_t> ready_;                                                 // branches
-  std::deque<Wait> waits_;  // in order of deadline: the time-out is the same for all
+  std::deque<Wait> waits_;              // in order of deadline: the time-out is the same for all
+  std::multimap<Time, Wait> punctual_;  // some of these, by the time at which they become ready
   std::uint64_t next_ticket_ = 1;
 };
 

@@ -106,6 +106,8 @@ void Takeover::update_table(const std::shared_ptr<const meta::Table>& table) {
       persistence_.log_created(made);
     }
     update_replica(*t.replicas[f]);
+    // The old fragments have given no lease since the last phase but one, and writers leave them out from the next.
+    if (d.phase == meta::Phase::switched) t.replicas[f]->row_lease.hold(context_.now);
     space_.count_source(*t.replicas[f]);
   }
 }
@@ -178,6 +180,8 @@ void Takeover::advance(Replica& r) {
   r.tail_committed = true;
   if (r.prepared.empty()) {
     r.role = Role::primary;
+    if (r.primary_since != 0)
+      r.row_lease.hold(context_.now);  // its predecessor has died, or has acknowledged this view
     if (!r.pieces.view().empty()) participant_.drop_pieces(r);
     coordinator_.adopt(r);
     return;
