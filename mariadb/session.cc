@@ -228,9 +228,9 @@ int Session::fail(const Failure& cause) {
   const bool lost = x_.failed();
   if (lost) thd_->mark_transaction_to_rollback(true);
   const bool timed_out = failure.error == Error::lock_wait_timeout;
-  if ((timed_out || failure.error == Error::row_locked) && settings::rolls_back_on_timeout()) {
-    if (!x_.interrupted()) thd_->mark_transaction_to_rollback(true);
-  }
+  // As in InnoDB, no handler in a trigger or function can then keep the statement from failing.
+  if ((timed_out || failure.error == Error::row_locked) && !x_.interrupted())
+    thd_->mark_transaction_to_rollback(thd_->transaction_rollback_request || settings::rolls_back_on_timeout());
   const bool waited = buffer_.is_out_of_patience() && failure.error == Error::lock_timeout;
   const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index ||
                          (failure.error == Error::snapshot_table_changed && !had_moment_ && !x_.has_snapshot());
@@ -327,6 +327,8 @@ int Session::roll_back(bool all) {
     if (in_statement_) thd_->affected_rows = affected_before_;
   }
   if (all || !in_transaction()) {
+    // The next statement may take these locks with NOWAIT or SKIP LOCKED.
+    if (thd_->lex->sql_command == SQLCOM_ROLLBACK && x_.open()) x_.client().abort_and_wait();
     end_transaction();
     return 0;
   }

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "binlog/copies.h"
 #include "binlog/table_difference.h"
 #include "meta/declared.h"
 #include "meta/names.h"
@@ -53,13 +54,29 @@ meta::Table with_new_names(const feed::Event& e) {
   return renamed;
 }
 
+bool may_be_in_foreign_key(const meta::Table& t, std::uint16_t column) {
+  const auto has_it = [&](const auto& key) { return std::ranges::count(key.columns, column) != 0; };
+  if (std::ranges::any_of(t.foreign, has_it)) return true;
+  return !t.children.empty() && std::ranges::any_of(schema::keys_of(t), has_it);
+}
+
+// Their names, and those of their parents, may have followed the table's.
+bool has_like_foreign_keys(const meta::Table& a, const meta::Table& b) {
+  return std::ranges::equal(a.foreign, b.foreign, [&](const meta::ForeignKey& x, const meta::ForeignKey& y) {
+    return a.names(x.columns) == b.names(y.columns) && x.on_delete == y.on_delete && x.on_update == y.on_update;
+  });
+}
+
 Failure check_expressible(const feed::Event& e, const meta::Table& renamed) {
   const meta::Table& t = *e.after.table;
   for (std::size_t n = 0; n < t.columns.size(); n++) {
     const meta::Column& c = t.columns[n];
     if (c.hidden) continue;
     if (const int old = e.before.column(e.after.identity.columns[n]); old >= 0) {
-      if (!only_widens(renamed.columns[static_cast<std::size_t>(old)], c))
+      const meta::Column& before = renamed.columns[static_cast<std::size_t>(old)];
+      // InnoDB cannot change the type at one end of a foreign key.
+      const bool breaks_key = before.type != c.type && may_be_in_foreign_key(t, static_cast<std::uint16_t>(n));
+      if (!only_widens(before, c) || breaks_key)
         return inexpressible(e, fmt::format("the new type of column \"{}\"", c.name));
     } else if (c.now_by_default || c.auto_increment) {
       return inexpressible(e, fmt::format("the values of the new column \"{}\"", c.name));
@@ -98,8 +115,11 @@ void list_changes(const feed::Event& e, const meta::Table& renamed, Clauses* dro
   const auto is_dropped = [&](const meta::OrderedIndex::Part& p) { return renamed.columns[p.column].name.empty(); };
   for (const std::size_t n : difference.dropped_constraints)
     (std::ranges::any_of(old_keys[n].parts, is_dropped) ? drops : adds)->push_back(from.constraints[n].drop);
-  for (const std::size_t n : difference.new_constraints)
-    adds->push_back("ADD " + new_keys[n].text(t, " IF NOT EXISTS"));
+  for (const std::size_t n : difference.new_constraints) {
+    // IF NOT EXISTS would find the index that the same statement drops.
+    const bool replaces = std::ranges::count(*adds, to.constraints[n].drop) != 0;
+    adds->push_back("ADD " + new_keys[n].text(t, replaces ? "" : " IF NOT EXISTS"));
+  }
   if (difference.has_new_options) adds->push_back(to.options);
 }
 
@@ -148,7 +168,7 @@ void Translation::change_database(const feed::Event& e) {
 // InnoDB's constraints have one name space for each database, so a copy gets its own when it replaces the table.
 Clauses Translation::foreign_keys(const meta::Table& t, std::string_view after_kind) const {
   Clauses clauses;
-  if (meta::is_copy(t)) return clauses;
+  if (binlog::is_interim(t)) return clauses;
   for (const meta::ForeignKey& key : t.foreign) {
     const meta::Table* parent = now_.table(key.parent);
     const meta::Database* home = now_.databases.in_front_of(key.parent);
@@ -207,7 +227,7 @@ Failure Translation::alter(const feed::Event& e) {
   if (Failure f = check_expressible(e, renamed)) return f;
   list_changes(e, renamed, &drops, &adds);
   const bool keeps_name = same_place(renamed, t);
-  if (keeps_name || meta::is_copy(renamed)) {
+  if (keeps_name || binlog::is_interim(renamed)) {
     const Clauses old_keys = foreign_keys(renamed, " IF NOT EXISTS"), new_keys = foreign_keys(t, " IF NOT EXISTS");
     for (std::size_t i = 0; i < old_keys.size(); i++) {
       if (std::ranges::count(new_keys, old_keys[i]) == 0)
@@ -216,10 +236,13 @@ Failure Translation::alter(const feed::Event& e) {
     for (const std::string& key : new_keys) {
       if (std::ranges::count(old_keys, key) == 0) tighten.push_back("ADD " + key);
     }
+  } else if (!has_like_foreign_keys(renamed, t)) {
+    return inexpressible(e, "its new name together with other foreign keys");
   }
   // Where an SQL server has secrets, the catalog does not show what a statement has done to them.
   const std::string secret = secret_of(t).empty() ? secret_of(renamed) : secret_of(t);
-  if (!secret.empty() && keeps_name && !e.truncates() && renamed.server_image != t.server_image)
+  const bool only_renames = !keeps_name && secret_of(t) == secret_of(renamed) && drops.empty() && adds.empty();
+  if (!secret.empty() && !only_renames && !e.truncates() && renamed.server_image != t.server_image)
     return inexpressible(e, secret);
   const std::string table = sql_name(t);
   alter_table(table, loosen);
@@ -230,24 +253,33 @@ Failure Translation::alter(const feed::Event& e) {
   return {};
 }
 
+// No event follows when a new index is ready.
+meta::TableState with_indexes_built(meta::TableState state) {
+  if (!state || std::ranges::all_of(state->ordered, &meta::OrderedIndex::ready)) return state;
+  meta::Table t = *state.table;
+  for (meta::OrderedIndex& index : t.ordered) index.ready = true;
+  state.table = meta::Definition(std::move(t));
+  return state;
+}
+
 }  // namespace
 
 bool reaches_sql(const meta::Table& t) {
   return t.owner == 0 && t.database != "mysql" && t.name != meta::kApplyStatus &&
-         !(meta::is_copy(t) && !secret_of(t).empty());
+         !(binlog::is_interim(t) && !secret_of(t).empty());
 }
 
 std::string sql_name(const meta::Table& t) {
   const std::string name(meta::own_name(t));
-  return qualified_name(database_of(t), meta::is_copy(t) ? "ndb_changes_copy_" + hex(block_hash(name)) : name);
+  return qualified_name(database_of(t), binlog::is_interim(t) ? "ndb_changes_copy_" + hex(block_hash(name)) : name);
 }
 
 Result<std::vector<std::string>> statements_for(std::span<const feed::Event> events, const meta::Catalog& now) {
   Translation translation(now);
   std::vector<feed::Event> declared(events.begin(), events.end());
   for (feed::Event& e : declared) {
-    e.before = as_declared(e.before);
-    e.after = as_declared(e.after);
+    e.before = with_indexes_built(as_declared(e.before));
+    e.after = with_indexes_built(as_declared(e.after));
     if (Failure f = translation.add(e)) return f;
   }
   return std::move(translation).statements();

@@ -203,6 +203,10 @@ struct BackupCommand final : Command {
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.kept() && (id == 0 || x.id == id); });
     if (b == all->end())
       return tool.fail({Error::no_such_backup, "there is no complete backup" + (id == 0 ? "" : " " + subject)});
+    // A damaged copy must not replace a good one.
+    if (const Failure f = fetch && id == 0 && !change.dry_run ? OwnBackups(tool, *notebook).check(*b) : Failure{};
+        is_own_damage(f))
+      return tool.fail({f.error, fmt::format("{}; name the backup to fetch it all the same", f.sentence())});
     if (!remote.empty() && !change.dry_run) return upload(tool, *b);
     const auto passphrase = read_passphrase(password_file, true);
     if (!passphrase) return tool.fail(passphrase.failure());
@@ -393,7 +397,8 @@ struct BackupCommand final : Command {
   Result<std::uint64_t> begin(Tool& tool, const feed::SealOptions& seal) {
     if (Failure f = avoid_used_ids(tool)) return f;
     Tool::Keys keys{{"backup", std::to_string(id)}, {"compress", compress == "zstd" ? "1" : "0"}};
-    if (!directory.empty()) keys.emplace_back("directory", directory);
+    if (!directory.empty())
+      keys.emplace_back("directory", directory.starts_with('/') ? directory : place_of_directory(directory));
     if (encrypt) keys.emplace_back("recipient", trim(base64_encode(seal.recipient)));
     std::string names;
     if (tables.size() == 1) keys.emplace_back("table", tables[0]);

@@ -152,6 +152,7 @@ class NightlyJob {
   Failure prune() {
     if (Failure failure = remote_ ? prune_remote(*remote_) : Failure{}) return failure;
     std::set<std::string> directories = spools_;
+    directories.erase(notebook_.known().expectation.directory);  // its own runs prune it, by its own number
     if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));
     Removed& all = result_.removed;
     for (const std::string& directory : directories) {

@@ -204,6 +204,7 @@ class RollingRestart final : public Command {
       tool.on_interrupt(fmt::format("node {} is still restarting; continue with {}", steps_[i].node, rest(i + 1)));
       Failure trouble;
       say(tool, "restarting", i, {});
+      const std::optional<GroupId> read_group = feeds && steps_[i].initial ? group_with_feed(tool, i) : std::nullopt;
       int status = restart_one(tool, steps_[i], &trouble);
       if (status == kExitDone) status = await_latency(node_began, &trouble);
       if (status == kExitDone && canary_ && i == 0 && steps_.size() > 1) status = watch(tool, &trouble);
@@ -218,7 +219,7 @@ class RollingRestart final : public Command {
       }
       done_.push_back(steps_[i].node);
       say_restarted(tool, i, node_began);
-      if (feeds && steps_[i].initial && i + 1 < steps_.size()) await_feeds(tool);
+      if (feeds && steps_[i].initial && i + 1 < steps_.size()) await_feeds(tool, read_group);
     }
     const double seconds = static_cast<double>(os::monotonic_now() - began) / static_cast<double>(kSecond);
     if (tool.json())
@@ -301,11 +302,36 @@ class RollingRestart final : public Command {
     return static_cast<Time>(seconds * static_cast<double>(kSecond));
   }
 
+  // That of the step's node, if a change feed reads it.
+  std::optional<GroupId> group_with_feed(Tool& tool, std::size_t step) const {
+    const auto status = read_status(tool);
+    const NodeStatus* own = status ? status->node(steps_[step].node) : nullptr;
+    if (own == nullptr) return std::nullopt;
+    const auto is_read = [&](const NodeStatus& n) { return n.group == own->group && n.feed_position; };
+    return std::ranges::any_of(status->nodes, is_read) ? own->group : std::nullopt;
+  }
+
+  // A feed that has lost its node is known to no other one until it asks again.
+  static bool has_feed_reached(Tool& tool, GroupId group, Epoch epoch) {
+    const auto status = read_status(tool);
+    if (!status) return false;
+    std::vector<Epoch> positions;
+    for (const NodeStatus& n : status->nodes) {
+      if (n.group == group && n.feed_position) positions.push_back(*n.feed_position);
+    }
+    return !positions.empty() && std::ranges::min(positions) >= epoch;
+  }
+
   // The changes from before an initial restart are only in the redo logs of the other members, which go next.
-  static void await_feeds(Tool& tool) {
+  static void await_feeds(Tool& tool, std::optional<GroupId> read_group) {
     const Time in_sync = os::monotonic_now();
     const os::Waiting waiting("for the change feeds to catch up");
-    for (std::uint64_t version = 0; os::monotonic_now() - in_sync < feed_lag(tool) + 2 * limits::kStatisticsEvery;) {
+    const auto at_first = read_status(tool);
+    const auto is_behind = [&] {
+      if (os::monotonic_now() - in_sync < feed_lag(tool) + 2 * limits::kStatisticsEvery) return true;
+      return read_group && at_first && !has_feed_reached(tool, *read_group, at_first->durable_epoch);
+    };
+    for (std::uint64_t version = 0; is_behind();) {
       if (os::monotonic_now() - in_sync > kPatience)
         return tool.note("warning: a change feed is far behind, and may get a gap");
       version = tool.wait_for_change(version, 200 * kMillisecond);

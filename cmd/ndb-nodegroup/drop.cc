@@ -1,23 +1,51 @@
 #include "base/text.h"
 #include "admin/node_groups.h"
+#include "admin/status.h"
 #include "cli/tool.h"
 #include "commands.h"
+#include "os/files.h"
+#include "os/waiting.h"
 #include "text/json.h"
 
 namespace ndb::cli {
 namespace {
 
 struct Drop final : Command {
-  std::uint64_t group = 0;
+  std::uint64_t group = 0, timeout_s = 0;
+  bool wait = false;
   ChangeOptions change;
 
   void declare(Options& o) override {
     o.number("group", &group, "number of the node group", "N", true);
+    o.flag("--wait", &wait, "first wait until the connected change feeds have read the group's last changes");
+    o.number("--timeout", &timeout_s, "with --wait: give up (exit 7) after this time; 0 = never (0)", "SECONDS");
     change.declare(o);
+  }
+
+  // False: the time is over.
+  Result<bool> await_feeds(Tool& tool) const {
+    const bool is_bounded = timeout_s != 0 && timeout_s <= UINT32_MAX;
+    const Time deadline = is_bounded ? os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond : kNever;
+    for (std::optional<Epoch> last; os::monotonic_now() < deadline; os::Waiting::sleep(100 * kMillisecond)) {
+      const auto status = read_status(tool, 10 * kSecond);
+      if (!status) return status.failure();
+      const bool is_first = !last;
+      if (is_first) last = status->durable_epoch;
+      // A feed tells its position to a node of any group.
+      const auto is_awaited = [&](const NodeStatus& n) {
+        return n.serves() && n.feed_position.value_or(*last) < *last;
+      };
+      if (std::ranges::none_of(status->nodes, is_awaited)) return true;
+      if (is_first) tool.note("waiting for a change feed that still reads the group");
+    }
+    return false;
   }
 
   int run(Tool& tool) override {
     if (group >= kNoGroup) return tool.usage(fmt::format("'{}' is not the number of a node group", group));
+    const Result<bool> is_read = wait && !change.dry_run ? await_feeds(tool) : true;
+    if (!is_read) return tool.fail(is_read.failure());
+    if (!*is_read) return tool.refuse("a change feed still reads the group, so it is not dropped", kExitStillRunning);
     auto done = drop_group(tool, static_cast<GroupId>(group), change);
     if (!done) return tool.fail(done.failure());
     if (const std::string& remark = tool.last_reply().value("text"); done->changed && !remark.empty())

@@ -316,6 +316,7 @@ def changes_of_meaning(session: Session, table: Table) -> Iterator[str]:
     has_had_transactions = table.engine not in ("MyISAM", "Aria")
     if not has_had_transactions:
         yield f"unlike in {table.engine}, a rollback or a failed statement undoes its writes"
+    if table.engine in ("MyISAM", "Aria", "MEMORY", "CSV", "ARCHIVE"):
         yield "a dump has no snapshot of it; change it to InnoDB first if it is written meanwhile"
     leading = {next(iter(index.prefixes)) for index in table.indexes.values()}
     for column in table.columns.values():

@@ -95,6 +95,8 @@ int run(int argc, char** argv) {
     std::cout << app.help();
     return 0;
   } catch (const CLI::ParseError& e) {
+    if (std::ranges::count(app.remaining(), "--json") != 0)
+      return tool.usage("'--json' is not known here; use --format=json");
     return tool.usage(cli::usage_sentence(e.what()) + "; see 'ndb-sql --help'");
   }
   if (version) {

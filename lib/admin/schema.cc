@@ -91,9 +91,16 @@ Result<Version> release_table(Client& tool, const std::string& name) {
   return version_in(send(tool, {"ndb release table", {{"name", name}}}));
 }
 
-Result<Version> await_alteration(Client& tool, std::uint64_t id, const std::function<bool(const Job&)>& is_far_enough) {
-  const auto job = follow_job(tool, id, [&](const Job& now) { return now.state == "running" && is_far_enough(now); });
+Result<Version> await_alteration(Client& tool, std::uint64_t id, const std::function<bool(const Job&)>& is_far_enough,
+                                 const std::function<bool()>& gives_up) {
+  bool has_given_up = false;
+  const auto job = follow_job(tool, id, [&](const Job& now) {
+    if (now.state == "running" && is_far_enough(now)) return true;
+    has_given_up = gives_up && gives_up();
+    return has_given_up;
+  });
   if (!job) return job.failure();
+  if (has_given_up) return Failure{Error::cancelled, {}};
   if (job->state != "done" && job->state != "running")
     return {static_cast<Error>(job->error), fmt::format("{} is as before (job {}): {}", job->what(), id, job->detail)};
   return tool.wait_for_change(0, kMillisecond);

@@ -23,7 +23,8 @@ Result<Version> exchange_table(Client& tool, const meta::ExchangeTable& exchange
 Result<Version> await_redefinition(Client& tool, const Client::Reply& started);     // fails if its job does
 // Waits for the end of this job at most. Fails if it is rolled back.
 Result<Version> await_alteration(Client& tool, std::uint64_t id,
-                                 const std::function<bool(const view::Job&)>& is_far_enough);
+                                 const std::function<bool(const view::Job&)>& is_far_enough,
+                                 const std::function<bool()>& gives_up = {});
 Result<Version> release_table(Client& tool, const std::string& name);  // which Client::holder() holds, or its job
 Result<Version> drop_table(Client& tool, const std::string& name, bool if_exists);
 Result<Version> drop_parent(Client& tool, const std::string& name);  // meta::DropTable::unchecked

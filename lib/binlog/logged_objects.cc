@@ -135,7 +135,15 @@ class ObjectStatements {
   Statements all() && {
     std::erase_if(objects_, [this](const auto& object) { return !has_database(object.first.name); });
     find_renamed_views();
-    for (const auto& [key, change] : objects_) add(key, change);
+    // The names of routines ignore case, so a drop could hit the routine that has replaced it.
+    const auto drops_routine = [](const auto& object) {
+      return object.first.kind != "VIEW" && object.second.after.empty();
+    };
+    for (const bool drops : {true, false}) {
+      for (const auto& object : objects_) {
+        if (drops_routine(object) == drops) add(object.first, object.second);
+      }
+    }
     add_renames();
     while (!views_.empty()) add_first_view();
     return std::move(statements_);

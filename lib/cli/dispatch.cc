@@ -63,6 +63,19 @@ void declare_common(CLI::App& app, Tool& tool, std::vector<std::string> formats)
   app.set_help_flag("-h,--help", "print this help and exit");
 }
 
+// The words that users type first. Empty: only the help can tell them more.
+std::string advice_on(const CLI::App& app, const CLI::App& wanted, const std::string& word) {
+  if (word == "--json") return "use --format=json";
+  if (word == "reload" && app.get_name() == "ndb-config") return "use 'ndb-config apply FILE'";
+  if (&wanted != &app || !word.starts_with("--")) return {};
+  const std::string option = word.substr(0, word.find('='));
+  std::string verbs;
+  for (const CLI::App* sub : app.get_subcommands({})) {
+    if (sub->get_option_no_throw(option) != nullptr) verbs += (verbs.empty() ? "" : ", ") + sub->get_name();
+  }
+  return verbs.empty() ? "" : "it follows a subcommand (" + verbs + ")";
+}
+
 // `argv`: of the process, which take the place of `words`; or null.
 int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, std::vector<std::string> words,
                   int argc = 0, char** argv = nullptr) {
@@ -103,8 +116,9 @@ int parse_and_run(CLI::App& app, Tool& tool, std::span<const Subcommand> table, 
     const std::vector<std::string> extra = app.remaining(true);
     const std::string word = extra.empty() ? "" : extra.front();
     const bool verb = wanted == &app && !word.starts_with('-') && table.size() > 1;
-    return tool.usage("'" + word + "' is " + (verb ? "not a subcommand" : "not known here") + "; see '" + tool.name() +
-                      (wanted == &app ? "" : " " + wanted->get_name()) + " --help'");
+    std::string advice = advice_on(app, *wanted, word);
+    if (advice.empty()) advice = "see '" + tool.name() + (wanted == &app ? "" : " " + wanted->get_name()) + " --help'";
+    return tool.usage("'" + word + "' is " + (verb ? "not a subcommand" : "not known here") + "; " + advice);
   } catch (const CLI::ParseError& e) {
     for (CLI::App* s : app.get_subcommands()) wanted = s;
     const std::string verb = wanted == &app ? "" : " " + wanted->get_name();

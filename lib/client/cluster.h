@@ -247,6 +247,7 @@ class Transaction {
   // True: it was committed. False: it was not, and never will be. outcome_unknown: no node can tell yet.
   Result<bool> outcome();
   void abort();
+  void abort_and_wait();  // until its coordinator has given up its locks
   bool open() const { return !over_; }
   TxnId id() const { return id_; }
 
@@ -270,7 +271,8 @@ class Transaction {
   void note_written(TableId table, Bytes key);
   Result<bool> renumber(const Table& t, Values row, Bytes rival);
   Result<bool> try_insert(const Table& t, Bytes image);
-  Result<bool> read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key);
+  Result<bool> read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key,
+                              Wait wait = Wait::wait);
   void start(ClientMachine& m, std::uint8_t flags, detail::Sent* sent);
   Failure finish(const detail::Answer& a, const detail::Sent& sent, const std::function<void(Error, Bytes)>& each);
   Failure await_or_end();
@@ -414,6 +416,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // Waits until all that any client has committed so far is durable, or undone; catalog() is then new enough to tell
   // (last_restart). It returns at once if the cluster is diskless, or this client may not read all tables.
   Failure wait_for_disks(Time timeout = limits::kClientDeadline);
+  // After a durable commit: waits until the metadata log has its epoch. A later change of definitions then follows the
+  // commit in the change feed.
+  Failure wait_for_record(Time timeout);
 
   // One row, committed: true and its image, or false. Repeated while errors are temporary. `key`: encoded.
   Result<bool> read(const Table& t, Bytes key, std::string* image);

@@ -90,6 +90,19 @@ Failure Cluster::wait_for_disks(Time timeout) {
   return {wanted == 0 ? Error::unreachable : Error::not_ready, "the last commits have not become durable"};
 }
 
+// Without the right to ask for it, the client waits for the record that the leader makes by itself.
+Failure Cluster::wait_for_record(Time timeout) {
+  constexpr Time kRecordedWithin = kSecond;
+  if (catalog()->feature_level < meta::kLevelWithPeerRounds) return {};
+  Epoch answered_in = 0;
+  core_->with([&](ClientMachine& m) { answered_in = m.epoch(); });
+  if (Failure failure = wait_for_disks(timeout)) return failure;
+  const Time deadline = deadline_after(now(), std::min(timeout, kRecordedWithin));
+  const auto is_recorded = [&] { return catalog()->durable_epoch + 1 >= answered_in; };
+  for (refresh(); !is_recorded() && now() < deadline; refresh()) sleep(limits::kClientTick);
+  return {};
+}
+
 Result<std::string> Cluster::call(Call call) {
   CallId id = 0;
   core_->with([&](ClientMachine& m) { id = m.calls().start(std::move(call)); });

@@ -69,7 +69,8 @@ Failure FilledColumns::stamp(Bytes old_image, const std::function<bool(std::uint
 Failure FilledColumns::conform(const meta::Column& c, Value* value) {
   if (!store::is_restricted(c) || value->kind != Value::Kind::bytes || value->reference) return {};
   bool from_server = false;
-  if (c.domain == meta::Domain::enumeration && value->bytes == store::error_member(c.members))
+  const bool is_error_member = c.domain == meta::Domain::enumeration && value->bytes == store::error_member(c.members);
+  if (is_error_member || c.domain == meta::Domain::json)
     cluster_.core_->with([&](ClientMachine& m) { from_server = m.acts_for_sql_server(); });
   if (from_server) return {};
   return store::to_domain(c, value->bytes, value, &texts_.emplace_front()) ? Failure{} : store::out_of_range(c);

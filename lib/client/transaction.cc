@@ -94,6 +94,14 @@ void Transaction::abort() {
   });
 }
 
+void Transaction::abort_and_wait() {
+  if (!over_ && handle_ != kNoHandle && ahead_ == nullptr && requests_ != 0) {
+    core_->with([&](ClientMachine& m) { m.take_back(handle_, 0); });
+    (void)send(wire::kAbort, {}, 0);
+  }
+  abort();
+}
+
 Failure Transaction::refuse(Failure f) { return marks_.empty() || is_temporary(f.error) ? end_with(std::move(f)) : f; }
 
 Failure Transaction::end_with(Failure f) {

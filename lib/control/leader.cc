@@ -26,6 +26,10 @@ const char* disk_fault_in(const wire::Heartbeat& h) {
 void Leader::begin(Time now) {
   since_ = now;
   watched_.clear();
+  forget_suspicions();
+}
+
+void Leader::forget_suspicions() {
   cut_off_.clear();
   cut_since_ = kNever;
   start_asked_ = kNever;
@@ -103,7 +107,7 @@ void Leader::on_change(Time now, const Peers::Change& change) {
 void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out) {
   const bool away = was_away(now);
   if (stepped_ != 0 && now - stepped_ > limits::kMetaElection) woke_ = now;
-  stepped_ = now;
+  const Time stepped_before = std::exchange(stepped_, now);
   target_.reset();
   if (!member.leading()) {
     since_ = kNever;
@@ -123,7 +127,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
     NDB_PROBE("meta.leader_was_away");
     confirm(now, member);
   }
-  if (!confirmed(now, member)) since_ = now;  // heartbeats do not count yet, so silence does not either
+  if (!confirmed(now, member)) discount_silence(now, now - std::max(stepped_before, since_));
   if (!out.hold_input) reading_at_ = out.round_began != 0 ? out.round_began : now;
   if (now - reading_at_ > limits::kLease / 4) deaf_at_ = now;
   waiting_ = {};
@@ -138,11 +142,23 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
 // After a pause of this process, heartbeats may be waiting unread, so silence proves nothing, and another member may
 // lead by now. Leases are given again when an entry without effect has been committed.
 void Leader::confirm(Time now, Member& member) {
-  begin(now);
+  forget_suspicions();
   unconfirmed_ = member.log().last_index();
   meta::Command nothing;
   nothing.body = meta::EpochDurable{member.catalog()->durable_epoch, 0};
   member.propose(now, std::move(nothing));
+}
+
+// Heartbeats do not count yet, so silence does not either. The silence before the pause stays, because no other leader
+// has given a lease if this one is confirmed under its old number.
+void Leader::discount_silence(Time now, Time deaf) {
+  deaf_at_ = now;
+  since_ += deaf;
+  for (auto& [id, w] : watched_) {
+    w.seen += deaf;
+    w.heard_at += deaf;
+    w.lease_end += deaf;
+  }
 }
 
 namespace {

@@ -127,7 +127,9 @@ class Leader {
     meta::RequestId verdict;  // NodeDown, proposed
   };
   void begin(Time now);
+  void forget_suspicions();
   void confirm(Time now, Member& member);
+  void discount_silence(Time now, Time deaf);
   bool was_away(Time now) const { return now - stepped_ > limits::kLease / 2; }
   // It really leads: no other member took over while this process was stopped.
   bool confirmed(Time now, const Member& member) const {

@@ -143,7 +143,7 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
   if (!exists) return exists;
   const bool locks_index = locking_.wait == client::Wait::wait;
   if (!*exists) {
-    if (locks_index) x_.note_lock(hidden, index_key.view(), {}, locking_);
+    if (locking_.wait != client::Wait::skip) x_.note_lock(hidden, index_key.view(), {}, locking_);
     return false;
   }
   const Bytes row_key = table_.shape().key_of(one_, buffer);

@@ -144,8 +144,13 @@ void Access::step() {
   next_look_ = context_.now + kSecond;
   const std::int64_t now = context_.now_s();
   std::erase_if(in_use_until_, [&](const auto& use) { return use.second < context_.now; });
-  std::erase_if(expires_,
-                [&](const auto& c) { return c.second < now - env::kDay_s && !in_use_until_.contains(c.first); });
+  // Any of them may be revoked now. The others return when they are used.
+  const std::uint32_t read = context_.out->certificates_read;
+  const bool may_be_revoked = std::exchange(certificates_read_, read) != read && read > 1;
+  std::erase_if(expires_, [&](const auto& c) {
+    if (may_be_revoked && !c.first.starts_with("node-")) return true;
+    return c.second < now - env::kDay_s && !in_use_until_.contains(c.first);
+  });
   saw_certificate(fmt::format("node-{}", context_.options.node), context_.out->certificate_expires_s);
   for (const auto& [name, end] : expires_) {
     if (end - now > env::kExpiryNotice_s || now - announced_[name] < env::kDay_s) continue;

@@ -33,6 +33,7 @@ class Access {
   std::map<std::string, std::int64_t> expires_, announced_;
   std::map<std::string, Time> in_use_until_;  // a connected client has this expiry, whatever tools show meanwhile
   Time next_look_ = 0;
+  std::uint32_t certificates_read_ = 0;
   std::map<std::string, std::int64_t> refusals_;  // by certificate, until this time:
   Time forget_refusals_ = 0;
 };

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "control/backups.h"
+#include "control/live.h"
 #include "meta/backup_order.h"
 #include "mgmt/backup_search.h"
 #include "mgmt/commands.h"
@@ -12,6 +13,12 @@ namespace ndb::mgmt {
 namespace {
 
 constexpr std::int64_t kWaitStarted = 1, kWaitCompleted = 2;  // `completed` of NDB's `start backup`
+
+bool is_encrypted(const meta::Catalog& c, const meta::Backup& b) {
+  return !b.options.recipient.empty() || std::ranges::any_of(b.writers, [&](const auto& writer) {
+    return c.node(writer.first) != nullptr && control::LiveValues().settings(c, writer.first).encrypted_files;
+  });
+}
 
 void write_backup(Json& j, const Context& context, const meta::Backup& b) {
   const meta::Catalog& c = *context.seen;
@@ -28,7 +35,7 @@ void write_backup(Json& j, const Context& context, const meta::Backup& b) {
   const std::uint64_t percent =
       !b.running() || expected == 0 ? 100 : std::min<std::uint64_t>(99, p.rows * 100 / expected);
   j.member("percent", b.running() ? percent : std::uint64_t{b.state == meta::BackupState::failed ? 0u : 100u});
-  j.member("encrypted", !b.options.recipient.empty()).member("directory", b.options.directory);
+  j.member("encrypted", is_encrypted(c, b)).member("directory", b.options.directory);
   j.member("partial", !b.tables.empty()).name("tables").array();
   for (const TableId id : b.tables) {
     const meta::Table* t = c.table(id);

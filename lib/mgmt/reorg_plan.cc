@@ -36,15 +36,6 @@ std::set<GroupId> groups_with_buckets(const std::vector<GroupId>& groups, const 
   return found;
 }
 
-// 0: the generation does not say.
-std::uint64_t memory_in_generation(const meta::Catalog& c, std::uint64_t number, NodeId id) {
-  const meta::Generation* generation = c.generation_of(number);
-  if (generation == nullptr || generation->image == nullptr) return 0;
-  const auto node = std::ranges::find(generation->image->nodes, id, &meta::ConfigNode::id);
-  if (node == generation->image->nodes.end() || config::value_of(*node, "AutomaticMemoryConfig") == "1") return 0;
-  return config::to_number(config::value_of(*node, "DataMemory"));
-}
-
 // A node that is due to restart with less memory must get only the rows that will fit then.
 std::uint64_t lasting_memory(const meta::Catalog& c, NodeId id, std::uint64_t reported) {
   const std::uint64_t configured = memory_in_generation(c, c.generation, id);

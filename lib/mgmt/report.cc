@@ -10,6 +10,7 @@
 #include "meta/layout.h"
 #include "meta/members.h"
 #include "meta/spares.h"
+#include "mgmt/room.h"
 #include "mgmt/disk_plans.h"
 #include "text/json.h"
 #include "text/table.h"
@@ -178,6 +179,10 @@ void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen
   }
   const wire::Heartbeat newer = now != nullptr ? renewed(*report->second, *now) : wire::Heartbeat();
   write_heartbeat(j, now != nullptr ? &newer : reported ? report->second : nullptr, waiting);
+  if (reported && report->second->handover && report->second->handover->feed_position != UINT64_MAX)
+    j.member("feed_position", report->second->handover->feed_position);
+  if (const std::uint64_t bytes = data ? memory_in_generation(c, c.generation, n.id) : 0)
+    j.member("memory_configured", bytes);
   if (now != nullptr) write_list(j, "kept", now->kept);
   if (now != nullptr && !now->live.empty()) write_list(j, "live", now->live);
   if (const auto values = seen.started_with.find(n.id); values != seen.started_with.end())
@@ -262,7 +267,10 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
       .member("replicas", wanted_replicas(c))
       .member("leader", seen.leader)
       .member("no_quorum", seen.no_quorum);
-  j.member("node", seen.answering).member("single_user", c.single_user).member("feature_level", c.feature_level);
+  j.member("node", seen.answering)
+      .member("single_user", c.single_user)
+      .member("durable_epoch", c.durable_epoch)
+      .member("feature_level", c.feature_level);
   j.member("job", job != nullptr ? job->id : std::uint64_t{0});
   write_seals(j, c);
   if (seen.disk_full) j.member("full_disk", seen.answering);

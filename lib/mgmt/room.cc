@@ -1,5 +1,7 @@
 #include "mgmt/room.h"
 
+#include "config/image.h"
+#include "config/parameters.h"
 #include <algorithm>
 
 #include "base/text.h"
@@ -92,6 +94,14 @@ meta::Weights spare_memory(const meta::Catalog& c, const LastReports& reports) {
   }
   std::erase_if(spare, [](const auto& group) { return group.second == 0; });
   return spare;
+}
+
+std::uint64_t memory_in_generation(const meta::Catalog& c, std::uint64_t number, NodeId id) {
+  const meta::Generation* generation = c.generation_of(number);
+  if (generation == nullptr || generation->image == nullptr) return 0;
+  const auto node = std::ranges::find(generation->image->nodes, id, &meta::ConfigNode::id);
+  if (node == generation->image->nodes.end() || config::value_of(*node, "AutomaticMemoryConfig") == "1") return 0;
+  return config::to_number(config::value_of(*node, "DataMemory"));
 }
 
 }  // namespace ndb::mgmt

@@ -51,4 +51,7 @@ Room check_room(const meta::Catalog& c, const LastReports& reports, const Demand
 // For each group that is not being drained and has some, what background work may take at its fullest member.
 meta::Weights spare_memory(const meta::Catalog& c, const LastReports& reports);
 
+// The DataMemory of a node in that generation of the configuration. 0: the generation does not say.
+std::uint64_t memory_in_generation(const meta::Catalog& c, std::uint64_t number, NodeId id);
+
 }  // namespace ndb::mgmt

@@ -183,6 +183,7 @@ Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchange
     return x.commit(true);
   });
   if (failure) return failure;
+  (void)opened->cluster->wait_for_record(kPatience);  // the objects have changed in any case
   for (auto& [name, entry] : entries)
     entry.stamp == 0 ? void(entries_.erase(name)) : void(entries_[name] = std::move(entry));
   return {};

@@ -125,6 +125,7 @@ void Loop::Impl::follow_credentials(Time now) {
   const auto before = std::exchange(loaded, credentials->current());
   outbox.certificate_expires_s = loaded->own.expires_s;
   if (loaded == before) return;
+  outbox.certificates_read++;
   if (before && upstream == nullptr) {
     log.add(loaded->trouble ? env::Severity::warning : env::Severity::info,
             loaded->trouble ? "could not use all files of its certificate: " + loaded->trouble.sentence()

@@ -168,7 +168,8 @@ Failure ClusterBackup::print_rows() {
     const store::RowShape shape = *store::RowShape::make(t);
     auto parts = long_value_parts(reader_, t);
     if (!parts) return parts.failure();
-    const std::vector<std::uint16_t> columns = declared_columns(t);
+    std::vector<std::uint16_t> columns = declared_columns(t);
+    std::erase_if(columns, [&](std::uint16_t c) { return t.columns[c].hidden; });
     std::vector<loading::TextField> fields(columns.size());
     const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) {
       std::vector<std::string> texts(fields.size());
@@ -303,6 +304,13 @@ Failure ClusterBackup::keep_advanced_sequences(client::Cluster& cluster) {
   return {};
 }
 
+Failure ClusterBackup::restore_and_verify() {
+  for (auto& [id, r] : restored_) {
+    if (Failure f = restore_table(id, r)) return f;
+  }
+  return verify();
+}
+
 Failure ClusterBackup::restore_contents(client::Cluster& cluster) {
   if (Failure f = keep_advanced_sequences(cluster)) return f;
   const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
@@ -311,11 +319,18 @@ Failure ClusterBackup::restore_contents(client::Cluster& cluster) {
   const bool later = all_sources && options_.restore_epoch && reader_.about().cluster != cluster.catalog()->cluster_id;
   const TableId positions = later ? restored_.extract(status).key() : 0;
   if (all_sources && !later && !writes_rows()) restored_.erase(status);  // recording the epoch changes it
-  for (auto& [id, r] : restored_) {
-    if (Failure f = restore_table(id, r)) return f;
+  // The objects come after the comparison of the other tables, because an event may change rows.
+  const meta::Table* objects = object_table_in(reader_, kObjectsTable);
+  auto last = objects != nullptr ? restored_.extract(objects->id) : decltype(restored_)::node_type();
+  if (Failure f = restore_and_verify()) return f;
+  if (!last.empty()) {
+    auto others = std::exchange(restored_, {});
+    restored_.insert(std::move(last));
+    Failure failure = restore_and_verify();
+    restored_.merge(others);
+    if (failure) return failure;
   }
-  if (Failure f = verify()) return f;
-  if (Failure f = restore_objects(cluster)) return f;  // after the comparison, because an event may change rows
+  if (Failure f = restore_objects(cluster)) return f;
   publish_objects();
   if (Failure f = check_constraints()) return f;
   if (Failure f = options_.restore_epoch ? record_position(positions) : Failure{}) return f;

@@ -27,6 +27,7 @@ class ClusterBackup final : public Restoration {
   Failure print_rows();
   bool picks_objects(const meta::Catalog& catalog) const;
   Failure restore_definitions();
+  Failure restore_and_verify();
   Failure restore_contents(client::Cluster& cluster);
   Failure keep_advanced_sequences(client::Cluster& cluster);
   Failure restore_objects(client::Cluster& cluster);

@@ -5,6 +5,7 @@
 
 #include "admin/config.h"
 #include "base/text.h"
+#include "schema/server_image.h"
 #include "store/long_value.h"
 
 namespace ndb::apply {
@@ -30,7 +31,11 @@ void DisjointNumbers::hear(const Line& line) {
   source_ = {static_cast<std::uint16_t>(line.increment), static_cast<std::uint16_t>(line.offset)};
 }
 
-Failure DisjointNumbers::admit(const meta::Table& t) { return is_numbered(t) ? require(t.name, true) : Failure{}; }
+Failure DisjointNumbers::admit(const meta::Table& t) {
+  if (schema::is_sequence(t) && warned_.insert(t.name).second)
+    tool_.note(fmt::format("warning: use sequence '{}' in one cluster only, or both give out its numbers", t.name));
+  return is_numbered(t) ? require(t.name, true) : Failure{};
+}
 
 void DisjointNumbers::note_insert(const meta::Table& t) {
   if (inserted_.empty() && is_numbered(t)) inserted_ = t.name;

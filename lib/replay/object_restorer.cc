@@ -82,11 +82,17 @@ Failure ObjectRestorer::choose(const Selection& selection) {
     for (const meta::Column& column : t.columns) renaming.columns.insert(lowered(column.name));
     if (selection.tables.contains(id)) tables[name] = &selection.tables.at(id);
   }
+  const auto all_tables = renaming.members;
   for (const SqlObject& object : *all) renaming.members.emplace(lowered(object.database), lowered(object.name));
   for (SqlObject& object : *all) {
     const Destination* table = nullptr;
     if (object.is_trigger()) {
-      table = tables[{lowered(object.database), lowered(object.table())}];
+      const std::pair owner(lowered(object.database), lowered(object.table()));
+      table = tables[owner];
+      const bool is_orphan = !backup_.about().partial && !object.state.empty() && !all_tables.contains(owner);
+      if (is_orphan && selection.databases.contains(owner.first))
+        record(
+            {object.title(), false, "its table was being renamed or dropped; another backup or point in time has it"});
       if (table == nullptr && !object.state.empty()) continue;
     } else if (!selection.databases.contains(lowered(object.database))) {
       continue;

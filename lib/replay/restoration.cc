@@ -59,7 +59,17 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
                         "--rename restores into a new table",
                         now.name, c.name)};
   }
+  if (!now.server_rule.empty() && now.server_image != then.server_image) {
+    tool_.note(
+        fmt::format("warning: table '{}' has changed since the backup, and only MariaDB can apply {}; "
+                    "to be safe, restore with --rename, and copy the rows in MariaDB",
+                    now.name, now.server_rule));
+  }
   for (const meta::Column& c : now.columns) {
+    if (!has_column(then, c.name) && now.server_rule == fmt::format("the generated column \"{}\"", c.name)) {
+      return {Error::no_such_column, fmt::format("table '{}': the backup lacks {}; --rename restores into a new table",
+                                                 now.name, now.server_rule)};
+    }
     if (has_column(then, c.name) || c.nullable || c.default_value || c.now_by_default) continue;
     return {Error::no_such_column,
             fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default", now.name,

@@ -59,8 +59,8 @@ bool in_domain(const meta::Column& c, const Value& v) {
       return std::ranges::find(c.members, v.bytes) != c.members.end() || v.bytes == error_member(c.members);
     case Domain::set:
       return order_members(c, v.bytes, &ordered) && ordered == v.bytes;
-    case Domain::json:
-      return v.reference || is_json(v.bytes);
+    case Domain::json:  // MariaDB has its own grammar, and can turn its test off
+      return true;
     case Domain::plain:
       break;
   }
@@ -74,6 +74,7 @@ bool to_domain(const meta::Column& c, Bytes text, Value* v, std::string* scratch
     if (member < c.members.size()) v->bytes = c.members[member];
     return member < c.members.size();
   }
+  if (c.domain == Domain::json) return is_json(text);
   if (c.domain != Domain::set) return in_domain(c, *v);
   if (!order_members(c, text, scratch)) return false;
   v->bytes = *scratch;

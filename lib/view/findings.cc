@@ -101,6 +101,7 @@ class Collector {
     } else if (n.state == "in_sync") {
       trouble(n);
       memory(n);
+      memory_at_next_start(n);
       disk(n);
     } else if (n.connected && wire::asks_to_leave(n.doing)) {
       const bool is_full = wire::lacks_room(n.doing);
@@ -241,6 +242,14 @@ class Collector {
     add(percent < limits_.memory_critical ? Severity::warning : Severity::critical, n.id,
         fmt::format("node {} uses {} % of its DataMemory ({})", n.id, percent, show_bytes(n.memory_total.value_or(0))),
         advice_on_memory(n.group.value_or(kNoGroup)));
+  }
+
+  void memory_at_next_start(const NodeStatus& n) {
+    if (!n.memory_configured || n.memory_configured >= n.memory_total || n.memory_used <= n.memory_configured) return;
+    add(Severity::warning, n.id,
+        fmt::format("node {} could not start again: it uses {}, but its configured DataMemory is {}", n.id,
+                    show_bytes(*n.memory_used), show_bytes(*n.memory_configured)),
+        "raise DataMemory in the configuration");
   }
 
   std::string advice_on_memory(GroupId group) const {

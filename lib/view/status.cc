@@ -44,6 +44,8 @@ NodeStatus read_node(const JsonValue& v) {
   n.workers = v["workers"].number();
   n.memory_used = optional_number(v["memory_used"]);
   n.memory_total = optional_number(v["memory_total"]);
+  n.memory_configured = optional_number(v["memory_configured"]);
+  n.feed_position = optional_number(v["feed_position"]);
   n.zone = static_cast<std::uint32_t>(v["zone"].number());
   n.disk_free = optional_number(v["disk_free"]);
   n.rows = optional_number(v["rows"]);
@@ -184,6 +186,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   if (s.nodes.empty() && s.answering != 0) s.nodes.push_back(answering_server(s.answering));
   std::sort(s.nodes.begin(), s.nodes.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
   s.feature_level = o["feature_level"].number();
+  s.durable_epoch = o["durable_epoch"].number();
   s.sealed = {o["sealed"]["tables"].number(), o["sealed"]["table"].text, o["sealed"]["truncates"].boolean()};
   s.disk = read_disk_data(o["disk"]);
   s.clients_left_out = o["clients_left_out"].number();

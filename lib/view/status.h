@@ -36,6 +36,8 @@ struct NodeStatus {
   bool restarting = false;             // of these: told to restart; a stock server does not tell
   std::uint64_t incarnation = 0, generation = 0, version = 0, port = 0, workers = 0;
   std::optional<std::uint64_t> memory_used, memory_total, rows;
+  std::optional<std::uint64_t> memory_configured;  // for its next start
+  std::optional<Epoch> feed_position;              // of the slowest change feed that reads it
   std::uint64_t phase = 0, percent = 0;
   std::optional<std::uint64_t> seconds_left;  // of what it is doing, as far as it can tell
   std::string doing;
@@ -67,6 +69,7 @@ struct ClusterStatus {
   bool stock = false;
   std::string name, identity, json;  // the server's own words; empty for a stock one
   std::uint64_t feature_level = 0;
+  Epoch durable_epoch = 0;
   std::uint64_t version = 0, view = 0, changed_version = 0, generation = 0, job = 0, replicas = 0;
   bool started = false;
   std::vector<std::string> expiries;  // a sentence for each certificate that expires soon

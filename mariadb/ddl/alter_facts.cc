@@ -53,10 +53,23 @@ std::string with_new_names(Virtual_column_info& expression, const Alter_info& st
   return text;
 }
 
+// The same text then means something else.
+bool uses_name_of_other_column(const TABLE& old, TABLE& altered, Virtual_column_info& expression,
+                               const Alter_info& statement) {
+  const auto fields = items_of(statement.create_list);
+  return std::ranges::any_of(fields_in(altered, expression), [&](uint f) {
+    const Create_field& given = fields[f];
+    return std::ranges::any_of(std::span(old.field, old.s->fields), [&](const Field* was) {
+      return was != given.field && my_strcasecmp(system_charset_info, was->field_name.str, given.field_name.str) == 0;
+    });
+  });
+}
+
 // A column that is no longer generated keeps its values, too.
 bool has_same_expression(const Field& old, const Field& field, const Alter_info& statement) {
   if (field.vcol_info == nullptr) return true;
   if (old.vcol_info == nullptr) return false;
+  if (uses_name_of_other_column(*old.table, *field.table, *field.vcol_info, statement)) return false;
   const std::string expression = expression_of(*field.vcol_info);
   return expression == with_new_names(*old.vcol_info, statement) || expression == expression_of(*old.vcol_info);
 }
@@ -77,12 +90,17 @@ bool adds_check_that_rows_may_fail(const TABLE& old, TABLE& altered, const Alter
     passed.insert({expression_of(*check), with_new_names(*check, statement)});
   const auto fields = items_of(statement.create_list);
   return std::ranges::any_of(checks_of(altered), [&](Virtual_column_info* check) {
-    if (passed.contains(expression_of(*check))) return false;
+    const std::string text = expression_of(*check);
+    if (passed.contains(text) && !uses_name_of_other_column(old, altered, *check, statement)) return false;
     const auto varies = [&](uint f) {
       const Field& field = *altered.field[f];
       return fields[f].get().field != nullptr || field.default_value != nullptr || field.vcol_info != nullptr;
     };
     if (std::ranges::any_of(fields_in(altered, *check), varies)) return true;
+    const auto is_its_type = [&](uint f) {  // InnoDB leaves a new JSON column empty in the old rows
+      return altered.field[f]->check_constraint == check && text.starts_with("json_valid(");
+    };
+    if (std::ranges::any_of(fields_in(altered, *check), is_its_type)) return false;
     restore_record(&altered, s->default_values);
     return !check->expr->val_bool() && !check->expr->null_value;
   });
@@ -123,6 +141,14 @@ void examine_column(const Field& old, const Field& field, const Alter_info& stat
   if (field.cmp_type() == DECIMAL_RESULT && field.decimals() < old.decimals())
     doubt(difference, "reports the values that are rounded in");
   if (field.charset() != old.charset()) facts->restricts_rows = true;  // two keys may become equal
+}
+
+// The cluster stores a very wide column like TEXT, and does not know its length.
+bool shrinks_unseen(const Field& old, const Field& field, const meta::Table& target) {
+  const int column = target.column(view_of(field.field_name));
+  if (column < 0 || (field.flags & BLOB_FLAG) != 0) return false;
+  return is_long(target.columns[static_cast<std::size_t>(column)].type) &&
+         conversion_of(old, field, old.table->in_use->variables.sql_mode) == Conversion::may_refuse;
 }
 
 bool lowers_counter(TABLE& old, std::uint64_t next_number) {
@@ -188,6 +214,8 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   for (const Create_field& given : items_of(statement.create_list)) {
     const Field& field = **next++;
     if (given.field != nullptr) examine_column(*given.field, field, statement, &facts);
+    if (given.field != nullptr && shrinks_unseen(*given.field, field, alteration.target()))
+      doubt(rows, fmt::format("only a copy can test the lengths in column '{}'", field.field_name.str));
   }
   if (may_change_generated_values(altered, statement))
     doubt(rows, "only a copy can compute a column from a new default");

@@ -66,6 +66,18 @@ std::optional<std::vector<std::uint16_t>> Alteration::renumbered(const std::vect
   return columns;
 }
 
+// Of an old key, under the new names.
+bool Alteration::keeps_its_parents(const meta::ForeignKey& key) const {
+  std::vector<std::string> names = target_.names(key.columns);
+  if (same_name(key.parent, old_.name)) names.insert(names.end(), key.parent_columns.begin(), key.parent_columns.end());
+  return key.unchecked || std::ranges::none_of(names, [&](const std::string& name) {
+           const auto origin = origins_.find(name);
+           if (origin == origins_.end()) return false;
+           return compares_otherwise(old_.columns[static_cast<std::size_t>(old_.column(origin->second))],
+                                     target_.columns[static_cast<std::size_t>(target_.column(name))]);
+         });
+}
+
 Failure Alteration::keep_constraints(const Alter_info& statement) {
   target_.foreign = old_.foreign;
   for (const Alter_drop& drop : items_of(statement.drop_list)) {
@@ -94,7 +106,10 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
     check.columns = *columns;
     target_.checks.push_back(std::move(check));
   }
-  kept_keys_ = target_.foreign.size();
+  const bool tests_keys = (thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
+  const auto retested = std::ranges::stable_partition(
+      target_.foreign, [&](const meta::ForeignKey& key) { return !tests_keys || keeps_its_parents(key); });
+  kept_keys_ = target_.foreign.size() - retested.size();
   return add_foreign_keys(thd_, statement, &target_);
 }
 
@@ -174,15 +189,23 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
     meta::Column filled = *c;
     filled.default_value = *value;
     filled.now_by_default = false;
+    if (filled.domain == meta::Domain::json) filled.domain = meta::Domain::plain;  // NOT NULL gives them an empty text
     if (Failure failure = schema::set_old_rows(filled, {})) return failure;
     c->old_rows = filled.old_rows;
   }
   return {};
 }
 
-Failure Alteration::check_new_parents_are_unique() const {
+Failure Alteration::check_new_keys_are_testable() const {
   const auto catalog = dictionary().catalog();
+  const bool tests_keys = (thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
   for (const meta::ForeignKey& key : std::span(target_.foreign).subspan(kept_keys_)) {
+    // The cluster would take it for that one, whose rows may have been loaded without checks.
+    const auto is_twin = [&](const meta::ForeignKey& former) {
+      return same_name(former.parent, key.parent) && renumbered(former.columns) == key.columns;
+    };
+    if (tests_keys && TableCopy::is_possible() && std::ranges::any_of(old_.foreign, is_twin))
+      return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' again", key.name)};
     if (!key.unchecked && is_numbered(target_, key))  // a writer of release 1.3 would compare the texts
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}'", key.name)};
     const meta::Table* parent = same_name(key.parent, old_.name) ? &target_
@@ -218,7 +241,7 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   change_ = std::move(kept && add_image_for_older_plugins(&kept->table) ? *kept : *change);
   cost_ = schema::cost_at_level(old_, change_, level);
   if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
-  if (Failure f = check_new_parents_are_unique()) return f;
+  if (Failure f = check_new_keys_are_testable()) return f;
   if (const meta::ForeignKey* key = schema::untestable_key(widened(old_, change_.table, level), change_)) {
     if (TableCopy::is_possible())
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};

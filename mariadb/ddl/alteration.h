@@ -32,13 +32,14 @@ class Alteration {
  private:
   void find_origins(const Alter_info& statement);
   void keep_hidden_key();
+  bool keeps_its_parents(const meta::ForeignKey& key) const;
   Failure keep_constraints(const Alter_info& statement);
   std::optional<std::vector<std::uint16_t>> renumbered(const std::vector<std::uint16_t>& old_columns) const;
   bool had_ascending_ties(const meta::OrderedIndex& index) const;
   void order_ties(const Alter_info& statement);
   Failure give_old_rows_a_value(TABLE& altered, meta::Column* c);
   Failure needs_copy_of_rows(std::string why);
-  Failure check_new_parents_are_unique() const;
+  Failure check_new_keys_are_testable() const;
   Failure make_change(TABLE& altered, const TableName& name);
 
   THD* thd_;

@@ -53,6 +53,7 @@ Conversion from_exact_number(const Field& from, Form form, const Field& to, Form
   if (new_form == Form::float64) return only_if(has_free_digits(to) && !loses_sign(from, to));
   const bool to_text = (new_form == Form::padded || new_form == Form::varying) && to.has_charset();
   if (!to_text || !collation_of(to.charset()) || (from.flags & ZEROFILL_FLAG) != 0) return needs_copy;
+  if (to.char_length() == 0) return needs_copy;  // the cluster stores it with a length of one
   return widens_if(static_cast<int>(to.char_length()) >= whole_digits(from, form) + from.decimals() + 3);
 }
 

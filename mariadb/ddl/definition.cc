@@ -415,6 +415,12 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
   return std::optional(text);
 }
 
+std::uint64_t first_number_for(THD* thd, std::uint64_t next) {
+  if (next <= INT64_MAX) return next > 1 ? next : 0;
+  warn(thd, "the AUTO_INCREMENT counter starts at 2^63 - 1 or behind the highest row; ALTER TABLE can raise it");
+  return INT64_MAX;
+}
+
 std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {
   MY_BITMAP* const read_set = std::exchange(form.read_set, &form.tmp_set);
   bitmap_clear_all(form.read_set);

@@ -96,6 +96,7 @@ Failure KeyEnd::check_column(std::size_t place, const std::string& name) const {
   bool loses_parents = !comparable(*column, *other, catalog.feature_level);
   if (is_by_number && members_conflict(before, *column)) loses_parents = true;
   if (is_by_number && column->members.empty() && members_conflict(before, *other)) loses_parents = true;
+  if (is_parent && &child != &old && compares_otherwise(before, *column)) loses_parents = true;  // no copy tests these
   if (loses_parents) return refuse_column(ER_FK_COLUMN_CANNOT_CHANGE, ER_FK_COLUMN_CANNOT_CHANGE_CHILD, name);
   if (!is_by_number && members_conflict(*column, *other)) warn_of_key_by_text(thd, key);
   return {};
@@ -136,7 +137,7 @@ bool joins_different_members(const meta::Table& t, const meta::ForeignKey& key) 
   return false;
 }
 
-// The catalog does not test the rows again if one statement drops a key and adds it under another name.
+// One statement may drop a key and add it under another name.
 const meta::ForeignKey* former_key(const meta::Table& original, const meta::Table& t, const meta::ForeignKey& key) {
   for (const meta::ForeignKey& former : original.foreign) {
     if (former.parent != key.parent) continue;
@@ -167,6 +168,12 @@ void warn_of_early_unique_key(THD* thd, const meta::Table& old, const meta::Tabl
 }
 
 }  // namespace
+
+bool compares_otherwise(const meta::Column& before, const meta::Column& after) {
+  if (before.collation != after.collation) return true;
+  const bool loses_blanks = before.type == meta::Type::varchar && after.type == meta::Type::character;
+  return loses_blanks && std::string_view(name_of(after.collation)).find("nopad") != std::string_view::npos;
+}
 
 Failure check_kept_foreign_keys(THD* thd, const meta::Table& old, const meta::Table& target,
                                 const std::map<std::string, std::string>& origins) {

@@ -9,6 +9,8 @@
 
 namespace ndb::mariadb {
 
+// Two values that were equal in a column may differ after this change of it.
+bool compares_otherwise(const meta::Column& before, const meta::Column& after);
 // For the keys of the table and to it. `target` lists those that it keeps, still with the old numbers of their columns.
 // `origins`: the old name of each column that stays, by its new name.
 Failure check_kept_foreign_keys(THD* thd, const meta::Table& old, const meta::Table& target,

@@ -246,7 +246,7 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
     info(HA_STATUS_AUTO);  // others may have taken numbers since MariaDB asked
     const bool is_given = (options.used_fields & HA_CREATE_USED_AUTO) != 0 || options.auto_increment_value == 0;
     const ulonglong next = is_given ? options.auto_increment_value : stats.auto_increment_value;
-    result.first_number = next > 1 ? next : 0;
+    result.first_number = first_number_for(thd, next);
   }
   return (*copy)->create(path, std::move(result), alteration.kept_keys(), statement);
 }

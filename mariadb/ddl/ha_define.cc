@@ -99,7 +99,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   take_storage_of_model(thd, &*t);
   take_storage_options(thd, *info, &*t);
   if (form->found_next_number_field != nullptr && info->auto_increment_value > 1)
-    t->first_number = info->auto_increment_value;
+    t->first_number = first_number_for(thd, info->auto_increment_value);
   auto image = stored_image(*t, *form, nullptr);
   if (!image) return report(thd, image.failure());
   t->server_image = std::move(*image);

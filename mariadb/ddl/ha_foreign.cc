@@ -7,6 +7,8 @@
 #include "parent_names.h"
 #include "statement.h"
 
+#include <sql_show.h>
+
 #include <charconv>
 
 namespace ndb::mariadb {
@@ -125,6 +127,25 @@ FOREIGN_KEY_INFO* describe(THD* thd, const meta::Catalog& catalog, const meta::T
   return info;
 }
 
+// `clause` has all its names in backticks. The session may want other quotes, or none.
+std::string with_quotes_of_session(THD* thd, std::string_view clause) {
+  String text;
+  text.set_charset(system_charset_info);
+  for (std::size_t at = 0; at < clause.size(); at++) {
+    if (clause[at] != '`') {
+      text.append(clause[at]);
+      continue;
+    }
+    std::string name;
+    for (at++; at < clause.size() && (clause[at] != '`' || clause.substr(at).starts_with("``")); at++) {
+      name += clause[at];
+      if (clause[at] == '`') at++;
+    }
+    append_identifier(thd, &text, name.data(), name.size());
+  }
+  return {text.ptr(), text.length()};
+}
+
 // Calls `each` with the foreign keys that refer to the table.
 template <class Each>
 void for_references(const meta::Catalog& catalog, const meta::Table& parent, const Each& each) {
@@ -159,6 +180,10 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
     meta::ForeignKey made;
     made.name = given.constraint_name.length != 0 ? std::string(view_of(given.constraint_name))
                                                   : unused_constraint_name(*t, last_number);
+    const std::size_t characters = system_charset_info->numchars(made.name.data(), made.name.data() + made.name.size());
+    if (characters > NAME_CHAR_LEN)
+      warn_as_unportable(thd,
+                         fmt::format("the name of foreign key '{}' is too long for a dump; give it one", made.name));
     made.on_delete = *on_delete;
     made.on_update = *on_update;
     made.unchecked = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0;
@@ -197,19 +222,26 @@ void warn_of_waiting_children(THD* thd, const meta::Table& parent) {
 std::string violated_constraint(const meta::Table& t, const Failure& failure) {
   const auto catalog = dictionary().catalog();
   if (!catalog) return failure.sentence();
-  std::vector<std::string> named, all;
-  const auto consider = [&](const meta::Table& child, const meta::ForeignKey& key) {
+  const auto text_of_key = [&](const meta::Table& child, const meta::ForeignKey& key) {
     const TableName name = TableName::of(child);
-    all.push_back(quoted_name(name.database) + "." + quoted_name(name.table) + ", " +
-                  constraint_text(**catalog, child, key));
-    if (failure.text.find(key.name) != std::string::npos) named.push_back(all.back());
+    return quoted_name(name.database) + "." + quoted_name(name.table) + ", " + constraint_text(**catalog, child, key);
   };
-  if (failure.error == Error::row_referenced) {
-    for_references(**catalog, t, consider);
-  } else {
-    for (const meta::ForeignKey& key : t.foreign) consider(t, key);
+  // A cascade may have led to any descendant.
+  std::vector<const meta::Table*> family{&t};
+  for (std::size_t next = 0; next < family.size(); next++) {
+    const meta::Table& member = *family[next];
+    for (const meta::ForeignKey& key : member.foreign) {
+      const bool names_key = failure.text.starts_with(fmt::format("foreign key '{}'", key.name));
+      const bool names_table = failure.text.find(fmt::format(" of table '{}'", member.name)) != std::string::npos;
+      if (names_key && names_table) return text_of_key(member, key);
+    }
+    for (const std::string& name : member.children) {
+      const meta::Table* child = (*catalog)->table(name);
+      if (child != nullptr && std::ranges::count(family, child) == 0) family.push_back(child);
+    }
   }
-  return named.size() == 1 ? named.front() : all.size() == 1 ? all.front() : failure.sentence();
+  const bool is_only_key = failure.error != Error::row_referenced && t.foreign.size() == 1;
+  return is_only_key ? text_of_key(t, t.foreign.front()) : failure.sentence();
 }
 
 bool ha_ndb::get_foreign_dup_key(char* table_name, uint table_bytes, char* key_name, uint key_bytes) {
@@ -227,6 +259,7 @@ char* ha_ndb::get_foreign_key_create_info() {
   std::ranges::sort(keys, {}, &meta::ForeignKey::name);
   std::string text;
   for (const meta::ForeignKey& key : keys) text += ",\n  " + constraint_text(**catalog, definition(), key);
+  text = with_quotes_of_session(ha_thd(), text);
   return my_strdup(PSI_NOT_INSTRUMENTED, text.c_str(), MYF(0));
 }
 

@@ -6,6 +6,7 @@
 #include "schema/instant.h"
 #include "schema_client.h"
 #include "statement.h"
+#include "session.h"
 #include "stop_points.h"
 #include "without_copy.h"
 
@@ -41,9 +42,14 @@ Failure OnlineChange::check_indexed_dates() const {
   std::vector<Field*> dates;
   Field** next = altered_.field;
   for (const Create_field& given : items_of(statement_.create_list)) {
-    const Field& field = **next++;
+    Field& field = **next++;
     Field* old = given.field;
     const bool is_date = field.type() == MYSQL_TYPE_DATE || field.type() == MYSQL_TYPE_DATETIME;
+    if (is_date && old == nullptr && (field.flags & PART_KEY_FLAG) != 0) {
+      restore_record(&altered_, s->default_values);  // which the old rows get
+      if (field.default_value != nullptr) (void)field.default_value->expr->save_in_field(&field, false);
+      if (has_zero_month_or_day(field)) dates.push_back(&field);
+    }
     if (is_date && old != nullptr && (field.flags & ~old->flags & PART_KEY_FLAG) != 0) dates.push_back(old);
   }
   if (dates.empty()) return {};
@@ -117,7 +123,10 @@ Failure OnlineChange::redefine() {
 Failure OnlineChange::drop_partitions() {
   if (Failure f = SchemaClient(thd_).reach()) return f;
   if (Failure f = removal_->remove()) return f;
-  Failure failure = plan_.tests_rows ? test_rows_instead_of_copy(old_, altered_, statement_, alteration_) : Failure{};
+  // A replica must get the partition's rows and their deletion while it still has that partition.
+  const auto cluster = Session::of(thd_).connection();
+  Failure failure = cluster ? (*cluster)->wait_for_record(limits::kClientDeadline) : cluster.failure();
+  if (!failure && plan_.tests_rows) failure = test_rows_instead_of_copy(old_, altered_, statement_, alteration_);
   if (!failure) failure = redefine();
   if (failure) failure.text = failure.sentence() + "; the partition is empty, so repeat the statement";
   return failure;

@@ -7,6 +7,7 @@
 #include "connections.h"
 #include "database_statements.h"
 #include "definition.h"
+#include "membership.h"
 #include "meta/names.h"
 #include "object_store.h"
 #include "os/files.h"
@@ -55,6 +56,7 @@ SchemaClient::JobWatcher SchemaClient::job_watcher() const {
     if (thd->killed == NOT_KILLED && (lock == nullptr || !lock->timeout())) return;
     admin::Client other;
     other.connectstring = settings::connectstring();
+    other.set_timeout(1);  // a cluster without a majority gives no answer
     (void)other.change("ndb cancel reorg", {{"job", std::to_string(job.id)}}, {});
   };
 }
@@ -231,9 +233,19 @@ Result<std::uint64_t> SchemaClient::start_held(const meta::Table& t, const meta:
 }
 
 Failure SchemaClient::await_verified(std::uint64_t job) {
-  const auto version = admin::await_alteration(*this, job, &view::Job::verified);
-  if (!version) dictionary().refresh_if_in_contact(os::monotonic_now());
-  return version.failure();
+  constexpr Time kCancelPatience = 3 * kSecond;  // without the data nodes, the job cannot end
+  Time gives_up_at = kNever;
+  const auto version = admin::await_alteration(*this, job, &view::Job::verified, [&] {
+    if (membership().ends_waits_of(*thd_)) gives_up_at = 0;
+    if (is_interrupted()) gives_up_at = std::min(gives_up_at, os::monotonic_now() + kCancelPatience);
+    return os::monotonic_now() >= gives_up_at;
+  });
+  if (version) return {};
+  dictionary().refresh_if_in_contact(os::monotonic_now());
+  const bool has_ended = gives_up_at != kNever || version.failure().text.ends_with("its ALTER TABLE has ended");
+  const bool was_abandoned = has_ended && !is_interrupted();
+  return was_abandoned ? Failure{Error::fenced, "this server has lost its lease, so the table is as before"}
+                       : version.failure();
 }
 
 Failure SchemaClient::commit_held(const meta::Table& t, std::uint64_t job, std::uint64_t next_number) {

@@ -277,6 +277,12 @@ std::optional<Computed> value_for_column(Item* item, const Binding::BoundField& 
   return translator.finish(target.field->is_unsigned() ? combined(Operator::not_negative, {value}, scale) : value);
 }
 
+// MariaDB then compares the blanks that the cluster does not store.
+static bool has_significant_padding(const Binding::BoundField& column) {
+  return column.codec.form() == Form::padded && (column.field->charset()->state & MY_CS_NOPAD) != 0 &&
+         (current_thd->variables.sql_mode & MODE_PAD_CHAR_TO_FULL_LENGTH) != 0;
+}
+
 std::optional<std::string> text_constant(Item* constant, const Binding::BoundField& column,
                                          const CHARSET_INFO* collation) {
   const Form form = column.codec.form();
@@ -285,7 +291,7 @@ std::optional<std::string> text_constant(Item* constant, const Binding::BoundFie
   constant = without_cache(constant);
   if (!is_text || column.field->compression_method() != nullptr || !is_plain_constant(constant) ||
       constant->cmp_type() != STRING_RESULT || collation != column.field->charset() ||
-      !has_collation_of_cluster(column) ||
+      !has_collation_of_cluster(column) || has_significant_padding(column) ||
       constant->type_handler()->type_collection() != type_handler_varchar.type_collection())
     return std::nullopt;
   const TrialConversion trial(current_thd);
@@ -331,7 +337,7 @@ bool compares_alike(const Binding::BoundField& f, bool ordered) {
       return f.field->type_handler() == &type_handler_string;  // not a UUID or an address
     case Form::padded:
     case Form::varying:
-      return has_collation_of_cluster(f);
+      return has_collation_of_cluster(f) && !has_significant_padding(f);
     default:
       return true;
   }

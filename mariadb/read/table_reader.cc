@@ -198,11 +198,17 @@ int TableReader::read_range(uchar* record, KeyBound first, KeyBound last, bool b
   return deliver(rows.range(owner_.active_index, {std::move(first), std::move(last)}, backwards, options), record);
 }
 
+bool TableReader::is_handler_without_order() const {
+  return form_.open_by_handler && binding_.key(owner_.active_index).order == nullptr;
+}
+
 int TableReader::first(uchar* record) {
+  if (is_handler_without_order()) return session_.fail(unsupported("HANDLER .. FIRST without an ordered index"));
   return caller_ == Caller::range ? begin_range(record, {}) : read_range(record, {}, {}, false);
 }
 
 int TableReader::last(uchar* record) {
+  if (is_handler_without_order()) return session_.fail(unsupported("HANDLER .. LAST without an ordered index"));
   if (auto range = std::exchange(list_.whole, {})) {
     // MariaDB would take the end for that of all its ranges. A row outside this one makes it go on with the next.
     if (const int status = read_whole_backwards(record, std::move(*range)); status != HA_ERR_END_OF_FILE) return status;

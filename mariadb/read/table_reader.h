@@ -92,6 +92,7 @@ class TableReader {
   int read_whole_backwards(uchar* record, KeyRange range);
   int begin_range(uchar* record, KeyBound first);
   int step(uchar* record, bool backwards);
+  bool is_handler_without_order() const;
   int resume(uchar* record, const store::SortOrder* order, bool backwards);
   std::size_t next_batch_size(std::size_t needed) const;
   Failure fetch_batch(const Cursor::Options& options);

@@ -37,6 +37,7 @@ reload() {
   matches config.ini
   ends 1 'add 1 more' converge <(write_config 1 2 3)
   ends 1 'are missing' converge <(MEMORY=1M write_config 1 2)
+  ends 1 'are missing' converge --only=configure <(MEMORY=1M write_config 1 2)
   ends 1 --allow-shrink converge <(write_config 1 3)
   ends 1 --allow-shrink converge <(head -n -3 config.ini)
   ends 1 'not safe in a shell' ndb-converge --start='echo {host}' <(write_config 1 2 3 4 | sed '/NodeId=4/{n;s/0.0.1/`a`/}')

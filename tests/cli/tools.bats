@@ -19,6 +19,13 @@ verbs() { "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p';
   done
 }
 
+@test "the words that users try first are answered with the right ones" {
+  [[ $(ndb-mgm show --json 2>&1) == *'use --format=json' ]]
+  [[ $(ndb-sql --json 2>&1) == *'use --format=json' ]]
+  [[ $(ndb-config reload 2>&1) == *"use 'ndb-config apply FILE'" ]]
+  [[ $(ndb-reorg --table=t 2>&1) == *'it follows a subcommand (plan, start'* ]]
+}
+
 @test "a wrong command line is one sentence on stderr and status 2" {
   for line in 'ndb-mgm frobnicate' 'ndb-mgm' 'ndb-mgm restart' 'ndb-mgm show --frob' 'ndb-mgm wait --state=asleep' \
     'ndb-mgm single-user leave' 'ndb-mgm wait --timeout=soon' 'ndb-mgm -e FROB' 'ndb-config' 'ndb-config set' \

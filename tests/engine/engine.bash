@@ -53,7 +53,10 @@ fails() {
 # trips STATEMENTS: the least of three tries, since a refresh of the statistics may fall into one.
 trips() {
   local counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
-  for _ in 1 2 3; do on 1 "SET @before = ($counter); $1; SELECT ($counter) - @before" | tail -n 1; done | sort -n | head -n 1
+  local counted=${1%; ROLLBACK} # a last ROLLBACK only tidies up
+  for _ in 1 2 3; do
+    on 1 "SET @before = ($counter); $counted; SELECT ($counter) - @before${1#"$counted"}" | tail -n 1
+  done | sort -n | head -n 1
 }
 
 # without_server SERVER STATEMENTS: the other one of two servers runs them while this one stands still. A change outlasts its lease.

@@ -19,6 +19,18 @@ setup() { new_database; }
   replica_is_equal
 }
 
+@test "a change of a definition follows the objects and deletes before it" {
+  for n in 1 2 3; do
+    on 1 "CREATE TABLE t$n (a INT); CREATE VIEW v$n AS SELECT a FROM t$n; DROP VIEW v$n; CREATE TABLE v$n (a INT);
+          CREATE VIEW w$n AS SELECT a FROM t$n; ALTER TABLE t$n RENAME COLUMN a TO b; DROP VIEW w$n;
+          CREATE PROCEDURE getuser$n() DO 1; CREATE OR REPLACE PROCEDURE getUser$n() DO 2"
+  done
+  on 1 'CREATE TABLE parts (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2));
+        SET ndb_allow_copying_alter_table = OFF; INSERT INTO parts VALUES (1), (2); ALTER TABLE parts DROP PARTITION b'
+  replica_is_equal
+  on 3 'CALL getUser1()'
+}
+
 @test "a replica passes objects that need the cluster's own databases, and keeps stored columns" {
   for server in 1 2 3; do DB='' on $server "SET GLOBAL time_zone = '+05:00'"; done
   follow 1

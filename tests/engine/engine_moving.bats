@@ -80,6 +80,14 @@ is_equal() { diff -a <(dump "$(socket_of 1)" "$@") <(dump "$MARIADB_DIR/socket" 
   [[ $status == 1 && $output == *"no such database: 'typo'"* ]]
 }
 
+@test "new, renamed and redefined indexes arrive, and so does a table from another engine" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, KEY old (a), UNIQUE u (a)); INSERT INTO t VALUES (1, 1, 1);
+        ALTER TABLE t ADD KEY (b); ALTER TABLE t RENAME KEY old TO new; ALTER TABLE t DROP KEY u, ADD UNIQUE u (a, b);
+        CREATE TABLE moves (id INT PRIMARY KEY) ENGINE=InnoDB; INSERT INTO moves VALUES (1); ALTER TABLE moves ENGINE=NDB'
+  catch_up
+  is_equal
+}
+
 @test "all spellings of a key are one row" {
   on 1 "CREATE TABLE t (name VARCHAR(9) PRIMARY KEY, n INT) CHARSET utf8mb4;
         INSERT INTO t VALUES ('ash', 1), ('fir', 1), ('élm', 1), ('oak ', 1);

@@ -136,6 +136,19 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   gives 1 'SELECT DISTINCT object_schema, is_shared FROM information_schema.ndb_objects WHERE object_schema IS NOT NULL' "$DB YES"
 }
 
+@test "no event runs before all rows are back" {
+  on 1 "CREATE TABLE notes (id INT PRIMARY KEY); CREATE TABLE orders (id INT PRIMARY KEY);
+    INSERT INTO orders SELECT seq FROM seq_1_to_100000; INSERT INTO notes SELECT seq * 1000 FROM seq_1_to_100;
+    CREATE EVENT sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM notes WHERE id NOT IN (SELECT id FROM orders)"
+  back_up
+  ndb-sandbox destroy --dir="$DIR/other" 2>/dev/null || true
+  ndb-sandbox start --dir="$DIR/other" --nodes=1 --sql-servers=1 3>&-
+  eval "$(ndb-sandbox env --dir="$DIR/other")"
+  DB='' on 1 'SET GLOBAL event_scheduler = ON'
+  restore --parallelism=1
+  gives 1 'SELECT count(*) FROM notes' 100
+}
+
 # The seconds that are lost depend on the machine, so only the example itself judges them.
 @test "a site that has lost every file returns from the remote" {
   TRAFFIC_SECONDS=7 run "$BATS_TEST_DIRNAME/../../examples/disaster.sh" 3>&-

@@ -147,3 +147,18 @@ write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
     diff <(on 1 "${change/@/t}; ${query//@/t}") <(on 1 "${change/@/i}; ${query//@/i}")
   done
 }
+
+@test "the error of a foreign key names that key, also behind a cascade" {
+  on 1 'CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1);
+    CREATE TABLE c (id INT PRIMARY KEY, b INT, CONSTRAINT fk FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE,
+                    CONSTRAINT fk_b FOREIGN KEY (b) REFERENCES p (id));
+    CREATE TABLE g (c INT, CONSTRAINT deep FOREIGN KEY (c) REFERENCES c (id));
+    INSERT INTO c VALUES (1, NULL); INSERT INTO g VALUES (1)'
+  fails 1 'UPDATE c SET b = 9' 1452 "CONSTRAINT \`fk_b\`"
+  fails 1 'DELETE FROM p' 1451 "CONSTRAINT \`deep\`"
+}
+
+@test "ROLLBACK waits for the release of its locks" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)'
+  [ "$(trips 'BEGIN; SELECT * FROM t WHERE id = 1 FOR UPDATE; ROLLBACK; DO 0')" = 2 ]
+}

@@ -1,4 +1,4 @@
-// An SQL server gets no packets from one data node, which serves all others.
+// A data node falls silent, for one SQL server or for all.
 #include <catch2/catch.hpp>
 
 #include "sim/model_server.h"
@@ -26,4 +26,22 @@ TEST_CASE("an SQL server names a silent data node long before it gives the node 
 
   run.world.network().heal(node, server.process());
   CHECK(run.world.run_until([&] { return server.overdue_node() == 0 && server.serves(); }, kRecoveryLimit));
+}
+
+TEST_CASE("pauses of the leader delay the verdict on a silent node only by their own length") {
+  ClusterRun run(1, {.parameters = "HeartbeatIntervalDbDb=1500\n"});
+  REQUIRE(run.begin());
+  run.world.run_for(10 * kSecond);
+  const sim::ProcessId leader = run.cluster.management().front();
+  const auto is_dead = [&] { return run.cluster.newest()->node(2)->state == meta::NodeState::down; };
+
+  run.world.pause(run.cluster.data()[1]);
+  for (int pauses = 0; pauses < 4; pauses++) {
+    run.world.run_for(2 * kSecond);
+    if (pauses < 2) CHECK(!is_dead());
+    run.world.pause(leader);
+    run.world.run_for(150 * kMillisecond);
+    run.world.resume(leader);
+  }
+  CHECK(is_dead());
 }

@@ -27,3 +27,12 @@ INSERT INTO thirds VALUES (1,1,1), (2,1,0), (3,1,0), (4,2,2), (5,2,0), (6,2,0);
 SELECT CAST(AVG(n) AS DOUBLE) FROM thirds GROUP BY g + 0 ORDER BY 1;
 SELECT g, FLOOR(AVG(n) * 3e0) FROM thirds GROUP BY g ORDER BY 2;
 SELECT g FROM thirds GROUP BY g HAVING AVG(n) * 3e0 >= 1;
+
+--case padded values under a collation that counts blanks
+CREATE TABLE padded (id INT PRIMARY KEY, c CHAR(5) COLLATE utf8mb4_nopad_bin);
+INSERT INTO padded VALUES (1, 'a'), (2, 'b');
+SET sql_mode = PAD_CHAR_TO_FULL_LENGTH;
+SELECT id FROM padded WHERE c = 'a    ';
+SELECT count(*) FROM padded WHERE c > 'a';
+DELETE FROM padded WHERE c IN ('b    ', 'c');
+SET sql_mode = DEFAULT;

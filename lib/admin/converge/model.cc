@@ -222,6 +222,12 @@ Failure check_room_of_member(const State& state, NodeId node, GroupId group) {
   return view::judge_room(need, fmt::format("the rows of node group {}", group)).refusal;
 }
 
+Failure check_room_to_serve(const State& state, NodeId node, GroupId group) {
+  const view::RoomNeed need{
+      .node = node, .memory = data_memory(state.config, state.status, node), .more = bytes_in(state, group)};
+  return view::judge_room(need, fmt::format("the rows of node group {}", group)).refusal;
+}
+
 Failure check_room_for_move(const State& state, const std::vector<GroupId>& drained) {
   const auto placements = shares_and_workers(state);
   for (const auto& [group, after] : bytes_after_move(state, drained)) {

@@ -71,6 +71,7 @@ std::map<GroupId, std::uint64_t> bytes_after_move(const State& state, const std:
 // Whether the node, as it is configured, can start with the group's rows.
 Failure check_room_of_member(const State& state, NodeId node, GroupId group);
 // Whether the other groups can take their share.
+Failure check_room_to_serve(const State& state, NodeId node, GroupId group);  // and still to take inserts
 Failure check_room_for_move(const State& state, const std::vector<GroupId>& drained);
 // After a change of this parameter, a management server would not find its way back from a restart.
 bool moves_server(std::string_view parameter);

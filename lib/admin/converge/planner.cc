@@ -149,7 +149,11 @@ class Rules {
       return {Error::illegal_change,
               fmt::format("node {} runs with another {}; stop it, and start it again", n.id, why)};
     if (!n.group) return {};
-    if (status_.group_survives(n.id)) return check_room_of_member(state_, n.id, *n.group);
+    if (status_.group_survives(n.id)) {
+      const std::uint64_t next = config::settings_of(state_.config, *state_.config.find(n.id)).data_memory;
+      const bool shrinks = next != 0 && next < n.memory_total.value_or(0);
+      return shrinks ? check_room_to_serve(state_, n.id, *n.group) : check_room_of_member(state_, n.id, *n.group);
+    }
     return {Error::would_lose_group,
             fmt::format("node {} must restart for {}, but no other member of node group {} serves", n.id,
                         state_.pending.at(n.id).why, *n.group)};
@@ -336,7 +340,16 @@ Result<Plan> make_plan(const std::string& text, const Wishes& wishes, const Stat
   const Result<File> file = read_file_for(state, text);
   if (!file) return file.failure();
   Result<Plan> plan = plan_for(*file, wishes, state, true);
-  if (plan || !wishes.only.empty()) return plan;
+  if (!wishes.only.empty()) {
+    // A stored DataMemory that the rows exceed would keep the next failed node from returning.
+    const auto configures = [](const Step& step) { return step.action == Action::configure; };
+    if (!plan || std::ranges::none_of(plan->steps, configures)) return plan;
+    Wishes all = wishes;
+    all.only.clear();
+    const Result<Plan> whole = make_plan(text, all, state);
+    return whole.error() == Error::not_enough_memory ? whole : plan;
+  }
+  if (plan) return plan;
   // Nodes that are too small to take over a group may still hold its rows together.
   Result<Plan> with_new_groups = plan_for(*file, wishes, state, false);
   if (with_new_groups) return with_new_groups;

@@ -69,7 +69,7 @@ Result<NodeId> choose_spare(const State& state, const ClusterStatus::Group& g) {
   }
   std::ranges::sort(suitable);
   for (const auto& [lost, memory, id] : suitable) {
-    why = check_room_of_member(state, id, g.id);
+    why = check_room_to_serve(state, id, g.id);
     if (!why) return id;
   }
   return why;

@@ -64,7 +64,8 @@ class CommandList {
         break;
       case Action::drain:
         change({"ndb-reorg", "start", "--all", "--drain=" + groups, "--wait", timeout_});
-        for (const GroupId group : step_.groups) change({"ndb-nodegroup", "drop", std::to_string(group)});
+        for (const GroupId group : step_.groups)
+          change({"ndb-nodegroup", "drop", std::to_string(group), "--wait", timeout_});
         break;
       case Action::spread:
         change({"ndb-reorg", "start", "--all", "--wait", timeout_});

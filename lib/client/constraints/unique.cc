@@ -40,7 +40,8 @@ std::string key_beside(const Table& t, const meta::Table& other, std::uint64_t h
 }
 
 // False: the index has no such row. Otherwise *row_key is the primary key that it names.
-Result<bool> Transaction::read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key) {
+Result<bool> Transaction::read_index_row(const Table& t, std::size_t index, Bytes key, wire::Op op, Writer* row_key,
+                                         Wait wait) {
   const Table& hidden = t.unique()[index];
   if (Failure f = execute()) return f;  // the index rows of what is collected follow its request
   // The first operation names the anchor. An index may be dropped at any moment, so that has to be the table.
@@ -48,9 +49,11 @@ Result<bool> Transaction::read_index_row(const Table& t, std::size_t index, Byte
     if (Failure f = add(wire::Op::read, t, key_beside(t, hidden.definition(), hidden.shape().hash(key)))) return f;
   }
   std::string row;
-  Failure f = add(op, hidden, key, {}, flags_of_lock(Wait::wait));
-  if (!f) f = execute([&](Error e, Bytes found) { row = e == Error::ok ? found : Bytes(); });
+  Error last = Error::ok;
+  Failure f = add(op, hidden, key, {}, flags_of_lock(wait));
+  if (!f) f = execute([&](Error e, Bytes found) { row = (last = e) == Error::ok ? found : Bytes(); });
   if (f) return f;
+  if (last == Error::lock_timeout && wait == Wait::refuse) return Error::row_locked;
   if (row.empty()) return false;
   if (Error e = key_in(t, index, row, row_key); e != Error::ok) return Failure{e, {}};
   return true;
@@ -74,6 +77,10 @@ Result<bool> Transaction::read_unique(const Table& t, std::size_t index, Values 
   for (int looks = 0; looks < kLooksMax; looks++) {
     Writer key;
     Result<bool> found = read_index_row(t, index, index_key.view(), wire::Op::read, &key);
+    if (found && !*found && wait == Wait::refuse) {  // another transaction may be inserting the value, now or later
+      const wire::Op op = lock == Lock::exclusive ? wire::Op::read_exclusive : wire::Op::read_shared;
+      found = read_index_row(t, index, index_key.view(), op, &key, wait);
+    }
     if (found && *found) found = read_key(t, key.view(), image, lock, wait);
     if (!found || !*found || has(t, index, *image, index_key.view())) return found;
   }

@@ -8,7 +8,7 @@
 namespace ndb::client {
 namespace {
 
-constexpr std::size_t kSlotsInSet = 4;
+constexpr std::size_t kSlotsInSet = 4, kFirstSlots = 4096;
 constexpr std::size_t kCacheBytesForSlot = 192;
 constexpr std::size_t kCachedRowBytesMax = 4096;
 constexpr std::size_t kAllocationBytes = 16;  // that the heap adds to a row
@@ -42,7 +42,7 @@ std::optional<Bytes> RowCache::find(Generation generation, Bytes key) {
 void RowCache::put(Generation generation, Bytes key, Bytes image) {
   const std::size_t size = key.size() + image.size();
   if (size > kCachedRowBytesMax || size + kAllocationBytes > capacity_ / 2) return;
-  if (slots_.empty()) slots_.resize(capacity_ / kCacheBytesForSlot / kSlotsInSet * kSlotsInSet);
+  if (++puts_ > slots_.size() / 2) grow();
   if (slots_.empty()) return;
   const Place place = place_of(generation, key);
   if (place.match != nullptr) return;
@@ -52,6 +52,14 @@ void RowCache::put(Generation generation, Bytes key, Bytes image) {
   slot = {generation, static_cast<std::uint16_t>(key.size()), place.tag, false, std::vector<char>(size)};
   std::ranges::copy(image, std::ranges::copy(key, slot.row.begin()).out);
   row_bytes_ += size + kAllocationBytes;
+}
+
+// Moving the rows would hold all readers up for longer, so they come back as they are read.
+void RowCache::grow() {
+  const std::size_t most = capacity_ / kCacheBytesForSlot / kSlotsInSet * kSlotsInSet;
+  if (slots_.size() == most) return;
+  slots_ = std::vector<Slot>(std::min(most, std::max(kFirstSlots, 8 * slots_.size())));
+  row_bytes_ = hand_ = puts_ = 0;
 }
 
 // The newest row comes last, and one that has been used gets a second chance.

@@ -40,11 +40,13 @@ class RowCache {
 
   Place place_of(Generation generation, Bytes key);  // REQUIRES: there are slots
   static Slot& victim_in(std::span<Slot> set);
+  void grow();
   void evict(Slot& slot);
   void make_room(std::size_t more);
 
   std::size_t capacity_ = 0, row_bytes_ = 0;
   std::vector<Slot> slots_;  // none before the first row
+  std::size_t puts_ = 0;     // since there are so many
   std::size_t hand_ = 0;     // of the clock that frees memory
 };
 

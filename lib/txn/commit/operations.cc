@@ -417,10 +417,15 @@ void Operations::promise(Branch& branch, std::size_t here, std::size_t at_backup
   replicas_.promise(bytes);
 }
 
+// A replay had its room at the former primary, so it may use a part of the reserve.
+inline bool Operations::has_room(const Branch& branch, Bytes image) {
+  return replicas_.room_for_row(image) || (branch.held_in != 0 && replicas_.room_for_indexes());
+}
+
 // Promises the memory that a new image of the row will take. False: there is not enough.
 inline bool Operations::reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image) {
   if (branch.replica->rows.grows(t.row, stored.size())) {
-    if (!replicas_.room_for_row(stored)) return false;
+    if (!has_room(branch, stored)) return false;
     promise(branch, sizeof(store::Row) + stored.size(), sizeof(store::Row) + stored.size());
   }
   if (const std::size_t entries = moving_entries(*branch.replica, t, image); entries != 0) {
@@ -449,7 +454,7 @@ inline bool Operations::crowds_others(const Replica& r) {
 inline Error Operations::create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
-  if (!replicas_.room_for_row(image) || crowds_others(*branch.replica)) return Error::memory_full;
+  if (!has_room(branch, image) || crowds_others(*branch.replica)) return Error::memory_full;
   if (rows.cold() != nullptr) [[unlikely]] {
     if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return e;
   }
@@ -543,7 +548,12 @@ Progress Operations::change(std::uint32_t id, const Operation& op, Bytes key, By
     return enters_range(id, t, key, payload) ? blocked(id, op) : put_image(branch, t, op, payload);
   updated_.clear();
   const Bytes old_image = t.change == Touched::kNone ? stored_image(branch, t) : pending_image(branch, t);
-  const Error e = branch.replica->table.shape.apply_update(old_image, payload, updated_);
+  const store::RowShape& shape = branch.replica->table.shape;
+  Error e = shape.apply_update(old_image, payload, updated_);
+  if (e == Error::row_too_large && shape.has_dropped()) {  // the values of dropped columns give way
+    Writer room;
+    e = shape.apply_update(shape.blanked(old_image, room), payload, updated_);
+  }
   if (e != Error::ok) return fail(branch, e);
   return enters_range(id, t, key, updated_.view()) ? blocked(id, op) : put_image(branch, t, op, updated_.view());
 }

@@ -90,6 +90,7 @@ class Operations {
   Progress insert(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes image);
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
   void promise(Branch& branch, std::size_t here, std::size_t at_backup);  // bytes
+  bool has_room(const Branch& branch, Bytes image);
   bool reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image);
   bool crowds_others(const Replica& r);
   Error create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched);

@@ -39,3 +39,19 @@ CREATE TABLE t (id INT PRIMARY KEY, n INT);
 --session a on 1: SELECT get_lock('name', 3600) | SELECT release_lock('name')
 --session b on 2: SELECT get_lock('name', 3600) | SELECT release_lock('name')
 --permute
+
+--case NOWAIT locks an absent value of a unique key
+CREATE TABLE emails (id INT PRIMARY KEY, email INT UNIQUE);
+--before DELETE FROM emails; INSERT INTO emails VALUES (1, 10), (3, 30)
+--session a on 1: BEGIN; SELECT id FROM emails WHERE email = 20 FOR UPDATE NOWAIT | COMMIT
+--session b on 2: BEGIN; INSERT INTO emails VALUES (2, 20) | COMMIT
+--error 1205
+--permute
+
+--case a trigger's handler cannot swallow a lock wait timeout
+CREATE TABLE counts (id INT PRIMARY KEY, n INT); CREATE TABLE counted (id INT PRIMARY KEY); INSERT INTO counts VALUES (1, 0);
+CREATE TRIGGER counting AFTER INSERT ON counted FOR EACH ROW BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION DO 0; UPDATE counts SET n = n + 1; END;
+--session a on 1: BEGIN; UPDATE counts SET n = 5 | ROLLBACK
+--session b on 2: SET innodb_lock_wait_timeout = 0; INSERT INTO counted VALUES (1)
+--error 1205
+--order a b a
