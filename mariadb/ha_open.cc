@@ -249,7 +249,8 @@ void ha_ndb::print_error(int error, myf flags) {
   THD* thd = ha_thd();
   if (error == HA_ERR_TABLE_DEF_CHANGED && thd->in_active_multi_stmt_transaction() && !thd->locked_tables_mode) return;
   if (error == HA_ERR_NO_PARTITION_FOUND) return table->part_info->print_no_partition_found(table, flags);
-  if (error != kReported || !thd->is_error()) ::handler::print_error(error, flags);
+  const bool is_reported = (error == kReported || error == HA_ERR_LOCK_WAIT_TIMEOUT) && thd->is_error();
+  if (!is_reported) ::handler::print_error(error, flags);
 }
 
 bool ha_ndb::is_fatal_error(int error, uint flags) {

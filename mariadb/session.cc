@@ -239,11 +239,14 @@ int Session::fail(const Failure& cause) {
   if (redefined ||
       (is_temporary(failure.error) && failure.error != Error::lock_timeout && failure.error != Error::deadlock))
     dictionary().refresh_if_in_contact(os::monotonic_now());
-  return report(thd_, x_.interrupted() && (timed_out || is_temporary(failure.error)) ? Failure{Error::cancelled, {}}
-                      : waited    ? Failure{Error::row_locked, failure.sentence()}
-                      : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
-                      : as_in_ndb ? Failure{Error::stale_view, failure.sentence()}
-                                  : failure);
+  report(thd_, x_.interrupted() && (timed_out || is_temporary(failure.error)) ? Failure{Error::cancelled, {}}
+               : waited    ? Failure{Error::row_locked, failure.sentence()}
+               : redefined ? Failure{Error::stale_view, "the table was changed during the statement"}
+               : as_in_ndb ? Failure{Error::stale_view, failure.sentence()}
+                           : failure);
+  // MariaDB logs each failed read, unless the handler's number is that of a conflict.
+  const bool tells_of_timeout = thd_->is_error() && thd_->get_stmt_da()->sql_errno() == ER_LOCK_WAIT_TIMEOUT;
+  return tells_of_timeout ? HA_ERR_LOCK_WAIT_TIMEOUT : kReported;
 }
 
 // ---- ends

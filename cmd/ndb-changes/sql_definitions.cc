@@ -194,8 +194,9 @@ void Translation::create(const meta::Table& t) {
   }
   for (const schema::KeyClause& key : schema::key_clauses(t)) items.push_back(key.text(t));
   for (std::string& key : foreign_keys(t, "")) items.push_back(std::move(key));
-  statements_.push_back(fmt::format("CREATE TABLE IF NOT EXISTS {} ({}) ENGINE=InnoDB {}", sql_name(t),
-                                    fmt::join(items, ", "), schema::table_options(t)));
+  const std::string counter = t.first_number > 1 ? fmt::format(" AUTO_INCREMENT={}", t.first_number) : "";
+  statements_.push_back(fmt::format("CREATE TABLE IF NOT EXISTS {} ({}) ENGINE=InnoDB{} {}", sql_name(t),
+                                    fmt::join(items, ", "), counter, schema::table_options(t)));
 }
 
 void Translation::rename(const feed::Event& e) {
@@ -250,6 +251,8 @@ Failure Translation::alter(const feed::Event& e) {
   rename_columns(*e.before.table, renamed, table);
   alter_table(table, adds);
   alter_table(table, tighten);
+  if (t.first_number > 1 && t.first_number != e.before->first_number)
+    alter_table(table, {fmt::format("AUTO_INCREMENT={}", t.first_number)});
   return {};
 }
 

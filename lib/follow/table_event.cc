@@ -2,6 +2,7 @@
 
 #include "meta/apply/apply_rules.h"
 #include "meta/declared.h"
+#include "meta/names.h"
 #include "schema/digests.h"
 
 namespace ndb::follow {
@@ -115,6 +116,10 @@ const meta::SchemaEvent* TableEvent::own_event(std::uint64_t after, bool (*is_it
 // ---- the event
 
 Result<Order> TableEvent::follow(const meta::Table* paired) {
+  if (two_way_ && !echo_ && !e_.before && e_.after && e_.after->name.ends_with(meta::kCopySuffix)) {
+    target_.warn(fmt::format("the source replaces table '{}' by a copy, which lacks what this cluster writes meanwhile",
+                             meta::without_copy_suffix(e_.after->name)));
+  }
   if (!e_.before || (e_.truncates() && !here_.now && !two_way_)) link_ = {};  // its rows begin here
   Result<Order> order = !e_.after ? drop() : !is_linked() ? meet(paired) : e_.truncates() ? truncate() : alter();
   if (order && !*order && e_.after && here_.now) order = once(target_, imitate());

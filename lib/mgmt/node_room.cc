@@ -86,7 +86,7 @@ Failure check_room_for_rows(const meta::Catalog& c, const meta::Group& group, No
   return has_its_workers ? Failure{} : check_tablespaces(c, group.id, size, best->disk);
 }
 
-// A start packs the rows a little better than a node that has removed some.
+// A start may pack the rows a little better, but a node that serves is not stopped on that hope.
 view::RoomVerdict judge_restart(const meta::Catalog& c, NodeId node,
                                 const std::map<NodeId, const wire::Heartbeat*>& reports) {
   const auto report = reports.find(node);
@@ -94,7 +94,7 @@ view::RoomVerdict judge_restart(const meta::Catalog& c, NodeId node,
   const NodeSize size = size_at_next_start(c, node);
   if (size.memory >= report->second->memory_total) return {};
   const std::uint64_t used = report->second->memory_used;
-  return judge_rows_of(c.node(node)->group, size, used, used / 32);
+  return judge_rows_of(c.node(node)->group, size, used, 0);
 }
 
 }  // namespace ndb::mgmt

@@ -97,6 +97,16 @@ void ServerDesk::follow_catalog() {
   }
 }
 
+// A new leader counts a node's silence from its own election, as when one host had both the leader and that node.
+Time ServerDesk::silence_before_verdict() {
+  constexpr Time kElectionMargin = 4 * kSecond;
+  const meta::Catalog& c = *context_.catalog;
+  const std::uint64_t earlier = std::exchange(leader_number_, c.leader_number);
+  if (earlier != 0 && earlier != c.leader_number)
+    election_counts_until_ = context_.now + c.longest_silence() + kElectionMargin;
+  return c.longest_silence() + (context_.now < election_counts_until_ ? kElectionMargin : 0);
+}
+
 void ServerDesk::on_message(const wire::Message& m, env::LinkId link) {
   const control::Peers& peers = context_.plane.peers();
   const auto type = static_cast<wire::Type>(m.type);
@@ -118,7 +128,7 @@ void ServerDesk::on_message(const wire::Message& m, env::LinkId link) {
     probes_[link] = {context_.now, wire::read_record<servers::Probe>(body).value_or(servers::Probe{})};
     const meta::Catalog& c = *context_.catalog;
     const servers::ProbeAnswer answer{c.sql_servers.term, c.sql_servers.registrar, activity_.has_old_sql_server(),
-                                      static_cast<std::uint32_t>(c.longest_silence() / kMillisecond)};
+                                      static_cast<std::uint32_t>(silence_before_verdict() / kMillisecond)};
     return answer_server(context_, caller, bytes_of(answer));
   }
   auto report = wire::read_record<servers::Report>(body);

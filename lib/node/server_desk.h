@@ -34,6 +34,7 @@ class ServerDesk {
   class Office;
   void follow_catalog();
   void step(Time serves_until);
+  Time silence_before_verdict();
 
   Context& context_;
   const Activity& activity_;
@@ -42,6 +43,8 @@ class ServerDesk {
   std::unique_ptr<Office> office_;                                 // null: another node is the registrar
   std::map<env::LinkId, std::pair<Time, servers::Probe>> probes_;  // the last ones, with their times
   Time due_ = 0;
+  std::uint64_t leader_number_ = 0;  // at the last probe
+  Time election_counts_until_ = 0;
 };
 
 }  // namespace ndb::node

@@ -55,6 +55,18 @@ std::string literal_of_field(Field& field) {
   return fmt::format("_{} {}", text.charset()->cs_name.str, schema::hex_literal(bytes));
 }
 
+// SHOW prints a question mark for a default's character that utf8mb3 lacks.
+std::string with_exact_default(Field& field, const std::string& shown) {
+  constexpr std::string_view kKeyword = " DEFAULT ";
+  const bool is_constant = field.default_value == nullptr && field.vcol_info == nullptr;
+  if (!is_constant || !field.has_charset() || shown.find('?') == std::string::npos) return shown;
+  const std::vector<std::string> parts = binlog::split_unquoted(shown, kKeyword);
+  if (parts.size() < 2 || !parts[1].starts_with('\'')) return shown;
+  const std::string literal = binlog::split_unquoted(parts[1], " ").front();
+  if (literal.find('?') == std::string::npos) return shown;
+  return std::string(shown).replace(parts[0].size() + kKeyword.size(), literal.size(), literal_of_field(field));
+}
+
 // Empty if the shown default gives them that value. A replica would evaluate an expression anew, and SHOW rounds a
 // FLOAT and prints a question mark for some characters.
 std::string value_of_old_rows(Field& field, const meta::Column& column, std::string_view shown) {
@@ -151,6 +163,7 @@ Result<binlog::TableClauses> ServerDialect::clauses_of(const meta::TableState& t
     if (typelib_of(*field) != nullptr)
       column.text.replace(column.name.size() + 1, shown_type(*field).size(), type_of_field(*field));
     if (!field->stored_in_db()) continue;
+    column.text = with_exact_default(*field, column.text);
     if (field->vcol_info != nullptr) clauses.has_stored_expression = true;
     const auto place = static_cast<std::size_t>(table->column(view_of(field->field_name)));
     column.identity = table.identity.columns.at(place);

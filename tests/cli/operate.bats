@@ -312,6 +312,7 @@ CASES
   ndb-mgm -e 'ENTER SINGLE USER MODE 50'
   run ndb-nodegroup drop 0
   [[ $output == *"error 299"* ]]
+  ndb-mgm backup run --to="$BATS_TEST_TMPDIR/before-maintenance"
   ndb-mgm -e 'EXIT SINGLE USER MODE'
   [ "$(ndb-mgm single-user exit --format=json | json 'j["changed"]')" = False ]
   ndb-mgm -e 'START BACKUP'

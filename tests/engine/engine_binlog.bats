@@ -19,6 +19,12 @@ setup() { new_database; }
   replica_is_equal
 }
 
+@test "a replica gets a default that SHOW cannot print" {
+  on 1 "CREATE TABLE moods (id INT PRIMARY KEY, mood VARCHAR(3) CHARSET utf8mb4 DEFAULT _utf8mb4 x'F09F9880' COMMENT 'why?')"
+  replica_is_equal
+  [ "$(on 3 'BEGIN; INSERT INTO moods (id) VALUES (1); SELECT hex(mood) FROM moods; ROLLBACK')" = F09F9880 ]
+}
+
 @test "a change of a definition follows the objects and deletes before it" {
   for n in 1 2 3; do
     on 1 "CREATE TABLE t$n (a INT); CREATE VIEW v$n AS SELECT a FROM t$n; DROP VIEW v$n; CREATE TABLE v$n (a INT);

@@ -18,6 +18,13 @@ times_out() { fails 2 "SET innodb_lock_wait_timeout = 3600, max_statement_time =
 many_sessions() { python3 "$BATS_TEST_DIRNAME/many_sessions.py" "$(socket_of "$1")" "$DB" "${@:2}" | tee -a /dev/stderr; }
 pool_size() { on "$1" "SHOW GLOBAL STATUS LIKE 'Ndb_connections'" | cut -f 2; }
 
+@test "a read that finds a row busy leaves no error in the server's log" {
+  [ "$(say "BEGIN; UPDATE t SET n = 1")" = "" ]
+  fails 2 "SELECT * FROM t WHERE id = 1 FOR UPDATE NOWAIT" 1205
+  fails 2 "SELECT * FROM t WHERE id < 5 FOR UPDATE NOWAIT" 1205
+  [ "$(grep -c "when reading table './$DB/" "$DIR/box/sql/2.log")" = 0 ]
+}
+
 @test "max_statement_time ends a wait for a row, a range, a retry, a table lock or a job with its own error" {
   [ "$(say "BEGIN; UPDATE t SET n = 1")" = "" ]
   times_out "UPDATE t SET n = 2 WHERE id = 1"

@@ -45,3 +45,19 @@ TEST_CASE("pauses of the leader delay the verdict on a silent node only by their
   }
   CHECK(is_dead());
 }
+
+TEST_CASE("an SQL server waits for the verdict of a new leader, when the old one falls silent with a data node") {
+  ClusterRun run(GENERATE(1U, 2U, 3U), {.groups = 2, .parameters = "HeartbeatIntervalDbDb=1500\n"});
+  REQUIRE(run.begin());
+  ServerModel model{run};
+  model.has_traffic = false;
+  ModelServer server(model);
+  REQUIRE(run.world.run_until([&] { return server.serves(); }, kRecoveryLimit));
+  run.world.run_for(10 * kSecond);
+
+  run.world.pause(run.cluster.management().front());
+  run.world.pause(run.cluster.data()[0]);
+
+  CHECK(!run.world.run_until([&] { return server.unreachable_node() != 0; }, 20 * kSecond));
+  CHECK(server.serves());
+}

@@ -46,7 +46,8 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
                     {Error::no_read_right, client->restricted->lacks(env::Right::read) + " on " + accounts->name});
   }
   const NodeId single = context_.catalog->single_user;
-  if (single != 0 && client->api_node != single) return refuse(call, {Error::single_user, {}});
+  const bool reads_tables = type != wire::Type::backup_read;
+  if (single != 0 && client->api_node != single && reads_tables) return refuse(call, {Error::single_user, {}});
   if (type == wire::Type::feed_state) return tell_state(call, r);
   if (type == wire::Type::journal_read) return tell_journal(call, r);
   call.position = r.u64();
