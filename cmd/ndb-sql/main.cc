@@ -57,6 +57,11 @@ int run_texts(tool::Shell& shell, const std::vector<std::string>& texts, bool ke
   return status;
 }
 
+std::string explain(const CLI::ParseError& error, const CLI::App& app) {
+  if (std::ranges::count(app.remaining(), "--json") != 0) return "'--json' is not known here; use --format=json";
+  return cli::usage_sentence(error.what()) + "; see 'ndb-sql --help'";
+}
+
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-sql");
   CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
@@ -95,9 +100,7 @@ int run(int argc, char** argv) {
     std::cout << app.help();
     return 0;
   } catch (const CLI::ParseError& e) {
-    if (std::ranges::count(app.remaining(), "--json") != 0)
-      return tool.usage("'--json' is not known here; use --format=json");
-    return tool.usage(cli::usage_sentence(e.what()) + "; see 'ndb-sql --help'");
+    return tool.usage(explain(e, app));
   }
   if (version) {
     std::printf("ndb-sql %s\n", std::string(cli::kToolVersion).c_str());

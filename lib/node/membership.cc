@@ -321,9 +321,8 @@ void Node::heartbeat() {
   h.backup = workers_.backup_progress();
   const bool tells_more = context_.catalog->feature_level >= meta::kLevelWithPeerRounds;
   if (tells_more && !in_sync()) h.reach = workers_.reach();
-  const wire::Handover handover = handover_of(workers_);
-  const bool tells_of_feed = tells_more && handover.feed_position != UINT64_MAX;
-  if (has_leaving_member(*context_.catalog) || h.reach || tells_of_feed) h.handover = handover;
+  const bool tells_of_feed = tells_more && handover_of(workers_).feed_position != UINT64_MAX;
+  if (has_leaving_member(*context_.catalog) || h.reach || tells_of_feed) h.handover = handover_of(workers_);
   if (!context_.catalog->disk.spaces().empty()) h.disk = disk_report_of(workers_);
   const work::StepTime longest = longest_step_of(workers_, context_.out->longest_step);
   h.longest_step_us = static_cast<std::uint32_t>(std::min<Time>(longest.took / kMicrosecond, UINT32_MAX));

@@ -43,6 +43,7 @@ void World::start(ProcessId id) {
   p.start_number++;
   if (p.no_power) {  // the computer's clock starts anew
     p.spec.clock_offset = static_cast<Time>(prng_.below(1000)) * kMillisecond - now_;
+    p.spec.clock_offset -= std::min<Time>(local_time(p, now_), 0);  // no clock is negative, however slow it is
     p.no_power = false;
   }
   remark(fmt::format("{} starts (start {})", p.spec.name, p.start_number));

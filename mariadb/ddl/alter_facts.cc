@@ -84,13 +84,19 @@ bool may_change_generated_values(const TABLE& form, const Alter_info& statement)
 }
 
 // A CHECK that uses only new columns with constant defaults has one outcome for all old rows.
-bool adds_check_that_rows_may_fail(const TABLE& old, TABLE& altered, const Alter_info& statement) {
-  std::set<std::string> passed;
-  for (Virtual_column_info* check : checks_of(old))
-    passed.insert({expression_of(*check), with_new_names(*check, statement)});
+bool adds_check_that_rows_may_fail(TABLE& old, TABLE& altered, const Alter_info& statement) {
   const auto fields = items_of(statement.create_list);
+  const auto stays = [&](uint f) {
+    return std::ranges::any_of(fields, [&](const Create_field& given) { return given.field == old.field[f]; });
+  };
+  std::set<std::string> passed, renamed;
+  for (Virtual_column_info* check : checks_of(old)) {
+    passed.insert(expression_of(*check));
+    if (std::ranges::all_of(fields_in(old, *check), stays)) renamed.insert(with_new_names(*check, statement));
+  }
   return std::ranges::any_of(checks_of(altered), [&](Virtual_column_info* check) {
     const std::string text = expression_of(*check);
+    if (renamed.contains(text)) return false;
     if (passed.contains(text) && !uses_name_of_other_column(old, altered, *check, statement)) return false;
     const auto varies = [&](uint f) {
       const Field& field = *altered.field[f];

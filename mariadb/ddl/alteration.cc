@@ -107,9 +107,9 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
     target_.checks.push_back(std::move(check));
   }
   const bool tests_keys = (thd_->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
-  const auto retested = std::ranges::stable_partition(
-      target_.foreign, [&](const meta::ForeignKey& key) { return !tests_keys || keeps_its_parents(key); });
-  kept_keys_ = target_.foreign.size() - retested.size();
+  const auto is_kept = [&](const meta::ForeignKey& key) { return !tests_keys || keeps_its_parents(key); };
+  const auto first_retested = std::stable_partition(target_.foreign.begin(), target_.foreign.end(), is_kept);
+  kept_keys_ = static_cast<std::size_t>(first_retested - target_.foreign.begin());
   return add_foreign_keys(thd_, statement, &target_);
 }
 

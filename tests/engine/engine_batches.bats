@@ -275,7 +275,7 @@ loads_in_batches() {
   writes_within 20 "UPDATE posts SET n = 1 WHERE MATCH (t) AGAINST ('word')"
 }
 
-@test "a trigger's write that waits in vain fails its statement, or reaches the trigger's handler" {
+@test "a trigger's write that waits in vain fails its statement, also past the trigger's handler, as in InnoDB" {
   on 1 'CREATE TABLE cause (id INT PRIMARY KEY, n INT); INSERT INTO cause VALUES (1, 0); CREATE TABLE effect (id SERIAL);
         CREATE TRIGGER follows AFTER UPDATE ON cause FOR EACH ROW INSERT INTO effect VALUES ()'
   open_session 2
@@ -284,7 +284,8 @@ loads_in_batches() {
   fails 1 "$update" 1205
   on 1 'CREATE OR REPLACE TRIGGER follows AFTER UPDATE ON cause FOR EACH ROW
         BEGIN DECLARE EXIT HANDLER FOR 1205 SET @late = 1; INSERT INTO effect VALUES (); END' --delimiter=//
-  gives 1 "$update; SELECT @late, n FROM cause" '1 1'
+  fails 1 "$update" 1205
+  gives 1 'SELECT n FROM cause' 0
 }
 
 @test "constant tables share a round trip, and a short range is locked as it is read" {

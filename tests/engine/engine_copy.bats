@@ -9,7 +9,10 @@ load engine_traffic
 setup_file() { start_sql; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
-teardown() { close_session; }
+teardown() {
+  close_session
+  resume 1 || true # a test that has failed may have left a stop point
+}
 
 has_copy() { ndb-sql --database="$DB" -e 'SHOW TABLES' | grep -q sql-copy; }
 has_no_copy() { ! has_copy; }

@@ -25,8 +25,8 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   start_node 1
   # The metadata log needs two of its three members: the management server and this node.
   await_doing 1 "waiting for node 2 (StartPartialTimeout)"
-  run ndb-mgm status 1 --format=json
-  [ "$(json 'j["nodes"][0]["seconds_left"] > 0 and j["nodes"][0]["phase"]' <<<"$output")" = 5 ]
+  has_recovered() { [ "$(ndb-mgm status 1 --format=json | json 'j["nodes"][0]["seconds_left"] > 0 and j["nodes"][0]["phase"]')" = 5 ]; }
+  until_true has_recovered
   run ndb-mgm status
   [ "$status" -eq 3 ]
   [[ "$output" == *" s "*"waiting for node 2 (StartPartialTimeout)"* ]]

@@ -53,8 +53,8 @@ ALTER TABLE t ADD CHECK (a > 0);
 INSERT INTO t (a) VALUES (2);
 
 --case foreign keys are shown with the session's quotes
-CREATE TABLE p (id INT PRIMARY KEY);
-CREATE TABLE c (id INT PRIMARY KEY, `a``b` INT, CONSTRAINT f FOREIGN KEY (`a``b`) REFERENCES p (id));
+CREATE TABLE parents (id INT PRIMARY KEY);
+CREATE TABLE c (id INT PRIMARY KEY, `a``b` INT, CONSTRAINT f FOREIGN KEY (`a``b`) REFERENCES parents (id));
 SET sql_mode = ANSI_QUOTES; SHOW CREATE TABLE c;
 SET sql_mode = DEFAULT, sql_quote_show_create = 0; SHOW CREATE TABLE c;
 SET sql_quote_show_create = DEFAULT;

@@ -281,6 +281,7 @@ class World {
   Reply exec(std::vector<Ask> asks, std::uint8_t flags = wire::kBegin | wire::kCommit, std::uint64_t number = 0,
              NodeId to = 0) {
     std::uint32_t r = send(std::move(asks), flags, number, to);
+    if (!replies.contains(r)) pass_time(20 * kMillisecond);  // a new primary waits out the leases on its rows
     REQUIRE(replies.count(r) == 1);
     return replies[r];
   }
