@@ -86,27 +86,26 @@ bool may_change_generated_values(const TABLE& form, const Alter_info& statement)
 // A CHECK that uses only new columns with constant defaults has one outcome for all old rows.
 bool adds_check_that_rows_may_fail(TABLE& old, TABLE& altered, const Alter_info& statement) {
   const auto fields = items_of(statement.create_list);
-  const auto stays = [&](uint f) {
-    return std::ranges::any_of(fields, [&](const Create_field& given) { return given.field == old.field[f]; });
-  };
-  std::set<std::string> passed, renamed;
-  for (Virtual_column_info* check : checks_of(old)) {
-    passed.insert(expression_of(*check));
-    if (std::ranges::all_of(fields_in(old, *check), stays)) renamed.insert(with_new_names(*check, statement));
-  }
   return std::ranges::any_of(checks_of(altered), [&](Virtual_column_info* check) {
     const std::string text = expression_of(*check);
-    if (renamed.contains(text)) return false;
-    if (passed.contains(text) && !uses_name_of_other_column(old, altered, *check, statement)) return false;
+    const std::vector<uint> used = fields_in(altered, *check);
+    const auto is_the_same = [&](Virtual_column_info* passed) {
+      if (text != expression_of(*passed) && text != with_new_names(*passed, statement)) return false;
+      if (!uses_name_of_other_column(old, altered, *check, statement)) return true;
+      // Where names pass from one column to another, only a single column is sure to have kept its place.
+      const Field* origin = used.size() == 1 ? fields[used.front()].get().field : nullptr;
+      return origin != nullptr && fields_in(old, *passed) == std::vector<uint>{origin->field_index};
+    };
+    if (std::ranges::any_of(checks_of(old), is_the_same)) return false;
     const auto varies = [&](uint f) {
       const Field& field = *altered.field[f];
       return fields[f].get().field != nullptr || field.default_value != nullptr || field.vcol_info != nullptr;
     };
-    if (std::ranges::any_of(fields_in(altered, *check), varies)) return true;
+    if (std::ranges::any_of(used, varies)) return true;
     const auto is_its_type = [&](uint f) {  // InnoDB leaves a new JSON column empty in the old rows
       return altered.field[f]->check_constraint == check && text.starts_with("json_valid(");
     };
-    if (std::ranges::any_of(fields_in(altered, *check), is_its_type)) return false;
+    if (std::ranges::any_of(used, is_its_type)) return false;
     restore_record(&altered, s->default_values);
     return !check->expr->val_bool() && !check->expr->null_value;
   });
