@@ -25,8 +25,9 @@ count() { ndb-sql --format=csv -e "SELECT count(*) FROM t" | sed -n 2p | tr -d '
   start_node 1
   # The metadata log needs two of its three members: the management server and this node.
   await_doing 1 "waiting for node 2 (StartPartialTimeout)"
-  has_recovered() { [ "$(ndb-mgm status 1 --format=json | json 'j["nodes"][0]["seconds_left"] > 0 and j["nodes"][0]["phase"]')" = 5 ]; }
-  until_true has_recovered
+  # It stays in phase 4 if its log has commits that the catalog did not know to be durable.
+  run ndb-mgm status 1 --format=json
+  [[ $(json 'j["nodes"][0]["seconds_left"] > 0 and j["nodes"][0]["phase"]' <<<"$output") == [45] ]]
   run ndb-mgm status
   [ "$status" -eq 3 ]
   [[ "$output" == *" s "*"waiting for node 2 (StartPartialTimeout)"* ]]

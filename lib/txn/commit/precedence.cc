@@ -6,8 +6,8 @@
 namespace ndb::txn {
 namespace {
 
-constexpr Time kHistoryLastsAtLeast = kSecond;  // for a client that is only about to become a claimant
-constexpr Time kHistoryLastsAtMost = limits::kClientDeadline;
+constexpr Time kHistoryLasts = limits::kClientDeadline;  // a slow client may have yet to become a claimant
+constexpr Time kHistoryIsNeededAtLeast = kSecond;
 constexpr Time kLateReplaysAwaited = 5 * kSecond;  // the largest log takes a fraction of that
 
 // Clients have to hear of a joining node, too, in order to be its claimants in time.
@@ -53,6 +53,8 @@ void Precedence::view_changed(const meta::Catalog& before) {
   if (now.feature_level < wire::kLevelWithReplays) return;
   const View new_primaries = view_of_new_primaries(before);
   if (new_primaries != 0) {
+    const bool is_spent = are_all_done_ && context_.now >= history_began_ + kHistoryIsNeededAtLeast;
+    if (is_spent) history_.end();  // its room is needed now
     history_.begin(new_primaries);
     history_began_ = context_.now;
   }
@@ -85,14 +87,14 @@ void Precedence::review() {
     return;
   }
   View replayed = wanted_view_;
-  bool are_all_done = true;
+  are_all_done_ = true;
   for (auto& [session, claimant] : clients_.claimants()) {
     if (claimant.caught_up >= wanted_view_) continue;
-    are_all_done = false;
+    are_all_done_ = false;
     if (runs && context_.now >= period_ends_) claimant.is_late = true;
     if (!claimant.is_late) replayed = std::min(replayed, claimant.caught_up);
   }
-  if (are_all_done) context_.replays_awaited_until = 0;
+  if (are_all_done_) context_.replays_awaited_until = 0;
   if (runs && replayed < wanted_view_) {
     NDB_PROBE("txn.replays_have_precedence");
     context_.replayed_view = std::max(replayed, ended_view_);
@@ -101,7 +103,7 @@ void Precedence::review() {
   }
   context_.replayed_view = Context::kAllReplayed;
   ended_view_ = context_.catalog->view;
-  const Time history_ends = history_began_ + (are_all_done ? kHistoryLastsAtLeast : kHistoryLastsAtMost);
+  const Time history_ends = history_began_ + kHistoryLasts;
   if (context_.now >= history_ends) history_.end();
   next_review_ = context_.lock_history != nullptr ? history_ends : kNever;
 }

@@ -30,6 +30,7 @@ class Precedence {
   View ended_view_ = 0, wanted_view_ = 0;  // the period is for the views in between
   Time period_ends_ = 0, history_began_ = 0;
   Time next_review_ = kNever;
+  bool are_all_done_ = true;  // of the claimants that it knows
 };
 
 }  // namespace ndb::txn
