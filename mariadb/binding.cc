@@ -23,12 +23,6 @@ bool is_key_field(const Field& field, uint key) {
                                                   field.field_index + 1, &KEY_PART_INFO::fieldnr) != 0;
 }
 
-bool is_in_ordered_index(const meta::Table& t, std::uint16_t column) {
-  return std::ranges::any_of(t.ordered, [&](const meta::OrderedIndex& i) {
-    return std::ranges::any_of(i.parts, [&](const meta::OrderedIndex::Part& p) { return p.column == column; });
-  });
-}
-
 // One text has several compressed forms.
 bool differs(const Binding::BoundField& f, const uchar* before, const uchar* after) {
   if (f.field->compression_method() == nullptr) return f.field->cmp_binary(before + f.offset, after + f.offset) != 0;
@@ -39,6 +33,14 @@ bool differs(const Binding::BoundField& f, const uchar* before, const uchar* aft
 }
 
 }  // namespace
+
+bool is_in_ordered_index(const meta::Table& t, std::string_view column) {
+  if (t.alteration.target && is_in_ordered_index(*t.alteration.target, column)) return true;
+  const int number = t.column(column);
+  return std::ranges::any_of(t.ordered, [&](const meta::OrderedIndex& i) {
+    return std::ranges::count(i.parts, number, &meta::OrderedIndex::Part::column) != 0;
+  });
+}
 
 Result<std::unique_ptr<Binding>> Binding::make(TABLE& table, std::shared_ptr<const KnownTable> known) {
   std::unique_ptr<Binding> binding(new Binding(table, std::move(known)));
@@ -56,7 +58,7 @@ bool Binding::bind_fields() {
     const auto column = static_cast<std::uint16_t>(found);
     by_field_[(*f)->field_index] = static_cast<int>(fields_.size());
     fields_.push_back({*f, FieldCodec(**f, t.columns[column]), column, (*f)->offset(form_.record[0]),
-                       is_in_ordered_index(t, column)});
+                       is_in_ordered_index(t, t.columns[column].name)});
   }
   values_.resize(t.columns.size());
   encoded_.resize(fields_.size());

@@ -11,6 +11,8 @@ namespace ndb::mariadb {
 
 class ReadAhead;
 
+bool is_in_ordered_index(const meta::Table& t, std::string_view column);  // also in one that a job is about to add
+
 class Binding {
  public:
   struct BoundField {

@@ -2,10 +2,12 @@
 
 #include "connections.h"
 #include "innodb_settings.h"
+#include "membership.h"
 
 namespace ndb::mariadb::durability {
 namespace {
 
+constexpr Time kFlushPatience = 15 * kSecond;
 constexpr char kWasChecked = 2;  // beside a value; MariaDB checks all but DEFAULT
 
 int check_durable(THD* thd, st_mysql_sys_var* variable, void* checked, st_mysql_value* value);
@@ -85,7 +87,8 @@ bool is_wanted(THD* thd) {
 void flush() {
   const auto cluster = connections().get();
   Failure failure{Error::unreachable, connections().trouble()};
-  if (cluster && connections().in_contact()) failure = (*cluster)->wait_for_disks();
+  if (cluster && connections().in_contact()) failure = membership().await_current(current_thd);
+  if (!failure) failure = (*cluster)->wait_for_disks(kFlushPatience);
   if (failure && current_thd != nullptr)
     warn(current_thd, "the last commits may not be durable: " + failure.sentence());
 }

@@ -158,6 +158,9 @@ void Session::unlock_tables_if_done() {
   };
   if (thd_->locked_tables_mode == LTM_NONE) {
     locking_query_ = 0;
+    const bool is_asked = has_statement(*thd_) && thd_->lex->sql_command == SQLCOM_UNLOCK_TABLES;
+    if (auto claim = is_asked ? locked_tables_->awaited_claim() : nullptr)
+      statement_.finally([claim] { Intention::await_claim(*claim); });
     return unlock();
   }
   statement_.finally([this, unlock] {
@@ -193,6 +196,8 @@ Failure Session::will_write() {
   if (thd_->lex->sql_command == SQLCOM_LOCK_TABLES) return {};
   if (Failure f = locks_.check_may_write()) return f;
   if (may_commit_implicitly(*thd_->lex) || statement_.change().is_open) return {};
+  const bool only_locks = thd_->lex->sql_command == SQLCOM_SELECT && !thd_->lex->uses_stored_routines();
+  if (only_locks && in_transaction()) return {};
   writes_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
 }

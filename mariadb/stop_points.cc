@@ -23,6 +23,7 @@ const char* stop_point_names[] = {
     "copy.filled",             // the copy has all rows
     "deletion.before_commit",  // the rows of a partition are found, and the table is locked
     "rename.before_commit",    // also of the copy of a table from another engine
+    "event.started",           // by MariaDB's own scheduler; the engine has yet to admit the run
     nullptr,
 };
 TYPELIB stop_point_choices = settings::choices_of(stop_point_names);

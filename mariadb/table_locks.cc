@@ -155,6 +155,10 @@ Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<clien
   return lock;
 }
 
+std::shared_ptr<ClusterLock> HeldLock::awaited_claim() const {
+  return metadata_ != nullptr && Intention::concerns(*metadata_) ? metadata_ : nullptr;
+}
+
 Failure HeldLock::check() const {
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();

@@ -25,6 +25,8 @@ class HeldLock {
   Version since() const { return since_; }
   Failure check() const;                              // it has not ended, as far as the dictionary knows
   void end_everywhere() { ends_everywhere_ = true; }  // the destructor then waits until all workers know
+  // For its end. Null: no statement of this server waits to claim its tables (Intention).
+  std::shared_ptr<ClusterLock> awaited_claim() const;
 
  private:
   friend void tend_table_locks();
@@ -32,7 +34,7 @@ class HeldLock {
   void await_everywhere(bool is_held) const;
 
   const std::shared_ptr<client::Cluster> cluster_;
-  std::unique_ptr<ClusterLock> metadata_;
+  std::shared_ptr<ClusterLock> metadata_;
   std::atomic<Version> since_{0};  // 0: it is not granted yet
   bool ends_everywhere_;
   meta::TableLockId id_ = 0;

@@ -62,6 +62,7 @@ struct AuthorityCommand : cli::Command {
   }
   int run(Tool& tool) final {
     if (days > kDaysMax) return tool.usage(fmt::format("--days is at most {}", kDaysMax));
+    if (days == 0) tool.note("warning: with --days=0, a certificate expires at once");
     Authority authority(directory);
     if (Failure f = open(authority)) return tool.fail(f);
     return act(tool, authority);

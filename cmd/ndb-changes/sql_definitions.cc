@@ -247,6 +247,11 @@ Failure Translation::alter(const feed::Event& e) {
     return inexpressible(e, secret);
   const std::string table = sql_name(t);
   alter_table(table, loosen);
+  // A table needs a column at every moment.
+  if (std::ranges::all_of(renamed.columns, [](const meta::Column& c) { return c.hidden || c.name.empty(); })) {
+    alter_table(table, {"ADD COLUMN IF NOT EXISTS ndb_changes_last INT"});
+    adds.emplace_back("DROP COLUMN IF EXISTS ndb_changes_last");
+  }
   alter_table(table, drops);
   rename_columns(*e.before.table, renamed, table);
   alter_table(table, adds);

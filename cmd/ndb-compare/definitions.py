@@ -30,7 +30,8 @@ LISTS = {
               "body execute_at interval_value interval_field starts ends on_completion time_zone comment status "
               + OF_PROGRAMS),
     "routine": ("mysql.proc", "db", "name",
-                f"param_list returns body aggregate is_deterministic sql_data_access security_type comment {OF_PROGRAMS}"),
+                "param_list returns body aggregate is_deterministic sql_data_access security_type comment db_collation "
+                + OF_PROGRAMS),
 }
 TRIGGER_HEAD = re.compile(rf"(?:{QUOTED}|.)*?\bFOR\s+EACH\s+ROW\b(?:\s*(?:FOLLOWS|PRECEDES)\s+(?:{QUOTED}|\S+))?", re.I | re.S)
 

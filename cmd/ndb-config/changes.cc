@@ -175,7 +175,21 @@ void print_problems(const Tool& tool, const std::string& source, const std::vect
   for (const config::Problem& p : problems) tool.note(source + ": " + config::problem_line(p));
 }
 
+// A file groups the nodes by their ids, but the cluster may have traded members.
+static void drop_warnings_of_layout(Tool& tool, const config::Config& next, std::vector<config::Problem>& problems) {
+  const auto is_of_layout = [](const config::Problem& p) { return p.text.find("the loss of ") != std::string::npos; };
+  if (std::ranges::none_of(problems, is_of_layout)) return;
+  const auto present = read_config(tool);
+  if (!present) return;
+  const meta::Nodes roles = read_roles(tool, *present);
+  const auto is_new = [&](const config::Node& n) { return n.kind == config::Kind::ndbd && !roles.contains(n.id); };
+  if (std::ranges::any_of(next.nodes, is_new)) return;
+  const config::ParseResult real = config::parse_running(config::print_ini(config::with_real_roles(next, roles)));
+  if (std::ranges::none_of(real.problems, is_of_layout)) std::erase_if(problems, is_of_layout);
+}
+
 void drop_outdated_warnings(Tool& tool, const config::Config& next, std::vector<config::Problem>& problems) {
+  drop_warnings_of_layout(tool, next, problems);
   if (!warns_of_reserve(next, problems)) return;
   if (const auto present = read_config(tool))
     config::drop_warnings_of_enabled(present->config, read_reserve(tool, *present), problems);
@@ -202,8 +216,11 @@ Result<FileConfig> read_config_file(Tool& tool, const std::string& path, bool fo
   f.text = std::move(*text);
   config::ParseResult parsed = config::parse_any(f.text);
   if (for_cluster && std::ranges::any_of(parsed.problems, &config::Problem::of_group_size)) {
-    if (const auto present = read_config(tool); present && config::changes_replicas(present->config, parsed.config))
-      config::forgive_group_sizes(parsed.problems);
+    if (const auto present = read_config(tool)) {
+      f.text = config::with_exchanged_roles(f.text, read_roles(tool, *present));
+      parsed = config::parse_any(f.text);
+      if (config::changes_replicas(present->config, parsed.config)) config::forgive_group_sizes(parsed.problems);
+    }
   }
   f.ok = parsed.ok();
   f.config = std::move(parsed.config);

@@ -159,6 +159,7 @@ converge::Grain read_grain(Tool& tool, const ClusterStatus& status) {
   const auto forecast = view::parse_record<view::Forecast>(reply->bulk);
   const auto json = JsonValue::parse(reply->bulk);
   converge::Grain grain{0, (*json)["largest_bucket_bytes"].number(), (*json)["largest_lot_percent"].number()};
+  if (others.empty()) grain.common_bytes = (*json)["replicated_bytes"].number();
   if (!forecast || others.empty()) return grain;
   // The common bytes are those that would not have to move if one group took all rows.
   std::map<GroupId, view::NodeForecast> groups;

@@ -40,6 +40,7 @@ Failure Importer::open_table(const std::string& name) {
   if (Failure f = loader_.open_table(name)) return f;
   if (Failure f = server_rule_failure(*loader_.table())) return f;
   row_options_.now = os::utc_text(os::unix_now_ns());
+  row_options_.obeys_server_types = true;
   row_options_.dry_run = o_.dry_run;
   if (loader_.table()->side != 0 || loader_.table()->hidden_key() >= 0)
     row_options_.encode = [this](client::Values row, Writer& image) { return loader_.encode(row, image); };

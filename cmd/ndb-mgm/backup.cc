@@ -203,6 +203,7 @@ struct BackupCommand final : Command {
         std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.kept() && (id == 0 || x.id == id); });
     if (b == all->end())
       return tool.fail({Error::no_such_backup, "there is no complete backup" + (id == 0 ? "" : " " + subject)});
+    if (fetch && id == 0 && b->tables) tool.note(fmt::format("warning: backup {} has only chosen tables", b->id));
     // A damaged copy must not replace a good one.
     if (const Failure f = fetch && id == 0 && !change.dry_run ? OwnBackups(tool, *notebook).check(*b) : Failure{};
         is_own_damage(f))
@@ -245,7 +246,7 @@ struct BackupCommand final : Command {
     tool.on_interrupt("the backup is only in the cluster; " + repeat);
     keep_files_private();
     OwnBackups own(tool, *notebook);
-    const auto done = RemoteStore(tool, *notebook, remote).upload(own, b);
+    const auto done = RemoteStore(tool, *notebook, remote).upload(own, b, RemoteStore::Clear::allowed);
     if (!done)
       return tool.fail({done.error(), done.failure().sentence() + "; the cluster has the backup, and " + repeat});
     return say(tool,

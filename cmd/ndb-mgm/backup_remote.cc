@@ -85,7 +85,7 @@ Result<RemoteStore::Upload> RemoteStore::send(OwnBackups& own, const BackupRow& 
   return Upload{std::move(manifest), true};
 }
 
-Result<RemoteStore::Upload> RemoteStore::upload(OwnBackups& own, const BackupRow& backup) {
+Result<RemoteStore::Upload> RemoteStore::upload(OwnBackups& own, const BackupRow& backup, Clear clear) {
   const auto cluster = own.cluster();
   if (!cluster) return cluster.failure();
   const archive::Manifest manifest = backup.manifest((*cluster)->catalog()->cluster_id);
@@ -98,6 +98,12 @@ Result<RemoteStore::Upload> RemoteStore::upload(OwnBackups& own, const BackupRow
     return failure;
   };
   if (!stored) return fail(stored.failure());
+  if (clear == Clear::like_newest && !backup.encrypted && !stored->usable.empty() && stored->usable.front().encrypted) {
+    return fail({Error::illegal_change,
+                 fmt::format("the remote's backups are encrypted, and backup {0} is not; repeat with --encrypt, or "
+                             "upload it all the same with 'ndb-mgm backup fetch {0} --remote'",
+                             backup.id)});
+  }
   const auto is_it = [&](const archive::Manifest& other) { return other.path("") == manifest.path(""); };
   if (const auto there = std::ranges::find_if(stored->usable, is_it); there != stored->usable.end()) {
     Failure damage = check(*there);

@@ -21,7 +21,8 @@ class RemoteStore {
     archive::Manifest manifest;
     bool is_new = false;  // else the remote had an intact copy
   };
-  Result<Upload> upload(OwnBackups& own, const BackupRow& backup);
+  enum class Clear : std::uint8_t { allowed, like_newest };  // whether a backup without encryption may go there
+  Result<Upload> upload(OwnBackups& own, const BackupRow& backup, Clear clear = Clear::like_newest);
 
   Failure check(const archive::Manifest& backup);  // tests the checksums, which needs no passphrase; only once
   Failure verify(const archive::Manifest& backup, Bytes passphrases);

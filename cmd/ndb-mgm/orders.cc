@@ -124,14 +124,36 @@ struct Stop final : NodeOrder {
     const bool server_stops = std::ranges::any_of(
         order_.nodes, [&](NodeId id) { return before.node(id) != nullptr && before.node(id)->type == "mgm"; });
     const Time patience = server_stops ? 3 * kSecond : kPatience;
-    ClusterStatus last;
-    const Result<bool> down =
-        server_stays ? await_state(tool, order_.nodes, data_stays ? "down" : "gone", deadline, &last, patience)
-                     : await_no_server(tool, before, deadline);
+    const Result<bool> down = server_stays ? await_end(tool, data_stays ? "down" : "gone", deadline, patience)
+                                           : await_no_server(tool, before, deadline);
     if (server_stops && down.error() == Error::unreachable) return kExitDone;
     if (!down) return tool.fail(down.failure());
     if (*down) return kExitDone;
     return tool.refuse(fmt::format("{} did not end within {} s", who_, timeout_s_), kExitStillRunning);
+  }
+
+ private:
+  // A node gives up its stop if its last peer fails meanwhile.
+  Result<bool> await_end(Tool& tool, const char* state, Time deadline, Time patience) const {
+    constexpr Time kBetweenLooks = 5 * kSecond;
+    for (bool was_last = false;;) {
+      ClusterStatus now;
+      Result<bool> down = await_state(tool, order_.nodes, state,
+                                      std::min(deadline, os::monotonic_now() + kBetweenLooks), &now, patience);
+      if (!down || *down || os::monotonic_now() >= deadline) return down;
+      if (std::exchange(was_last, is_last_member(now)) && was_last)
+        return {Error::would_lose_group, who_ + " goes on: its node group would lose its last member"};
+    }
+  }
+
+  bool is_last_member(const ClusterStatus& status) const {
+    const NodeStatus* node = order_.nodes.size() == 1 ? status.node(order_.nodes.front()) : nullptr;
+    if (order_.force || order_.abort || status.stock || node == nullptr || !node->group || !node->serves())
+      return false;
+    const auto is_peer = [&](const NodeStatus& n) {
+      return n.id != node->id && n.group == node->group && n.state == "in_sync";
+    };
+    return std::ranges::none_of(status.nodes, is_peer);
   }
 };
 

@@ -180,13 +180,29 @@ class ObjectStatements {
     if (key.name.database == meta::kDefaultDatabase) statements_.push_back(create_default_database());
     if (key.kind != "VIEW") {
       if (change.after.empty()) return drop(key);
-      return statements_.push_back(routine_definition(key, change.after, dialect_));
+      return define_routine(key, change.after);
     }
     if (change.after.empty() || needs_plugin(change.after) || renames_.contains(key.name)) {
       if (!renamed_.contains(key.name)) drop(key);
     } else if (change.after != change.before) {
       views_[key.name] = change.after;
     }
+  }
+
+  // Its variables keep the default collation that its database had when it was created.
+  void define_routine(const ObjectKey& key, Bytes state) {
+    Reader reader(state);
+    const std::string then = compat::take_row(reader)["db_collation"];
+    const meta::Database* home = schema_.databases.find(key.name.database);
+    std::string now = home != nullptr ? home->details.server_collation : "";
+    if (home != nullptr && now.empty() && home->collation != meta::Collation::none) now = name_of(home->collation);
+    const auto collate = [&](const std::string& collation) {
+      if (now.empty() || then.empty() || now == then) return;
+      statements_.push_back({key.name.database, "ALTER DATABASE COLLATE " + quoted_name(collation)});
+    };
+    collate(then);
+    statements_.push_back(routine_definition(key, state, dialect_));
+    collate(now);
   }
 
   void drop(const ObjectKey& key) {

@@ -16,6 +16,7 @@ inline constexpr std::string_view kTotalMemory = "TotalMemoryConfig", kAutomatic
 
 std::uint64_t total_memory(const Config&, const Node&);  // 0: not stated
 bool is_sized_by_host(const Config&, const Node&);
+bool has_same_share(const Config&, const Node&, const Node&);  // of one host
 // Nothing: DataMemory is stated, or has its default. `host_bytes` 0: unknown.
 std::optional<std::uint64_t> automatic_data_memory(const Config&, const Node&, std::uint64_t host_bytes = 0);
 

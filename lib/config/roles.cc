@@ -69,6 +69,13 @@ std::map<NodeId, NodeId> exchange_roles(Config* config, const meta::Nodes& nodes
   return exchanged;
 }
 
+std::string with_exchanged_roles(const std::string& text, const meta::Nodes& nodes) {
+  ParseResult file = parse_running(text);
+  if (!file.ok() || has_whole_groups(file.config)) return text;
+  if (exchange_roles(&file.config, nodes).empty() || !has_whole_groups(file.config)) return text;
+  return print_ini(file.config);
+}
+
 Config with_real_roles(const Config& config, const meta::Nodes& nodes) {
   if (members_of(nodes).empty()) return config;
   Config real = config;

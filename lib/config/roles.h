@@ -15,6 +15,10 @@ void write_groups(Config* config, const std::map<NodeId, GroupId>& groups);
 // meta::exchanged_roles() does.
 std::map<NodeId, NodeId> exchange_roles(Config* config, const meta::Nodes& nodes);
 
+// The text of a file whose nodes make up whole groups only because spares have stepped in, with those roles. Any other
+// text stays as it is.
+std::string with_exchanged_roles(const std::string& text, const meta::Nodes& nodes);
+
 // What would found the same cluster again. Unchanged while the members make up no whole node groups.
 Config with_real_roles(const Config& config, const meta::Nodes& nodes);
 

@@ -53,6 +53,7 @@ Failure aim_route(const Target& target, const Definitions& definitions, Route* r
   if (!way) return way.failure();
   route->aimed = target.catalog->version;
   route->table = nullptr;
+  route->misses_copy = way->misses_copy && !route->side;
   if (way->table == nullptr || (route->side && way->table->side == 0)) return {};  // it has lost its AUTO_INCREMENT
   const auto first = std::ranges::find(way->steps, route->version, [](const Step& s) { return s.first->id; });
   if (first == way->steps.end() && route->version != way->table->id)
@@ -126,7 +127,7 @@ Result<std::shared_ptr<Route>> find_route(const Target& target, const Definition
     return {Error::bad_message, fmt::format("no line has defined table '{}'", table)};
   const Result<Way> way = definitions.way(last->second);
   if (!way) return way.failure();
-  if (way->table == nullptr) return std::shared_ptr<Route>();
+  if (way->table == nullptr && (side || !way->misses_copy)) return std::shared_ptr<Route>();
   if (side)
     return std::make_shared<Route>(
         Route{meta::Definition(side_table(*way->table)), last->second, true, {}, way->version});
@@ -138,6 +139,15 @@ Failure aim(Target& target, const Definitions& definitions, Row* row) {
   if (!row->route) return {};
   Route& route = *row->route;
   if (Failure f = route.aimed == target.catalog->version ? Failure{} : aim_route(target, definitions, &route)) return f;
+  if (route.misses_copy) {
+    target.counts.conflicts++;
+    target.notes.push_back(
+        fmt::format("conflict: table '{}', key {}: the source's write loses to an ALTER TABLE that has copied the "
+                    "table here, in both clusters; write that row again",
+                    route.source.after->name, row->shown));
+    row->route = nullptr;
+    return {};
+  }
   Failure failure;
   for (std::size_t last = row->steps; route.table && last < route.steps.size(); last++)
     failure = take_steps(route, last, row);

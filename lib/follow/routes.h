@@ -22,6 +22,7 @@ struct Way {
   std::vector<Step> entry{};           // from the layout to `version`, if they differ
   TableId version = 0;                 // that the rows belong to
   std::vector<Step> steps{};           // all that are known, the oldest first
+  bool misses_copy = false;            // ALTER TABLE has replaced the table here by a copy that lacks the rows
 };
 
 struct Route {
@@ -37,6 +38,7 @@ struct Route {
   Version aimed = 0;
   std::shared_ptr<const meta::Table> table{};  // null: the rows are not wanted
   store::RowShape shape{};
+  bool misses_copy = false;
 };
 
 struct Row {

@@ -4,6 +4,7 @@
 #include "meta/declared.h"
 #include "meta/names.h"
 #include "schema/digests.h"
+#include "schema/server_image.h"
 
 namespace ndb::follow {
 
@@ -39,6 +40,12 @@ bool passes_name_on(const meta::SchemaEvent& e) {
     if (holder >= 0 && holder != place_before(e, i)) return true;
   }
   return false;
+}
+
+// The two events by which ALTER TABLE replaces a table.
+bool puts_copy_in_place(const meta::SchemaEvent& drop, const meta::SchemaEvent& next) {
+  if (!drop.before || drop.after || !next.before || !next.after || next.number != drop.number + 1) return false;
+  return next.epoch == drop.epoch && is_copy(*next.before.table) && same_name(next.after->name, drop.before->name);
 }
 
 bool have_same_order(const meta::Table& a, const meta::Table& b) {
@@ -116,10 +123,6 @@ const meta::SchemaEvent* TableEvent::own_event(std::uint64_t after, bool (*is_it
 // ---- the event
 
 Result<Order> TableEvent::follow(const meta::Table* paired) {
-  if (two_way_ && !echo_ && !e_.before && e_.after && e_.after->name.ends_with(meta::kCopySuffix)) {
-    target_.warn(fmt::format("the source replaces table '{}' by a copy, which lacks what this cluster writes meanwhile",
-                             meta::without_copy_suffix(e_.after->name)));
-  }
   if (!e_.before || (e_.truncates() && !here_.now && !two_way_)) link_ = {};  // its rows begin here
   Result<Order> order = !e_.after ? drop() : !is_linked() ? meet(paired) : e_.truncates() ? truncate() : alter();
   if (order && !*order && e_.after && here_.now) order = once(target_, imitate());
@@ -178,11 +181,37 @@ Order TableEvent::truncate() {
 }
 
 Result<Order> TableEvent::drop() const {
-  if (!here_.now || target_.options.keeps_dropped) return Order{};
-  if (own_change() == nullptr) return drop_order(*here_.now.table, true);
+  const auto& events = target_.events;
+  const bool is_replaced = events.size() > 1 && puts_copy_in_place(e_, events[1]);
+  if (!here_.now || (target_.options.keeps_dropped && !is_replaced)) return Order{};
+  if (own_change() == nullptr) return is_replaced ? exchange(events[1]) : drop_order(*here_.now.table, true);
   return target_.stop_at(
       {here_.now, {}, {}},
       fmt::format("the source has dropped table '{}' while this cluster changed it", here_.now->name));
+}
+
+// The copy first gets the indexes that only this cluster has. Its foreign keys follow with the next event.
+Order TableEvent::exchange(const feed::Event& naming) const {
+  const TableState copy = TableEvent(target_, naming).table();
+  const bool can_exchange = target_.catalog->feature_level >= meta::kLevelWithFollowedCopies;
+  if (!can_exchange || !copy || !same_name(copy->name, copy_name(*here_.now.table)))
+    return drop_order(*here_.now.table, true);
+  const meta::Table own = renumbered(by_names(*here_.now.table), by_names(*copy.table));
+  for (const meta::OrderedIndex& index : own.ordered) {
+    const auto has_its_name = [&](const meta::OrderedIndex& other) { return same_name(other.name, index.name); };
+    if (std::ranges::any_of(e_.before->ordered, has_its_name) || std::ranges::any_of(copy->ordered, has_its_name))
+      continue;
+    if (!copy->server_rule.empty() || schema::server_knowledge(*copy.table) != "") {  // its image would not fit
+      target_.warn(fmt::format("table '{}' loses this cluster's own index '{}'; add it again", own.name, index.name));
+      continue;
+    }
+    meta::AlterTable addition;
+    addition.index = index;
+    if (Order order = once(target_, alter_order(addition, *copy.table))) return order;
+  }
+  Order order = drop_order(*here_.now.table, true);
+  order.keys.emplace_back("for_copy", "1");
+  return order;
 }
 
 // Takes the source's order of columns and its identities, unless another source may rely on the present ones.
@@ -302,8 +331,17 @@ Result<Order> TableEvent::settle(const TableState& source_base, const TableState
 
 // ---- the rows
 
+bool TableEvent::is_replaced_here() const {
+  if (here_.now || here_.events.empty()) return false;
+  const auto& journal = target_.histories.journal();
+  const auto next = std::ranges::find(journal, here_.end() + 1, &meta::SchemaEvent::number);
+  return next != journal.end() && puts_copy_in_place(*here_.events.back(), *next);
+}
+
 Result<Way> TableEvent::way() const {
   if (!here_.now && !two_way_) return dropped_here(target_, e_.after->name);
+  if (is_replaced_here())
+    return Way{.layout = meta::Definition(columns_of(meta::rules::as_defined(*e_.after.table))), .misses_copy = true};
   if (!here_.now || own_truncation() != nullptr) return Way{};  // the source will lose these rows, too
   if (Failure failure = schema::check_digests(*e_.after.table, *here_.now.table)) return failure;
   const meta::SchemaEvent* own = own_change();

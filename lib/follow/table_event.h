@@ -40,6 +40,8 @@ class TableEvent {
   Result<Order> alter();
   Order truncate();
   Result<Order> drop() const;
+  Order exchange(const feed::Event& naming) const;
+  bool is_replaced_here() const;
   Result<Order> agree();
   Result<Order> settle(const TableState& source_base, const TableState& base);
   Order imitate() const;

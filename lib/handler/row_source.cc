@@ -362,7 +362,9 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   }
   for (int starts = 1;; starts++) {
     if (Failure f = start_scan()) return f;
+    seeks_successors_ = locks() && has_level && starts < kStartsMax;
     Failure f = next();
+    seeks_successors_ = false;
     if (f.error != Error::row_changed || starts == kStartsMax || !locks() || !x_.open()) return f;
     nothing();
   }
@@ -509,9 +511,9 @@ Failure RowSource::lock_some() {
   locking.row_bytes = options_.columns.empty() ? locking.row_bytes / static_cast<std::uint32_t>(seen.size()) : 0;
   if (most >= kLockedTogether) locked_ += seen.size();
   ready_.clear();
-  bool moved = false;
+  bool moved = false, is_gone = false;
   const auto take = [&](std::size_t i, Bytes image) {
-    if (image.empty() || (image != seen[i] && !matches(image))) return;
+    if (image.empty() || (image != seen[i] && !matches(image))) return void(is_gone = true);
     const bool displaced = sorted_ && !order_->same(seen[i], image);
     moved = moved || displaced;
     if (!displaced) ready_.push(image), granted_++;
@@ -526,7 +528,8 @@ Failure RowSource::lock_some() {
   const bool is_locked = !*held && has_locked(keys);
   for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
   Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking, take);
-  if (!f && moved) f = {Error::row_changed, {}};
+  // The transaction that has taken a row out of the scan may have put another one in.
+  if (!f && (moved || (is_gone && seeks_successors_ && granted_ == 0))) f = {Error::row_changed, {}};
   if (!f) f = lock_ahead();
   if (f) ready_.clear();
   return f;

@@ -168,6 +168,7 @@ class RowSource {
   Bytes image_;
   bool sorted_ = false;
   bool scan_over_ = true;
+  bool seeks_successors_ = false;  // the scan has returned no row, and may start again
   bool counting_ = false;
   bool at_end_ = true;
 };

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "meta/declared.h"
+#include "schema/field_notes.h"
 
 namespace ndb::loading {
 
@@ -113,6 +114,18 @@ FieldMap map_positions(const meta::Table& t, const FieldOptions& o) {
   }
   pass_ignored();
   return map;
+}
+
+std::optional<FieldMap> map_selected(const meta::Table& t, const FieldOptions& o) {
+  using Note = schema::FieldNote;
+  const std::vector<Note> notes = schema::field_notes(t);
+  const auto differs = [](const Note& note) { return note.has(Note::kVirtual) || note.has(Note::kInvisible); };
+  if (!o.columns.empty() || !o.ignored.empty() || std::ranges::none_of(notes, differs)) return std::nullopt;
+  FieldOptions selected = o;
+  for (const Note& note : notes) {
+    if (!note.has(Note::kInvisible)) selected.columns.push_back(note.has(Note::kVirtual) ? "-" : note.name);
+  }
+  return map_positions(t, selected);
 }
 
 bool resembles_header(Bytes record, const meta::Table& t) {

@@ -1,5 +1,6 @@
 // Which column each field of a file goes to: by a header, by a list, or by the order of the table.
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ struct FieldMap {
 FieldMap map_names(const meta::Table& t, const FieldOptions& o, const std::vector<Bytes>& names);
 FieldMap map_header(const meta::Table& t, const FieldOptions& o, const Record& header);
 FieldMap map_positions(const meta::Table& t, const FieldOptions& o);
+// As SELECT * writes them in MariaDB, if that differs: with virtual columns, and without invisible ones.
+std::optional<FieldMap> map_selected(const meta::Table& t, const FieldOptions& o);
 // Two of its words or more, and half of all, name columns, and no field is a number. Taking such a first record for a
 // row could send all values to the wrong columns.
 bool resembles_header(Bytes record, const meta::Table& t);

@@ -143,6 +143,13 @@ Result<bool> FileRows::take_header(const Record& r) {
     if (options_.dialect != Dialect::ndb && options_.dialect != Dialect::postgres) doubt_first_row(r);
   }
   if (options_.rejects) input_.assumed().add("fields in the order of the table (see --columns)");
+  if (auto selected = map_selected(table(), o); selected && selected->columns.size() == r.fields.size()) {
+    const bool is_ambiguous = r.fields.size() == map_.columns.size();
+    if (!is_ambiguous || is_mysql(options_.dialect)) {
+      map_ = std::move(*selected);
+      input_.assumed().add("the fields of SELECT *, with virtual columns and without invisible ones");
+    }
+  }
   if (Failure f = use(map_)) return f;
   return false;
 }

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/text.h"
+#include "load/server_types.h"
 #include "meta/declared.h"
 #include "store/domain.h"
 #include "store/text.h"
@@ -21,6 +22,13 @@ Failure RowBuilder::begin(std::shared_ptr<const meta::Table> table, RowOptions o
   values_.resize(table_->columns.size());
   scratch_.resize(table_->columns.size());
   named_by_.clear();
+  notes_.clear();
+  if (!options_.obeys_server_types) return {};
+  for (schema::FieldNote& note : schema::field_notes(*table_)) {
+    notes_.resize(table_->columns.size());
+    if (const int column = find_column(note.name); column >= 0)
+      notes_[static_cast<std::size_t>(column)] = std::move(note);
+  }
   return {};
 }
 
@@ -49,6 +57,7 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
   default_text_.assign(columns.size(), "");
   for (std::size_t c = 0; c < columns.size(); c++) {
     if (named[c]) continue;
+    if (Failure f = notes_.empty() ? Failure{} : schema::check_default_is_known(*table_, columns[c])) return f;
     if (is_dropped(columns[c])) {
       defaults_[c] = store::blank_value(columns[c]);
     } else if (columns[c].default_value) {
@@ -134,6 +143,19 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   return true;
 }
 
+bool RowBuilder::set_noted_value(std::uint16_t column, const TextField& f, std::string* why) {
+  const meta::Column& c = table_->columns[column];
+  if (auto bytes = f.kind != TextField::Kind::hex ? bytes_of_text(notes_[column], f.text) : std::nullopt) {
+    scratch_[column] = std::move(*bytes);
+    values_[column] = store::Value::of_bytes(scratch_[column]);
+    return true;
+  }
+  if (!set_value(column, f, why)) return false;
+  if (fit_to_type(notes_[column], c, &values_[column], &scratch_[column])) return true;
+  *why = "column '" + c.name + "': '" + shown(f.text) + "' is not a value of its type in MariaDB";
+  return false;
+}
+
 bool RowBuilder::set_values(const Record& r, std::string* why) {
   why->clear();
   if (!r.names.empty()) *why = name_by_record(r);
@@ -144,7 +166,9 @@ bool RowBuilder::set_values(const Record& r, std::string* why) {
   if (!why->empty()) return false;
   values_ = defaults_;
   for (std::size_t i = 0; i < r.fields.size(); i++) {
-    if (!set_value(field_column_[i], r.fields[i], why)) return false;
+    const std::uint16_t column = field_column_[i];
+    if (!(notes_.empty() ? set_value(column, r.fields[i], why) : set_noted_value(column, r.fields[i], why)))
+      return false;
   }
   return true;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "load/records.h"
+#include "schema/field_notes.h"
 #include "store/row.h"
 
 namespace ndb::loading {
@@ -18,6 +19,7 @@ struct RowOptions {
   std::string now{};                                                        // "2026-11-20 12:00:00", for defaults
   bool dry_run = false;                                                     // rows are checked, and have no image
   bool takes_error_members = false;                                         // of an ENUM, as a change feed has them
+  bool obeys_server_types = false;                                          // server_types.h
 };
 
 class RowBuilder {
@@ -43,6 +45,7 @@ class RowBuilder {
   Failure try_values();  // whether the row would fit, once it has its numbers and its long values are in parts
   bool set_values(const Record& r, std::string* why);
   bool set_value(std::uint16_t column, const TextField& f, std::string* why);
+  bool set_noted_value(std::uint16_t column, const TextField& f, std::string* why);
 
   RowOptions options_;
   std::shared_ptr<const meta::Table> table_;
@@ -52,6 +55,7 @@ class RowBuilder {
   std::vector<store::Value> defaults_;       // of columns that no field names
   std::vector<std::string> default_text_, scratch_;
   std::vector<store::Value> values_;
+  std::vector<schema::FieldNote> notes_;  // by column; none: all are plain
   Writer image_;
 };
 

@@ -211,6 +211,7 @@ struct Seal {
   RequestId request;  // that asked for it; the outcome of this request is not final before the seal has ended
   bool truncates = false;
   bool unchecked = false;  // SealTable::unchecked
+  bool for_copy = false;   // SealTable::for_copy
   friend bool operator==(const Seal&, const Seal&) = default;
 };
 

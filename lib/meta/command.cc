@@ -444,12 +444,12 @@ void take(Reader& r, AdvanceAlteration* x) { *x = r.get<AdvanceAlteration>(); }
 void put(Writer& w, const SealTable& x) {
   w.bytes32(x.name);
   flag(w, x.if_exists);
-  codec::flags(w, x.truncates, x.unchecked);
+  codec::flags(w, x.truncates, x.unchecked, x.for_copy);
 }
 void take(Reader& r, SealTable* x) {
   x->name = text(r);
   x->if_exists = flag(r);
-  codec::flags(r, &x->truncates, &x->unchecked);
+  codec::flags(r, &x->truncates, &x->unchecked, &x->for_copy);
 }
 
 void put(Writer& w, const EndSeal& x) {

@@ -245,6 +245,7 @@ struct SealTable {
   bool if_exists = false;
   bool truncates = false;
   bool unchecked = false;  // as in DropTable and AlterTable
+  bool for_copy = false;   // the copy that an applier has filled takes the place of the dropped table
 };
 // Every transaction that the table anchored is complete. Drops or truncates it, or finds that this is no longer
 // possible. Either becomes the outcome of the request that sealed it.

@@ -88,6 +88,8 @@ inline constexpr std::uint8_t kLevelWithChosenIds = 12;  // of new groups; an un
 inline constexpr std::uint8_t kLevelWithInstantChanges = 12;  // meta/widening.h, meta/declared.h
 inline constexpr std::uint8_t kLevelWithNumberedKeys = 12;    // meta/joined_columns.h
 
+inline constexpr std::uint8_t kLevelWithFollowedCopies = 12;  // SealTable::for_copy
+
 inline constexpr std::uint8_t kLevelWithPeerRounds = 12;   // node/peer_rounds.h
 inline constexpr std::uint8_t kLevelWithBackupReads = 12;  // txn/reads/settled_epochs.h
 inline constexpr std::uint8_t kLevelWithLockedReads = 12;  // wire::RangeLock::kWithRows and kOnlyRows

@@ -157,10 +157,11 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
 }
 void ndb_drop_table(Context& context, Session& s, const Request& r) {
   const meta::DropTable drop{std::string(r.text("name")), r.number("if_exists") != 0, r.number("unchecked") != 0};
-  if (Failure f = level_needed(*context.seen, drop.unchecked ? meta::kLevelWithCycles : 0))
-    return context.complain(s, r, f);
+  const bool for_copy = r.number("for_copy") != 0;
+  const std::uint8_t level = for_copy ? meta::kLevelWithFollowedCopies : drop.unchecked ? meta::kLevelWithCycles : 0;
+  if (Failure f = level_needed(*context.seen, level)) return context.complain(s, r, f);
   if (uses_seals(context))
-    return change(context, s, r, meta::SealTable{drop.name, drop.if_exists, false, drop.unchecked});
+    return change(context, s, r, meta::SealTable{drop.name, drop.if_exists, false, drop.unchecked, for_copy});
   change(context, s, r, drop);
 }
 

@@ -74,8 +74,9 @@ Json map_json(const meta::Catalog& c, std::string_view table, const Sizes& sizes
 
 // For plans over node groups that do not exist yet. With several lots, the largest has at least the largest table.
 void write_grain(Json& j, const meta::Catalog& c, const Sizes& sizes) {
-  double all = 0, table = 0, bucket = 0;
+  double all = 0, table = 0, bucket = 0, replicated = 0;
   for (const auto& [id, size] : sizes) {
+    if (c.table(id) != nullptr && c.table(id)->fully_replicated) replicated += size.total().bytes;
     all += size.total().bytes;
     table = std::max(table, size.total().bytes);
     for (const TableSize::Fragment& fragment : size.fragments) {
@@ -83,7 +84,8 @@ void write_grain(Json& j, const meta::Catalog& c, const Sizes& sizes) {
     }
   }
   const double lot = c.tables.size() <= limits::kLotTables ? all : table;
-  j.member("largest_bucket_bytes", whole_number(bucket))
+  j.member("replicated_bytes", whole_number(replicated))
+      .member("largest_bucket_bytes", whole_number(bucket))
       .member("largest_lot_percent", whole_number(100 * lot / std::max(all, 1.0)));
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "config/image.h"
+#include "config/memory.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/destinations.h"
 #include "meta/weights.h"
@@ -46,6 +47,19 @@ std::uint64_t lasting_memory(const meta::Catalog& c, NodeId id, std::uint64_t re
   return reported;
 }
 
+// A node that the host sizes gets the share of those that have come to its host since it started.
+std::uint64_t lasting_share(const meta::Catalog& c, NodeId id, const LastReports& reports) {
+  std::uint64_t least = reports.at(id)->memory_total;
+  if (memory_in_generation(c, c.generation, id) != 0 || c.config() == nullptr) return least;
+  const config::Config config = config::from_image(*c.config()).config;
+  for (const auto& [other, report] : reports) {
+    const config::Node *own = config.find(id), *neighbour = config.find(other);
+    if (own == nullptr || neighbour == nullptr || report->memory_total == 0) continue;
+    if (config::has_same_share(config, *own, *neighbour)) least = std::min(least, +report->memory_total);
+  }
+  return least;
+}
+
 // Of its smallest member, also if that is down. What a node runs with may differ from the configuration. 0: no member
 // has reported.
 std::uint64_t memory_of_group(const meta::Catalog& c, const meta::Group& group, const LastReports& reports) {
@@ -59,7 +73,7 @@ std::uint64_t memory_of_group(const meta::Catalog& c, const meta::Group& group, 
       continue;
     }
     has_reported = true;
-    least = std::min(least, lasting_memory(c, id, report->second->memory_total));
+    least = std::min(least, lasting_memory(c, id, lasting_share(c, id, reports)));
   }
   return has_reported ? least : 0;
 }

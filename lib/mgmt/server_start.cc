@@ -218,6 +218,10 @@ void Server::propose_file() {
   if (!file_ || !file_request_.none() || leave_status_ >= 0) return;
   const auto now_is = catalog();
   if (now_is->generation == 0 ? !member_.leading() : file_checked_ || !applies_file() || !knows_newest_config()) return;
+  if (now_is->generation != 0 && !config::has_whole_groups(*file_)) {
+    options_.config_text = config::with_exchanged_roles(options_.config_text, now_is->nodes);
+    file_ = config::parse_running(options_.config_text).config;
+  }
   meta::ChangeConfig change;
   change.expect_generation = now_is->generation;
   change.cluster_id = now_is->generation == 0 ? (prng_.next() | 1) : 0;

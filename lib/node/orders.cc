@@ -136,7 +136,10 @@ void Node::continue_stop() {
     const bool hopeful = stop_forced_ && in_sync() && !lease_returned_ && member_.leader_raft_id() != 0;
     if (stop_whole_ && in_sync() && !leaving_.contains(options_.node) && drained()) announce_drained();
     const bool ready = lease_returned_ || (stop_whole_ && in_sync() ? all_are_drained() : drained() && vote_is_spare());
-    if (!ready && context_.now < stop_deadline_ + (hopeful ? context_.catalog->longest_silence() : 0)) return;
+    // The log refuses the stop once it knows that the peer is gone.
+    const bool may_be_last = !stop_forced_ && in_sync() && !lease_returned_ && peer_watch_.missed() != 0;
+    if (!ready && context_.now < stop_deadline_ + (hopeful || may_be_last ? context_.catalog->longest_silence() : 0))
+      return;
     if (stop_forced_ && !lease_returned_ && in_sync() && !drained())
       log(env::Severity::warning, "stopping although the last commits may not be durable");
     if (start_ != StartStage::joined || member_.leader_raft_id() == 0) {

@@ -179,6 +179,8 @@ std::vector<wire::ServerNote> ServerDesk::notes() const {
     if (!probe.second.trouble.empty()) notes.push_back({true, probe.second.trouble});
   }
   if (office_) {
+    for (auto& hold : office_->registrar().long_holds(context_.now))
+      notes.push_back({hold.stops_all, std::move(hold.sentence)});
     for (std::string& sentence : office_->registrar().waits()) notes.push_back({false, std::move(sentence)});
   }
   notes.resize(std::min(notes.size(), kServerNotesMax));

@@ -29,7 +29,17 @@ Ledger::Ledger(Home& home) : home_(home), unsent_at_s_(home.file_time_s(kUnsentL
     edit(name).is_shared = true;
     owe_pull(name);
   }
-  home_.bulletin().set_names(shared(), names_of(ties()));
+  publish();
+}
+
+// The cluster may have an expected event already, and run it.
+void Ledger::publish() {
+  std::pair names{shared(), names_of(ties())};
+  for (const ObjectNames* uncertain : {&expected_, &orphans_})
+    std::ranges::copy_if(*uncertain, std::inserter(names.first, names.first.end()), &ObjectName::is_event);
+  if (names == published_) return;
+  home_.bulletin().set_names(names.first, names.second);
+  published_ = std::move(names);
 }
 
 ObjectUses Ledger::load(std::string_view file) {
@@ -66,12 +76,10 @@ Failure Ledger::save(std::string_view file, const ObjectUses& list) {
 // A new object is listed as shared or unsent before it stops being expected.
 Failure Ledger::save() {
   std::erase_if(records_, [](const auto& object) { return object.second == Record(); });
-  const ObjectUses all_shared = without_uses(shared()), tied = ties();
-  if (all_shared != saved_[kSharedList] || tied != saved_[kTiedList])
-    home_.bulletin().set_names(shared(), names_of(tied));
-  if (Failure failure = save(kSharedList, all_shared)) return failure;
+  publish();
+  if (Failure failure = save(kSharedList, without_uses(shared()))) return failure;
   if (Failure failure = save(kUnsentList, without_uses(owing(Debt::push)))) return failure;
-  if (Failure failure = save(kTiedList, tied)) return failure;
+  if (Failure failure = save(kTiedList, ties())) return failure;
   ObjectUses expected = without_uses(expected_);
   expected.merge(without_uses(orphans_));
   return save(kExpectedList, expected);

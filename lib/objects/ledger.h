@@ -49,8 +49,10 @@ class Ledger {
   void expect(const ObjectName& name) { expected_.insert(name.folded()); }
   void stop_expecting(const std::function<bool(const ObjectName&)>& filter) { std::erase_if(expected_, filter); }
   void adopt_orphans(ObjectFamily family, const ObjectNames& present);
+  bool is_orphan(const ObjectName& name) const { return orphans_.contains(name.folded()); }
 
  private:
+  void publish();
   ObjectUses load(std::string_view file);
   Failure save(std::string_view file, const ObjectUses& list);
 
@@ -59,6 +61,7 @@ class Ledger {
   std::map<ObjectName, Record> records_;
   ObjectNames expected_, orphans_;  // folded; the latter were expected before the restart
   std::map<std::string_view, ObjectUses> saved_;
+  std::optional<std::pair<ObjectNames, ObjectNames>> published_;
 };
 
 }  // namespace ndb::objects

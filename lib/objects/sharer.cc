@@ -52,7 +52,11 @@ void ObjectSharer::prepare() {
   const auto before = catalog_;
   if (catalog || before == nullptr) catalog_ = catalog ? *catalog : home_.remembered_catalog();
   if (catalog && ledger_.cluster() != catalog_->cluster_id) {
-    for (const ObjectName& name : ledger_.shared()) scheduler_.note_change(name);
+    for (const ObjectName& name : ledger_.shared()) {
+      scheduler_.note_change(name);
+      home_.log({Error::wrong_cluster,
+                 fmt::format("this is another cluster, so {} stays local unless a restore brings it", name.title())});
+    }
     ledger_.join(catalog_->cluster_id);
     note(ledger_.save());
   }

@@ -33,10 +33,11 @@ void ObjectSharer::keep_changes_of_init_file() {
   note(ledger_.save());
 }
 
-// A table that joins the cluster brings the objects that were local for its sake, and those that use them.
+// A table that joins the cluster, or a shared view that takes its name, brings the objects that were local for its sake, and those that use them.
 void ObjectSharer::share_tied_objects(ObjectReport* report) const {
   if (!report->may_move_table) return;
   ObjectNames joining;
+  if (report->creates == kViews && report->ties.empty()) joining.insert(report->views.begin(), report->views.end());
   const auto has_joined = [&](const ObjectName& used) {
     if (used.family() != kViews) return std::ranges::count(joining, used, &ObjectName::folded) != 0;
     return joining.contains(used) || home_.shares_table(*catalog_, used);

@@ -15,9 +15,11 @@
 #include "meta/names.h"
 #include "os/files.h"
 #include "replay/accounts.h"
+#include "replay/keyless_twins.h"
 #include "replay/long_value_parts.h"
 #include "replay/object_restorer.h"
 #include "replay/sequences.h"
+#include "schema/server_image.h"
 #include "view/letters.h"
 
 namespace ndb::restore {
@@ -257,6 +259,7 @@ Failure ClusterBackup::run() {
   if (Failure f = restore_definitions()) return f;
   if (options_.dry_run) return restore_objects(**cluster);
   if (!options_.data && !options_.restore_epoch) {
+    if (Failure f = fill_new_sequences()) return f;
     if (Failure f = restore_objects(**cluster)) return f;
     return options_.check_only ? check_constraints() : Failure{};
   }
@@ -288,6 +291,19 @@ Failure ClusterBackup::restore_definitions() {
   return create_tables(definitions);
 }
 
+// The row of a sequence holds its definition.
+Failure ClusterBackup::fill_new_sequences() {
+  for (auto& [id, r] : restored_) {
+    if (!r.created || !schema::is_sequence(reader_.tables().at(id))) continue;
+    if (Failure f = open_loader(r, Loading::images)) return f;
+    const Failure f =
+        reader_.each_row_once(id, [this, &sequence = r](Bytes image) { return load_row(sequence, image); });
+    const Failure end = close_loader();
+    if (f || end) return f ? f : end;
+  }
+  return {};
+}
+
 Failure ClusterBackup::keep_advanced_sequences(client::Cluster& cluster) {
   if (!options_.load.replace || options_.restore_epoch) return {};
   std::vector<TableId> kept;
@@ -313,6 +329,10 @@ Failure ClusterBackup::restore_and_verify() {
 
 Failure ClusterBackup::restore_contents(client::Cluster& cluster) {
   if (Failure f = keep_advanced_sequences(cluster)) return f;
+  for (const auto& [id, r] : restored_) {
+    if (r.created || share_ || !writes_rows()) continue;
+    if (Failure f = check_is_no_twin(reader_, id, cluster, r.name)) return f;
+  }
   const auto status = std::ranges::find(restored_, meta::kApplyStatus, [](const auto& r) { return r.second.name; });
   const bool all_sources = status != restored_.end();
   // The positions of another cluster count only once its rows have been verified.

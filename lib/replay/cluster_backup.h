@@ -29,6 +29,7 @@ class ClusterBackup final : public Restoration {
   Failure restore_definitions();
   Failure restore_and_verify();
   Failure restore_contents(client::Cluster& cluster);
+  Failure fill_new_sequences();
   Failure keep_advanced_sequences(client::Cluster& cluster);
   Failure restore_objects(client::Cluster& cluster);
   void publish_objects();

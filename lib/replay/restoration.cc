@@ -13,6 +13,7 @@
 #include "replay/object_table.h"
 #include "replay/tool_executor.h"
 #include "schema/digests.h"
+#include "schema/field_notes.h"
 #include "schema/server_image.h"
 
 namespace ndb::restore {
@@ -70,6 +71,10 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
       return {Error::no_such_column, fmt::format("table '{}': the backup lacks {}; --rename restores into a new table",
                                                  now.name, now.server_rule)};
     }
+    if (Failure f = has_column(then, c.name) ? Failure{} : schema::check_default_is_known(now, c))
+      return {f.error, fmt::format("table '{}': the backup lacks column '{}', whose default only MariaDB can compute; "
+                                   "--rename restores into a new table",
+                                   now.name, c.name)};
     if (has_column(then, c.name) || c.nullable || c.default_value || c.now_by_default) continue;
     return {Error::no_such_column,
             fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default", now.name,

@@ -13,6 +13,7 @@ constexpr std::size_t kSignatureBytes = 16;
 constexpr std::string_view kNoSignature("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", kSignatureBytes);
 constexpr std::string_view kCommentsSignature("\2\2\2\2\2\2\2\2\2\2\2\2\2\2\2\2", kSignatureBytes);
 constexpr std::string_view kCopySignature("\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3\3", kSignatureBytes);
+constexpr std::string_view kNotesSignature("\5\5\5\5\5\5\5\5\5\5\5\5\5\5\5\5", kSignatureBytes);
 
 std::optional<ImageEntry> entry_with(Bytes stored, Bytes signature) {
   for (Reader r(stored); r.left() > 0;) {
@@ -36,6 +37,15 @@ void append(Writer& w, const ImageEntry& entry) {
 
 void append_server_knowledge(Writer& w, std::string_view knowledge) {
   append(w, {false, kNoSignature, kNoSignature, 0, knowledge});
+}
+
+void append_field_notes(Writer& w, Bytes notes) {
+  if (!notes.empty()) append(w, {false, kNotesSignature, kNoSignature, 0, notes});
+}
+
+Bytes stored_field_notes(const meta::Table& t) {
+  const std::optional<ImageEntry> notes = entry_with(t.server_image, kNotesSignature);
+  return notes && current_image_entry(t) ? notes->packed : Bytes();
 }
 
 IndexComments index_comments(const meta::Table& t) {

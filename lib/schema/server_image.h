@@ -36,6 +36,8 @@ struct ImageEntry {
 };
 void append(Writer& w, const ImageEntry& entry);
 void append_server_knowledge(Writer& w, std::string_view knowledge);
+void append_field_notes(Writer& w, Bytes notes);  // field_notes.h
+Bytes stored_field_notes(const meta::Table& t);
 
 using IndexComments = std::map<std::string, std::string>;  // by the name in lower case
 IndexComments index_comments(const meta::Table& t);        // perhaps also those of dropped indexes

@@ -307,4 +307,19 @@ std::vector<std::string> LockManager::waits() const {
   return sentences;
 }
 
+std::vector<LockManager::LongHold> LockManager::long_holds(Time now) const {
+  constexpr Time kLong = 10 * kSecond;
+  const auto stops_writers = [](const Resource& r) { return r.space == Space::table && r.mode >= Mode::shared; };
+  std::vector<LongHold> holds;
+  for (const Ticket ticket : ordered_) {
+    const Entry& entry = entries_.at(ticket);
+    if (entry.stage != Stage::granted || entry.owner.claimant == kJobs || now - entry.since < kLong) continue;
+    const bool stops_all = std::ranges::count(entry.claim.resources, Space::commits, &Resource::space) != 0;
+    if (!stops_all && std::ranges::none_of(entry.claim.resources, stops_writers)) continue;
+    holds.push_back({stops_all, fmt::format("{} has held {} for {} s, so writers wait", name_of(entry.owner),
+                                            subject_of(entry.claim), (now - entry.since) / kSecond)});
+  }
+  return holds;
+}
+
 }  // namespace ndb::servers

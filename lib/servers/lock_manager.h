@@ -38,6 +38,11 @@ class LockManager {
   std::uint64_t round() const { return round_.number; }
   Round round_for(LeaseId member) const;
   std::vector<std::string> waits() const;  // a sentence for each blocked change
+  struct LongHold {
+    bool stops_all = false;  // writers of the cluster
+    std::string sentence;
+  };
+  std::vector<LongHold> long_holds(Time now) const;
 
  private:
   enum class Stage : std::uint8_t { queued, gathering, yielding, granted, ended };

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "client/filled_columns.h"
+#include "schema/field_notes.h"
 #include "sql/convert.h"
 #include "store/text.h"
 
@@ -63,6 +64,9 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
                                          "' a value, because NULL and its default look the same there"};
     const bool left_out = insert && values[i].is_null() && has_default && named &&
                           !named->contains(lowered(t.table.definition().columns[i].name));  // as SQLite knows it
+    if (insert && values[i].is_null() && !has_default && named && !named->contains(lowered(definition[i].name))) {
+      if (Failure f = schema::check_default_is_known(t.table.definition(), definition[i])) return f;
+    }
     if (left_out && definition[i].default_value) {
       store::value_from_text(definition[i], *definition[i].default_value, &values[i], &scratch[i]);
     } else if (left_out) {

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "client/retry.h"
+#include "meta/names.h"
 #include "sql/ddl/alter.h"
 #include "sql/waits.h"
 #include "sql/create_as.h"
@@ -12,6 +13,7 @@
 #include "sql/info_tables.h"
 #include "sql/locking_clause.h"
 #include "sql/maintenance.h"
+#include "sql/shared_objects.h"
 #include "sql/show.h"
 #include "sql/snapshots.h"
 #include "sql/state.h"
@@ -370,6 +372,8 @@ Failure Session::fit_to_level(meta::Table* table, meta::Column* column) {
 
 Result<Version> Session::create(CreateTable create, Sink& sink) {
   if (Failure f = fit_to_level(&create.table, nullptr)) return f;
+  if (Failure f = check_is_no_view(*state_->cluster, create.table))
+    return create.if_not_exists ? Version{0} : Result<Version>(f);
   const auto made = schema_->create_table(create.table, create.if_not_exists);
   for (std::size_t i = 0; made && *made != 0 && i < create.warnings.size(); i++)
     sink.warning("table '" + create.table.name + "': " + create.warnings[i]);
@@ -426,8 +430,10 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     auto alter = parse_alter(statement, *catalog, state_->time_now(), definition_context(*catalog));
     failure =
         alter ? fit_to_level(&alter->whole.table, alter->change ? &alter->change->column : nullptr) : alter.failure();
-    if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table)
+    if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table) {
       alter->change->database = state_->resolved.home.name;
+      if (alter->table) failure = check_new_name(*state_->cluster, *alter->table, *alter->change);
+    }
     if (!failure && alter->table) failure = carry_out(*alter, sink);
     for (std::size_t i = 0; !failure && i < alter->warnings.size(); i++) sink.warning(alter->warnings[i]);
     return alter->nowait && failure.error == Error::schema_busy ? Failure{} : failure;

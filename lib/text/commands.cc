@@ -109,7 +109,7 @@ constexpr CommandSpec kCommands[] = {
     {"ndb exchange table", NDB_BULK "," NDB_DEFINE ",from!", schema},
     {"ndb release table", NDB_HOLDER "," NDB_DEFINE ",name!", schema},
     {"ndb alter table", NDB_BULK "," NDB_DEFINE ",name!", schema},
-    {"ndb drop table", NDB_DEFINE ",name!,#if_exists,#unchecked", schema},
+    {"ndb drop table", NDB_DEFINE ",name!,#if_exists,#unchecked,#for_copy", schema},
     {"ndb create database", NDB_DEFINE ",database!,collation,server_collation,comment,#if_not_exists", schema},
     {"ndb alter database", NDB_DEFINE ",database!,collation!,server_collation,comment", schema},
     {"ndb drop database", NDB_DEFINE ",database!,#if_exists,#unchecked", schema},

@@ -157,11 +157,11 @@ bool is_json(const Field& field) {
          field.charset() == &my_charset_utf8mb4_bin && Type_handler_json_common::has_json_valid_constraint(&field);
 }
 
-Result<meta::Column> bare_column_of(const Field& field) {
+Result<meta::Column> bare_column_of(const Field& field, bool may_be_json = true) {
   meta::Column c{.name = std::string(view_of(field.field_name)), .nullable = field.real_maybe_null()};
   if (Failure f = meta::check_column_name(c.name)) return f;
   if (Failure f = set_type(field, &c)) return f;
-  if (is_json(field)) {
+  if (may_be_json && is_json(field)) {
     c.domain = meta::Domain::json;
     c.collation = meta::Collation::none;
     c.size_limit = 0;
@@ -207,7 +207,9 @@ bool keep_stored_type(const Field& field, const OriginalColumn& was, meta::Colum
 }
 
 Result<meta::Column> column_of(Field& field, const std::optional<OriginalColumn>& was) {
-  auto bare = bare_column_of(field);
+  // An indexed JSON column is stored as text, and stays so when its index goes.
+  const bool was_json = was && Type_handler_json_common::has_json_valid_constraint(&was->field);
+  auto bare = bare_column_of(field, !was_json || was->stored.domain == meta::Domain::json);
   if (!bare) return bare;
   meta::Column c = std::move(*bare);
   const bool stays = was && keep_stored_type(field, *was, &c);

@@ -39,18 +39,22 @@ OnlineChange::OnlineChange(TABLE& old, TABLE& altered, const Alter_info& stateme
 
 // The cluster sorts such dates before all others, so an index cannot have them.
 Failure OnlineChange::check_indexed_dates() const {
+  const auto was_ordered = [&](const Field& old) {
+    return is_in_ordered_index(alteration_.old(), view_of(old.field_name));
+  };
   std::vector<Field*> dates;
   Field** next = altered_.field;
   for (const Create_field& given : items_of(statement_.create_list)) {
     Field& field = **next++;
     Field* old = given.field;
     const bool is_date = field.type() == MYSQL_TYPE_DATE || field.type() == MYSQL_TYPE_DATETIME;
-    if (is_date && old == nullptr && (field.flags & PART_KEY_FLAG) != 0) {
+    const bool is_ordered = is_in_ordered_index(alteration_.change().table, view_of(field.field_name));
+    if (is_date && old == nullptr && is_ordered) {
       restore_record(&altered_, s->default_values);  // which the old rows get
       if (field.default_value != nullptr) (void)field.default_value->expr->save_in_field(&field, false);
       if (has_zero_month_or_day(field)) dates.push_back(&field);
     }
-    if (is_date && old != nullptr && (field.flags & ~old->flags & PART_KEY_FLAG) != 0) dates.push_back(old);
+    if (is_date && old != nullptr && is_ordered && !was_ordered(*old)) dates.push_back(old);
   }
   if (dates.empty()) return {};
   return TableRows(old_, TableName::of(alteration_.old())).read([&](std::uint64_t) -> Result<bool> {
@@ -136,7 +140,10 @@ Failure OnlineChange::run_job() {
   thd_progress_init(thd_, 1);
   SCOPE_EXIT([this] { thd_progress_end(thd_); });
   SchemaClient client(thd_);
-  if (!client.can_hold()) return redefine();
+  if (!client.can_hold()) {
+    if (Failure f = check_indexed_dates()) return f;
+    return redefine();
+  }
   // The job would wait for the present writers of the children, too, but knows no lock_wait_timeout.
   if (!alteration_.old().children.empty() && thd_->locked_tables_mode == LTM_NONE && !thd_->slave_thread) {
     if (Failure f = ClusterLock::take(thd_, {servers::Resource::gate_of(alteration_.old().name)}).failure()) return f;
@@ -160,10 +167,10 @@ Failure OnlineChange::prepare() {
   } else if (plan_.tests_rows) {
     if (Failure f = test_rows_instead_of_copy(old_, altered_, statement_, alteration_)) return f;
   }
-  if (Failure f = check_indexed_dates()) return f;
   if (!plan_.begins_late && needs_job()) {
     if (Failure f = run_job()) return f;
   }
+  if (Failure f = is_committed_ ? Failure{} : check_indexed_dates()) return f;  // a job keeps new ones out
   return stop_point(thd_, "alter.prepared");
 }
 

@@ -268,6 +268,7 @@ Failure SchemaClient::commit_held(const meta::Table& t, std::uint64_t job, std::
 // The cluster undoes a job after the open writers of its table, and one of these may be why the statement has failed.
 Failure SchemaClient::await_end_of(std::uint64_t job) {
   constexpr Time kUndoPatience = 3 * kSecond;
+  if (membership().ends_waits_of(*thd_)) return {};
   const Time deadline = os::monotonic_now() + kUndoPatience;
   const auto ended = admin::follow_job(*this, job, [&](const view::Job& now) {
     const bool is_bound_to_end = now.phase == name_of(meta::Phase::cleaning) && !is_interrupted();

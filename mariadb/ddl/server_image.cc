@@ -6,6 +6,7 @@
 #include "field_codec.h"
 #include "meta/declared.h"
 #include "os/files.h"
+#include "schema/field_notes.h"
 #include "schema/index_comment.h"
 #include "schema/padded_frm.h"
 #include "schema/server_image.h"
@@ -45,6 +46,35 @@ std::string knowledge_in(const TABLE& form) {
   return partitions != nullptr && !(partitions->part_type == HASH_PARTITION && partitions->list_of_part_fields)
              ? "its partitions"
              : "";
+}
+
+schema::FieldNote note_of(const Field& field) {
+  using Note = schema::FieldNote;
+  static const std::map<std::string_view, Note::Type> kTypes{
+      {"uuid", Note::Type::uuid}, {"inet6", Note::Type::inet6}, {"inet4", Note::Type::inet4}};
+  Note note{std::string(view_of(field.field_name))};
+  if (const auto type = kTypes.find(view_of(field.type_handler()->name().lex_cstring())); type != kTypes.end())
+    note.type = type->second;
+  if (field.type() == MYSQL_TYPE_GEOMETRY) note.type = Note::Type::geometry;
+  const bool is_real = field.cmp_type() == REAL_RESULT;
+  if (field.vcol_info != nullptr && !field.stored_in_db()) note.flags |= Note::kVirtual;
+  if (field.invisible != VISIBLE) note.flags |= Note::kInvisible;
+  if (field.default_value != nullptr && !field.default_value->expr->basic_const_item())
+    note.flags |= Note::kComputedDefault;
+  if ((is_real || field.cmp_type() == DECIMAL_RESULT) && field.is_unsigned()) note.flags |= Note::kUnsigned;
+  if (is_real && field.decimals() < FLOATING_POINT_DECIMALS) {
+    note.digits = static_cast<std::uint8_t>(field.field_length);
+    note.decimals = static_cast<std::uint8_t>(field.decimals());
+  }
+  return note;
+}
+
+std::string notes_of_fields(const TABLE& form) {
+  std::vector<schema::FieldNote> notes;
+  for (Field** f = form.field; *f != nullptr; f++) {
+    if ((*f)->invisible <= INVISIBLE_USER) notes.push_back(note_of(**f));
+  }
+  return schema::encode_notes(notes);
 }
 
 Result<std::string> frm_of(TABLE_SHARE* share) {
@@ -90,8 +120,11 @@ Result<std::string> stored_image(const meta::Table& definition, TABLE& form, con
   const std::string version(view_of(form.s->tabledef_version.str, MY_UUID_SIZE));
   append_image(w, {*frm, version, form.s->db_type() == ndb_hton}, schema::signature_of(definition, true));
   schema::append_server_knowledge(w, knowledge_in(form));
+  if (w.size() > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
+  Writer notes;
+  schema::append_field_notes(notes, notes_of_fields(form));
+  if (w.size() + notes.size() <= limits::kMetaTextBytesMax / 2) w.raw(notes.view());  // later entries need room, too
   const std::size_t own_bytes = w.size();
-  if (own_bytes > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
   if (const auto old = before != nullptr ? schema::current_image_entry(*before) : std::nullopt) schema::append(w, *old);
   meta::Table holder;
   holder.server_image = w.view().substr(0, w.size() <= limits::kMetaTextBytesMax ? w.size() : own_bytes);

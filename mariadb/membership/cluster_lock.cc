@@ -20,6 +20,15 @@ constexpr int kSightingsOfDeadlock = 15;  // in a row, since the parts of a cycl
 std::mutex claimants_mutex;
 std::map<const ClusterLock*, my_thread_id> table_claimants;
 
+std::mutex intentions_mutex;
+std::set<const Intention*> intentions;
+
+bool has_table(const ClusterLock::Resources& resources, const servers::Resource& table) {
+  return std::ranges::any_of(resources, [&](const servers::Resource& r) {
+    return r.space == table.space && same_name(r.database, table.database) && same_name(r.name, table.name);
+  });
+}
+
 std::set<my_thread_id> holders_of_tables() {
   std::set<my_thread_id> holders;
   const std::lock_guard lock(claimants_mutex);
@@ -132,7 +141,35 @@ Result<servers::Verdict> ClusterLock::ask(THD* thd, Resources resources) {
   return verdict;
 }
 
+Intention::Intention(const THD& thd, ClusterLock::Resources resources)
+    : connection_(thd.thread_id), resources_(std::move(resources)) {
+  const std::lock_guard lock(intentions_mutex);
+  intentions.insert(this);
+}
+
+Intention::~Intention() {
+  const std::lock_guard lock(intentions_mutex);
+  intentions.erase(this);
+}
+
+bool Intention::concerns(const ClusterLock& lock) {
+  const std::lock_guard guard(intentions_mutex);
+  return std::ranges::any_of(intentions, [&](const Intention* other) {
+    return std::ranges::any_of(other->resources_, [&](const servers::Resource& table) {
+      return has_table(lock.resources(), table) && !has_claimed(other->connection_, table);
+    });
+  });
+}
+
+void Intention::await_claim(const ClusterLock& lock) {
+  constexpr ulong kLookMicroseconds = 1000;
+  for (const Time end = os::monotonic_now() + kSecond; concerns(lock) && os::monotonic_now() < end;)
+    my_sleep(kLookMicroseconds);
+}
+
 Failure publish(THD* thd, Changed what) {
+  if (thd != nullptr && membership().is_active() && membership().ends_waits_of(*thd))
+    return {Error::unreachable, "this server " + membership().trouble()};
   const LockWait shown(thd, "Waiting for the other servers");
   const Time polled_by = membership().polls() ? dictionary().end_of_leases() : 0;
   Failure failure;
@@ -147,12 +184,9 @@ Failure publish(THD* thd, Changed what) {
 }
 
 bool has_claimed(my_thread_id connection, const servers::Resource& table) {
-  const auto is_it = [&](const servers::Resource& r) {
-    return r.space == table.space && same_name(r.database, table.database) && same_name(r.name, table.name);
-  };
   const std::lock_guard lock(claimants_mutex);
   return std::ranges::any_of(table_claimants, [&](const auto& claimant) {
-    return claimant.second == connection && std::ranges::any_of(claimant.first->resources(), is_it);
+    return claimant.second == connection && has_table(claimant.first->resources(), table);
   });
 }
 

@@ -39,6 +39,24 @@ class ClusterLock {
   servers::ClaimId id_ = 0;
 };
 
+// A statement that waits for its locks at home, and will then claim these.
+class Intention {
+ public:
+  Intention(const THD& thd, ClusterLock::Resources resources);
+  ~Intention();
+  Intention(const Intention&) = delete;
+  Intention& operator=(const Intention&) = delete;
+
+  static bool concerns(const ClusterLock& lock);  // one of its tables, for which the claim has yet to come
+  // Before a lock ends: waits up to a second for that claim. As on one server, the statement then goes before the
+  // readers and writers that wait on the others.
+  static void await_claim(const ClusterLock& lock);
+
+ private:
+  my_thread_id connection_;
+  ClusterLock::Resources resources_;
+};
+
 enum class Changed : std::uint8_t { tables, objects };  // the second includes the first
 // Returns when every other server obeys the dictionary's catalog and the stored objects, or serves nothing that they
 // concern. KILL does not end it. `thd` may be null.

@@ -107,6 +107,7 @@ void Membership::serve() {
     const Time began = os::monotonic_now();
     host->pump(kAgentBeat);
     lapse = is_current() ? 0 : lapse + std::min(os::monotonic_now() - began, kAgentBeat);
+    lapse_ = lapse;
     has_long_lapse_ = lapse >= kLeasePatience || (has_long_lapse_ && lapse != 0);
     connection_ids().follow(number_);
     if (const auto known = dictionary().catalog(); known && (*known)->cluster_id != cluster) return;
@@ -162,7 +163,9 @@ bool Membership::is_current() const { return !is_active_ || os::monotonic_now() 
 Failure Membership::await_current(THD* thd) {
   if (unreachable_node_ == 0 && is_current()) return {};
   const LockWait shown(thd, "Waiting for the cluster");
-  for (Time waited = 0; unreachable_node_ == 0; waited += kAgentBeat) {
+  const bool is_clients = thd != nullptr && thd->system_thread == NON_SYSTEM_THREAD && thd->thread_id != 0;
+  const Time age = is_clients ? static_cast<Time>(microsecond_interval_timer() - thd->start_utime) * kMicrosecond : 0;
+  for (Time waited = std::min<Time>(age, lapse_); unreachable_node_ == 0; waited += kAgentBeat) {
     if (wait(kAgentBeat, [this] { return is_current(); })) return {};
     if (shown.is_killed()) return {Error::cancelled, {}};
     if (thd != nullptr && notes_of(thd).has_waited_for_lease) break;

@@ -58,7 +58,7 @@ class Membership {
   std::atomic<bool> is_started_{false}, is_active_{false}, has_old_server_{false}, has_long_lapse_{false};
   std::atomic<meta::LeaseId> lease_{0};
   std::atomic<std::uint16_t> number_{0};
-  std::atomic<Time> serves_until_{0};
+  std::atomic<Time> serves_until_{0}, lapse_{0};
   std::atomic<NodeId> unreachable_node_{0};
   std::thread thread_;
 };

@@ -228,6 +228,7 @@ ClusterLock::Resources NameClaim::with_trigger(ClusterLock::Resources resources)
 }
 
 Failure NameClaim::lock_everywhere() {
+  const Intention intention(*thd_, resources_named(all_, mode()));
   const auto tickets =
       lock_at_home(thd_, all_, has_trait(lex_, kAltersTable) ? MDL_SHARED_UPGRADABLE : MDL_SHARED_NO_READ_WRITE);
   if (!tickets) return tickets.failure();

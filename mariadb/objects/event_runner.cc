@@ -195,12 +195,13 @@ void EventRunner::run_due_events() {
 
 bool EventRunner::admit(const ObjectName& name) {
   const my_time_t now_s = event_clock_s();
+  Event_timed event;
+  if (!load(name, &event) || ledger_.of(name).is_dirty) return false;
   if (!ledger_.is_shared(name)) {
+    if (ledger_.is_orphan(name)) return false;
     local_runs_s_[name] = now_s;
     return true;
   }
-  Event_timed event;
-  if (!load(name, &event)) return false;
   if (event.status != Event_parse_data::ENABLED) ending_.insert(name);
   my_time_t due_s = event.expression == 0 ? event.execute_at : now_s - kLookBack_s;
   for (event.status = Event_parse_data::ENABLED; event.expression != 0;) {

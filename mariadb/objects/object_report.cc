@@ -146,8 +146,9 @@ ObjectReport report_of(THD* thd, bool is_running) {
   const bool is_routine = report.families == (kRoutines | kAccounts);
   report.creates = is_routine ? unsigned{kRoutines} : report.families;
   report.shares_new = settings::shares_objects(thd) && cluster_shares_objects();
-  if (command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE || command == SQLCOM_RENAME_TABLE)
-    report.may_move_table = report.shares_new && !thd->is_error();
+  constexpr enum_sql_command kGiveNames[] = {SQLCOM_CREATE_TABLE, SQLCOM_ALTER_TABLE, SQLCOM_RENAME_TABLE,
+                                             SQLCOM_CREATE_VIEW};
+  if (std::ranges::count(kGiveNames, command) != 0) report.may_move_table = report.shares_new && !thd->is_error();
   if (has_trait(*thd->lex, kMayDropDatabase)) {
     report.creates = 0;
   } else if (report.families == kAccounts) {

@@ -40,21 +40,23 @@ bool may_share_new_object(const ObjectReport& report) {
   });
 }
 
-// The lock on a view's name waits for the transactions that have used it on other servers.
+// The lock on a view's name waits for the transactions that have used it on other servers. It comes first, so
+// that this wait holds up no other view.
 Failure lock_objects(THD* thd, const ObjectReport& report) {
   constexpr std::pair<ObjectFamily, const char*> kNames[] = {
       {kAccounts, "accounts"}, {kEvents, "events"}, {kRoutines, "routines"}, {kViews, "views"}};
   if (Failure failure = membership().await_current(thd)) return failure;
   if (Failure failure = check_contact()) return failure;
-  ClusterLock::Resources resources;
-  for (const auto& [family, name] : kNames) {
-    if ((report.families & family) != 0) resources.push_back({.space = servers::Space::objects, .name = name});
-  }
+  ClusterLock::Resources views, families;
   for (const ObjectName& view : report.views) {
-    if (resources.size() < meta::kLockedTablesMax && standing().is_shared(view))
-      resources.push_back({.database = TableName{view.database, {}}.cluster_database(), .name = view.name});
+    if (views.size() < meta::kLockedTablesMax && standing().is_shared(view))
+      views.push_back({.database = TableName{view.database, {}}.cluster_database(), .name = view.name});
   }
-  return lock_for_change(thd, std::move(resources));
+  if (Failure failure = views.empty() ? Failure{} : lock_for_change(thd, std::move(views))) return failure;
+  for (const auto& [family, name] : kNames) {
+    if ((report.families & family) != 0) families.push_back({.space = servers::Space::objects, .name = name});
+  }
+  return lock_for_change(thd, std::move(families));
 }
 
 void fail_object_change(THD* thd, const Failure& failure) {
@@ -165,12 +167,27 @@ unsigned family_in_table(std::string_view system_table) {
   return has_grants ? unsigned{kAccounts} : 0;
 }
 
+// As in a dump of the database mysql.
+void warn_of_direct_write(THD* thd, unsigned family) {
+  if ((family != kRoutines && family != kEvents) || thd->system_thread != NON_SYSTEM_THREAD) return;
+  if (standing().select([family](const ObjectName& name) { return name.family() == family; }).empty()) return;
+  constexpr const char* kWarning =
+      "rows of mysql.proc and mysql.event change routines and events on this server only; load a dump that was made "
+      "with --routines --events";
+  warn(thd, kWarning);
+  sql_print_warning("NDB: %s", kWarning);
+}
+
+// A worker may have loaded the event just before the cluster's state removed it here.
+bool may_run_elsewhere(const ObjectName& event) { return standing().is_shared(event) || standing().was_touched(event); }
+
 }  // namespace
 
 bool may_change_objects(const LEX& lex) { return families_of(lex) != 0; }
 
 void prepare_object_change(THD* thd, std::string_view system_table) {
   const unsigned families = families_of(*thd->lex);
+  if (families == 0 && !opt_bootstrap) return warn_of_direct_write(thd, family_in_table(system_table));
   if ((families & family_in_table(system_table)) == 0 || (families & kTriggers) != 0 || opt_bootstrap) return;
   if (std::exchange(notes_of(thd).is_object_change_prepared, true)) return;
   if (has_shared_mark(*thd) && (thd->security_ctx->master_access & CREATE_USER_ACL) == NO_ACL)
@@ -279,11 +296,13 @@ void admit_event_run(THD* thd) {
   const sp_head& program = *thd->spcont->m_sp;
   if ((program.m_flags & sp_head::LOG_GENERAL_LOG) == 0 || std::exchange(is_decided, true)) return;
   const ObjectName event = object_name("EVENT", program.m_db, program.m_name);
-  if (EventRunner::has_started(*thd) || (!EventRunner::has_statement() && !standing().is_shared(event))) return;
+  if (EventRunner::has_started(*thd)) return;
+  pause_point(thd, "event.started");
+  if (!EventRunner::has_statement() && !may_run_elsewhere(event)) return;
   const auto runs = std::make_shared<bool>(false);
   const Failure failure =
       object_thread().run(thd, [runs, event](ObjectSharer& sharer) { *runs = sharer.events().admit(event); });
-  if (failure ? standing().is_shared(event) : !*runs)
+  if (failure ? may_run_elsewhere(event) : !*runs)
     thd->set_killed(KILL_CONNECTION, static_cast<int>(ER_QUERY_INTERRUPTED), "another server has this run");
 }
 

@@ -80,6 +80,11 @@ bool Standing::is_tied(const ObjectName& name) const {
   return tied_.contains(name.folded());
 }
 
+bool Standing::was_touched(const ObjectName& name) const {
+  const std::lock_guard lock(mutex_);
+  return touched_.contains(name.folded());
+}
+
 bool Standing::is_due(const ObjectName& name) const {
   const std::lock_guard lock(mutex_);
   return passing_.objects.contains(name.folded()) && os::monotonic_now() < passing_since_ + kPatienceWithDoubt;

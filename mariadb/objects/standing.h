@@ -33,8 +33,9 @@ class Standing final : public Bulletin {
   // ---- for sessions
   bool is_certain_since(Time time) const { return certain_since_ <= time; }  // apart from the lease
   bool is_shared(const ObjectName& name) const;
-  bool is_tied(const ObjectName& name) const;  // it is local because its tables are
-  bool is_due(const ObjectName& name) const;   // its change could not be written a moment ago, and will be retried
+  bool is_tied(const ObjectName& name) const;      // it is local because its tables are
+  bool was_touched(const ObjectName& name) const;  // within the last hour
+  bool is_due(const ObjectName& name) const;       // its change could not be written a moment ago, and will be retried
   ObjectNames with_granted_roles(ObjectNames roles) const;
   ObjectNames select(const Filter& filter) const;  // of those that are shared or in doubt
   std::map<ObjectName, Touch> touched_since(Time time, const Filter& filter) const;

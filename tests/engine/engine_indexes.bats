@@ -118,3 +118,11 @@ END
   run mariadb-dump --no-defaults --socket="$(socket_of 2)" --all-tablespaces "$DB"
   [[ $status -eq 0 && $output != *LOGFILE* ]]
 }
+
+@test "a date with a zero month gets into no ordered index, and the index of a JSON column goes at once" {
+  on 1 "CREATE TABLE dates (id INT PRIMARY KEY, d DATE, UNIQUE (d) USING HASH); INSERT INTO dates VALUES (1, '2020-05-00')"
+  run on 1 'ALTER TABLE dates ADD KEY (d)'
+  [[ $status != 0 && $output == *'zero month or day'* ]]
+  on 1 "CREATE TABLE documents (id INT PRIMARY KEY, j JSON, KEY k (j(10)));
+        INSERT INTO documents VALUES (1, json_quote(repeat('a', 60000))); ALTER TABLE documents DROP KEY k, ALGORITHM=NOCOPY"
+}

@@ -155,6 +155,43 @@ has_state() { gives "$1" "SELECT count(*) FROM information_schema.processlist WH
   on 2 'UPDATE t SET n = 6'
 }
 
+@test "'why' names a forgotten read lock, which lets a transaction commit that has only locked rows" {
+  begin 2 "BEGIN; SELECT n FROM t WHERE id = 1 FOR UPDATE; DO get_lock('$DB', 0);
+    BEGIN NOT ATOMIC WHILE is_free_lock('go$DB') DO DO sleep(0.05); END WHILE; END// COMMIT; SELECT 'done'" --delimiter=//
+  until_true gives 1 "SELECT is_free_lock('$DB')" 0
+  open_session 1
+  [ "$(say "FLUSH TABLES WITH READ LOCK; DO get_lock('go$DB', 0)")" = "" ]
+  outcome
+  [ "$OUTCOME" = '0;done' ]
+  until_true why_says 'connection [0-9]+ of .* has held the global read lock'
+}
+
+@test "a RENAME that waits for LOCK TABLES goes before the writes that wait on another server" {
+  open_session 1
+  [ "$(say 'LOCK TABLES t WRITE')" = "" ]
+  on 2 'INSERT INTO t VALUES (3, 0)' 3>&- &
+  local writer=$!
+  until_waiting 2
+  begin 1 'RENAME TABLE t TO old, other TO t'
+  until_waiting 1
+  [ "$(say 'UNLOCK TABLES')" = "" ]
+  outcome
+  wait "$writer"
+  gives 2 'SELECT id FROM t' 3
+}
+
+@test "a change of a view that waits holds up no other view" {
+  on 1 'CREATE VIEW v AS SELECT * FROM t'
+  open_session 1
+  say 'BEGIN; SELECT * FROM v' >/dev/null
+  begin 2 'CREATE OR REPLACE VIEW v AS SELECT id FROM t'
+  until_waiting 2
+  on 1 'SET lock_wait_timeout = 20; CREATE VIEW w AS SELECT * FROM other'
+  say COMMIT
+  outcome
+  [ "$OUTCOME" = "" ]
+}
+
 @test "a backup's lock lets the commit through for which another server's change waits, and its own server's changes too" {
   open_session 1
   for lock in 'FLUSH TABLES WITH READ LOCK' 'BACKUP STAGE START; BACKUP STAGE BLOCK_COMMIT'; do

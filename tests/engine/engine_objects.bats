@@ -170,6 +170,25 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   gives 1 'SELECT n FROM runs ORDER BY n' '1;2;3;4;5;6'
 }
 
+@test "a run that MariaDB's scheduler has started ends if the event is meanwhile shared and dropped" {
+  on 1 "CREATE TABLE runs (n INT); SET GLOBAL ndb_pause_at = 'event.started'; SET GLOBAL event_scheduler = ON;
+    SET ndb_share_objects = OFF; CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO INSERT INTO runs VALUES (1)"
+  workers="SELECT count(*) FROM information_schema.processlist WHERE db = '$DB' AND command = 'Connect'"
+  until_true gives 1 "$workers AND state LIKE 'Paused%'" 1
+  on 1 "SET GLOBAL ndb_share_existing = '$DB'"
+  on 2 'DROP EVENT e; DELETE FROM runs'
+  resume 1
+  until_true gives 1 "$workers" 0
+  gives 2 'SELECT count(*) FROM runs' 0
+}
+
+@test "objects become shared when a shared view replaces their placeholder, and rows of mysql.proc draw a warning" {
+  on 1 "CREATE TABLE t (id INT); INSERT INTO t VALUES (1); CREATE TABLE v (id INT) ENGINE=MyISAM;
+        CREATE PROCEDURE p() SELECT * FROM v; CREATE VIEW w AS SELECT * FROM v; DROP TABLE v; CREATE VIEW v AS SELECT * FROM t"
+  gives 2 'CALL p(); SELECT * FROM w' '1;1'
+  on 1 'DELETE FROM mysql.proc WHERE db = "none"; SHOW WARNINGS' | grep 'on this server only'
+}
+
 @test "objects of local tables differ between servers, until their table moves into the cluster" {
   start_schedulers
   for server in 1 2; do

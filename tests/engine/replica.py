@@ -18,7 +18,7 @@ OBJECTS = [
     "SELECT * FROM information_schema.views WHERE table_schema = database()",
     "SELECT * FROM information_schema.schemata WHERE schema_name = database()",
     "SELECT name, type, sql_data_access, is_deterministic, security_type, param_list, returns, body, definer, sql_mode, "
-    "comment, character_set_client, aggregate FROM mysql.proc WHERE db = database()",
+    "comment, character_set_client, db_collation, aggregate FROM mysql.proc WHERE db = database()",
 ]
 
 

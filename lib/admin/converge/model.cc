@@ -180,7 +180,13 @@ std::uint64_t data_memory(const config::Config& config, const ClusterStatus& sta
   NDB_CHECK(section != nullptr);
   if (!config::is_sized_by_host(config, *section)) return config::effective_number(config, *section, "DataMemory");
   const std::uint64_t most = config::find_parameter(config::Kind::ndbd, "DataMemory")->most;
-  return status.node(node) == nullptr ? most : status.node(node)->memory_total.value_or(most);
+  // A node that started before others came to its host gets their share at its next start.
+  std::uint64_t least = most;
+  for (const config::Node& other : config.nodes) {
+    if (status.node(other.id) == nullptr || !config::has_same_share(config, *section, other)) continue;
+    least = std::min(least, status.node(other.id)->memory_total.value_or(most));
+  }
+  return least;
 }
 
 std::map<GroupId, std::uint64_t> capacities(const State& state) {

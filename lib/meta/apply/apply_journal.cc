@@ -76,6 +76,9 @@ class EventRecorder {
     e.version = index_;
     e.epoch = c_.durable_epoch + 1;
     e.origin = provenance_.origin;
+    // One seal repeats two events of the source: the drop of a table, and the new name of its copy.
+    const bool names_copy = ends_step() && e.before && e.after && is_copy(*e.before.table) && !is_copy(*e.after.table);
+    if (names_copy && e.origin.event != 0) e.origin.event++;
     c_.journal.append(e);
   }
 

@@ -129,22 +129,30 @@ std::vector<ForeignKey> final_keys(const Table& old, const Table& copy, const Ta
   return keys;
 }
 
+CommandResult give_name_to_copy(Change& change, const Table& old) {
+  const Catalog& c = change.c;
+  const auto copy = user_table(c, copy_name(old));
+  if (!copy) return refuse(copy.failure());
+  const TableId id = (*copy)->id;
+  if (CommandResult step = run(change, DropTable{old.name, false, true}); step.error != Error::ok) return step;
+  Table t = *c.table(id);
+  if (Failure f = alteration_lock(c, t)) return refuse(std::move(f));
+  take_name(&t, old);
+  const CommandResult step = store_with_hidden(change, t);
+  return step.error != Error::ok ? step : done({id});
+}
+
 // The copy takes the name first, so that the table's children refer to it, and then follow it to a new name.
 CommandResult replace_by_copy(Change& change, const std::string& name, const Table& result) {
   const Catalog& c = change.c;
   const auto found = user_table(c, name);
-  const auto copy = found ? user_table(c, copy_name(**found)) : found;
-  if (!copy) return refuse(copy.failure());
+  if (!found) return refuse(found.failure());
   const Table old = **found;
-  const TableId id = (*copy)->id;
   Tables::Map before = c.tables.map();
-  CommandResult step = run(change, DropTable{old.name, false, true});
+  CommandResult step = give_name_to_copy(change, old);
   if (step.error != Error::ok) return step;
-  Table t = *c.table(id);
-  if (Failure f = alteration_lock(c, t)) return refuse(std::move(f));
-  take_name(&t, old);
-  if (step = store_with_hidden(change, t); step.error != Error::ok) return step;
-  t = *c.table(id);
+  Table t = *c.table(old.name);
+  const TableId id = t.id;
   t.foreign = final_keys(old, t, result);
   if (step = run(change, RedefineTable{t}); step.error != Error::ok) return step;
   restart_backup(change, old.id, *c.table(id));
@@ -296,6 +304,17 @@ CommandResult run(Change& change, const ExchangeTable& x) {
   }
   change.view();
   return done({t->id});
+}
+
+CommandResult put_copy_in_place(Change& change, const std::string& name) {
+  const auto found = user_table(change.c, name);
+  if (!found) return refuse(found.failure());
+  const Table old = **found;
+  return all_or_nothing(change, [&](Change& trial) {
+    CommandResult outcome = give_name_to_copy(trial, old);
+    if (outcome.error == Error::ok) restart_backup(trial, old.id, *trial.c.table(old.name));
+    return outcome;
+  });
 }
 
 std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name) {

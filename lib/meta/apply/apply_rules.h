@@ -180,10 +180,11 @@ Failure complete_change(Change& change, const Table& old, Job* job);
 Failure check_table_locks(const Catalog& c, const Command& command);  // before every command
 // The tables whose definitions or names the command changes.
 std::vector<std::string> tables_changed_by(const Catalog& c, const CommandBody& command);
-CommandResult run_held(Change& change, const Command& command);  // it names a holder
-void settle_sql_servers(Change& change);                         // after every change
-void revoke_server_leases(Change& change);                       // at a restart from disk
-void end_table_locks(Change& change);                            // the cluster was restored from its disks
+CommandResult run_held(Change& change, const Command& command);            // it names a holder
+void settle_sql_servers(Change& change);                                   // after every change
+void revoke_server_leases(Change& change);                                 // at a restart from disk
+void end_table_locks(Change& change);                                      // the cluster was restored from its disks
+CommandResult put_copy_in_place(Change& change, const std::string& name);  // without a lock
 // The seal of this table has ended. Nothing: it was not sealed for an exchange.
 std::optional<CommandResult> exchange_sealed(Change& change, const std::string& name);
 

@@ -5,6 +5,7 @@ namespace ndb::meta::rules {
 
 namespace {
 CommandResult destroy(Change& change, const SealTable& x) {
+  if (x.for_copy) return put_copy_in_place(change, x.name);
   if (!x.truncates) return run(change, DropTable{x.name, x.if_exists, x.unchecked});
   AlterTable truncate;
   truncate.change = AlterTable::Change::truncate;
@@ -15,12 +16,13 @@ CommandResult destroy(Change& change, const SealTable& x) {
 }  // namespace
 
 CommandResult run(Change& change, const SealTable& x) {
-  if (auto f = level_needed(change.c, kLevelWithSeals)) return refuse(std::move(f));
+  if (auto f = level_needed(change.c, x.for_copy ? kLevelWithFollowedCopies : kLevelWithSeals))
+    return refuse(std::move(f));
   Catalog copy = change.c;
   Change trial{copy, change.index};
   if (CommandResult result = destroy(trial, x); !result.changed) return result;
   const Table& t = *change.c.table(x.name);
-  change.c.seals[t.id] = {change.index, change.request, x.truncates, x.unchecked};
+  change.c.seals[t.id] = {change.index, change.request, x.truncates, x.unchecked, x.for_copy};
   change.view();
   return done({t.id});
 }
@@ -36,14 +38,15 @@ CommandResult run(Change& change, const EndSeal& x) {
   change.view();
   const std::string name = c.table(x.table)->name;
   const std::optional<CommandResult> exchanged = exchange_sealed(change, name);
-  const CommandResult outcome = exchanged ? *exchanged : destroy(change, {name, false, seal.truncates, seal.unchecked});
+  const SealTable request{name, false, seal.truncates, seal.unchecked, seal.for_copy};
+  const CommandResult outcome = exchanged ? *exchanged : destroy(change, request);
   if (outcome.changed) keep_copy_in_backup(change, x.table);
   remember(&c, seal.request, outcome);
   CommandResult result = done();
-  result.text = !outcome.changed ? fmt::format("table '{}' stays: {}", name, outcome.text)
-                : exchanged      ? fmt::format("table '{}': replaced by its copy", name)
-                : seal.truncates ? fmt::format("table '{}': truncated", name)
-                                 : fmt::format("dropped table '{}'", name);
+  result.text = !outcome.changed             ? fmt::format("table '{}' stays: {}", name, outcome.text)
+                : exchanged || seal.for_copy ? fmt::format("table '{}': replaced by its copy", name)
+                : seal.truncates             ? fmt::format("table '{}': truncated", name)
+                                             : fmt::format("dropped table '{}'", name);
   return result;
 }
 

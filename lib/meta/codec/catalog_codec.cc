@@ -182,7 +182,7 @@ void encode_header(Writer& w, const Catalog& c) {
     w.u32(table);
     w.u64(seal.view);
     encode(w, seal.request);
-    codec::flags(w, seal.truncates, seal.unchecked);
+    codec::flags(w, seal.truncates, seal.unchecked, seal.for_copy);
   }
   if (format_of(c) >= codec::kFormatWithDatabases) meta::encode(w, c.databases);
   if (format_of(c) >= codec::kFormatWithTablespaces) meta::encode(w, c.disk);
@@ -226,7 +226,7 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   decode_map(r, limits::kTablesMax, 29, &c->seals, [](Reader& in, Seal* seal) {
     const TableId table = in.u32();
     *seal = {in.u64(), codec::decode_request_id(in)};
-    codec::flags(in, &seal->truncates, &seal->unchecked);
+    codec::flags(in, &seal->truncates, &seal->unchecked, &seal->for_copy);
     return table;
   });
   if (format >= codec::kFormatWithDatabases) decode(r, &c->databases);

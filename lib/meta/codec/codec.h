@@ -32,6 +32,16 @@ inline void flags(Reader& r, bool* first, bool* second) {
   *first = (v & 1) != 0;
   *second = (v & 2) != 0;
 }
+inline void flags(Writer& w, bool first, bool second, bool third) {
+  w.u8((first ? 1 : 0) | (second ? 2 : 0) | (third ? 4 : 0));
+}
+inline void flags(Reader& r, bool* first, bool* second, bool* third) {
+  const std::uint8_t v = r.u8();
+  if (v > 7) r.fail();
+  *first = (v & 1) != 0;
+  *second = (v & 2) != 0;
+  *third = (v & 4) != 0;
+}
 template <class E>
 E number(Reader& r, E last, E first = E{}) {  // an enum of one byte
   const std::uint8_t v = r.u8();

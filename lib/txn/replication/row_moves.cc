@@ -181,7 +181,10 @@ Error RowMoves::check_headroom(FragmentRef to, std::size_t bytes) {
   const Replica* r = primary(to);
   if (r == nullptr || bytes == 0) return Error::ok;
   const std::uint64_t coming = r->buffer.size() + bytes;
-  const std::uint64_t taken = r->rows.bytes() * r->table.replicas.size();  // its other fragments fill likewise
+  // Its other fragments fill likewise, and so do the other tables of the job.
+  const meta::Job* job = context_.catalog->running_job();
+  const std::uint64_t tables = job != nullptr ? std::max(job->total, 1u) : 1;
+  const std::uint64_t taken = r->rows.bytes() * r->table.replicas.size() * tables;
   const store::ColdRows* cold = r->rows.cold();
   if (cold == nullptr || cold->placement().space == 0)
     return replicas_.is_crowded_by(taken, coming) ? lack_of_memory() : Error::ok;

@@ -55,3 +55,12 @@ CREATE TRIGGER counting AFTER INSERT ON counted FOR EACH ROW BEGIN DECLARE CONTI
 --session b on 2: SET innodb_lock_wait_timeout = 0; INSERT INTO counted VALUES (1)
 --error 1205
 --order a b a
+
+--case a limited locking read finds the row that has replaced the one it waited for
+CREATE TABLE t (id INT PRIMARY KEY, a INT, n INT, KEY (a));
+--before DELETE FROM t; INSERT INTO t SELECT seq, if(seq = 1, 77, 1), 0 FROM seq_1_to_50
+--session a on 1: BEGIN; UPDATE t SET a = 1 WHERE id = 1; INSERT INTO t VALUES (200, 77, 0) | COMMIT
+--for read in SELECT id FROM t WHERE a = 77 ORDER BY id LIMIT 1 FOR UPDATE | UPDATE t SET n = 1 WHERE a = 77 LIMIT 1
+--session b on 2: SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${read}
+--order a b a
+--end

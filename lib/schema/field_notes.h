@@ -1,0 +1,28 @@
+// What a program that writes rows without MariaDB must know of MariaDB's columns beyond their stored types. The notes
+// are an entry of the server image whose signature has bytes of 5. For each column, in MariaDB's order, it has
+//
+//   text name, u8 type, u8 flags, u8 digits, u8 decimals
+#pragma once
+#include "meta/table.h"
+
+namespace ndb::schema {
+
+struct FieldNote {
+  enum class Type : std::uint8_t { as_stored, uuid, inet6, inet4, geometry };
+  enum Flag : std::uint8_t { kVirtual = 1, kInvisible = 2, kComputedDefault = 4, kUnsigned = 8 };
+  std::string name;
+  Type type = Type::as_stored;
+  std::uint8_t flags = 0;
+  std::uint8_t digits = 0, decimals = 0;  // of FLOAT(M, D) and DOUBLE(M, D)
+
+  bool has(Flag flag) const { return (flags & flag) != 0; }
+  bool is_plain() const { return type == Type::as_stored && flags == 0 && digits == 0; }
+};
+
+std::string encode_notes(const std::vector<FieldNote>& notes);  // empty if all are plain
+std::vector<FieldNote> decode_notes(Bytes encoded);             // none if they are malformed
+std::vector<FieldNote> field_notes(const meta::Table& t);       // none: all are plain, or 1.3 has defined it
+// For a row that leaves this column out.
+Failure check_default_is_known(const meta::Table& t, const meta::Column& column);
+
+}  // namespace ndb::schema
