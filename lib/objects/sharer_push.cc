@@ -33,7 +33,8 @@ void ObjectSharer::keep_changes_of_init_file() {
   note(ledger_.save());
 }
 
-// A table that joins the cluster, or a shared view that takes its name, brings the objects that were local for its sake, and those that use them.
+// A table that joins the cluster, or a shared view that takes its name, brings the objects that were local for its
+// sake, and those that use them.
 void ObjectSharer::share_tied_objects(ObjectReport* report) const {
   if (!report->may_move_table) return;
   ObjectNames joining;

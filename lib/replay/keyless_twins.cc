@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "meta/declared.h"
 #include "store/text.h"
 
 namespace ndb::restore {

@@ -182,7 +182,7 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   gives 2 'SELECT count(*) FROM runs' 0
 }
 
-@test "objects become shared when a shared view replaces their placeholder, and rows of mysql.proc draw a warning" {
+@test "objects become shared when a shared view replaces the table that stood in for it, and rows of mysql.proc draw a warning" {
   on 1 "CREATE TABLE t (id INT); INSERT INTO t VALUES (1); CREATE TABLE v (id INT) ENGINE=MyISAM;
         CREATE PROCEDURE p() SELECT * FROM v; CREATE VIEW w AS SELECT * FROM v; DROP TABLE v; CREATE VIEW v AS SELECT * FROM t"
   gives 2 'CALL p(); SELECT * FROM w' '1;1'

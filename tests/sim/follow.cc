@@ -21,6 +21,7 @@ class Contents : public sim::Actor {
       meta::Table defined = meta::rules::as_defined(*t);
       const auto sort = [](auto&... lists) { (std::ranges::sort(lists, {}, [](auto& x) { return x.name; }), ...); };
       sort(defined.ordered, defined.unique);
+      declare_order(declared_columns(defined), &defined);  // a stored order need not name the columns added since
       text::Json j;
       text::write_definition(j.object().member("name", t->name), defined, catalog_->journal.identity_of(*t));
       lines.insert(j.end_object().text());
