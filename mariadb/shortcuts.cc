@@ -34,6 +34,18 @@ bool is_scalar_subquery(JOIN& join) {
   return typeid(*join.result) == typeid(select_singlerow_subselect) && join.fields_list.head()->name.str != nullptr;
 }
 
+// An aggregate is fetched while MariaDB plans, so that of a subquery would precede the wait for those locks.
+bool locks_beside_subqueries(LEX& statement) {
+  if (statement.is_single_level_stmt()) return false;
+  const bool inserts = has_trait(statement, kInsertsValues) || has_trait(statement, kInsertsSelected);
+  for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
+    if (t->prelocking_placeholder != TABLE_LIST::PRELOCK_NONE || (inserts && t == statement.query_tables)) continue;
+    if (t->lock_type == TL_READ_WITH_SHARED_LOCKS || t->lock_type == TL_READ_SKIP_LOCKED) return true;
+    if (t->lock_type >= TL_FIRST_WRITE) return true;
+  }
+  return false;
+}
+
 bool returns_rows(LEX& statement) { return !has_trait(statement, kLacksReturning) && statement.has_returning(); }
 
 bool has_many_new_rows(const LEX& statement) {
@@ -82,9 +94,9 @@ bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
       return reads && settings::pushes_conditions(thd) && statement.limit_rows_examined == nullptr;
     case Shortcut::pushed_aggregate:
       return (is_query(*thd) || command == SQLCOM_INSERT_SELECT) && settings::pushes_aggregates(thd) &&
-             !observes_its_reads(statement) && !traits.calls_routines;
+             !observes_its_reads(statement) && !traits.calls_routines && !locks_beside_subqueries(statement);
     case Shortcut::pushed_count:
-      return reads && !observes_its_reads(statement) && !skips_rows(statement);
+      return reads && !observes_its_reads(statement) && !skips_rows(statement) && !locks_beside_subqueries(statement);
     case Shortcut::projection:
     case Shortcut::batched_read:
       return reads;

@@ -175,6 +175,7 @@ Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<cl
     const TABLE* t = named->table;
     if (t == nullptr || t->s->tmp_table != NO_TMP_TABLE || !is_ours(t->s->db_type())) continue;
     const bool writes = t->reginfo.lock_type >= TL_FIRST_WRITE;
+    if (!writes && named->prelocking_placeholder == TABLE_LIST::PRELOCK_FK) continue;  // its rows' locks suffice
     if (const meta::Table* found = find_table(**catalog, TableName::of_path(t->s->normalized_path.str)))
       tables.push_back({found->name, writes ? meta::TableLockMode::write : meta::TableLockMode::read});
   }

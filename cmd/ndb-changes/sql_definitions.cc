@@ -40,8 +40,12 @@ bool only_widens(const meta::Column& from, const meta::Column& to) {
   if (same_type(from, to)) return true;
   if (is_integer(from.type) && is_integer(to.type)) return true;  // the cluster has found that all values fit
   const bool is_string = from.type == Type::varchar || from.type == Type::varbinary || is_long(from.type);
-  if (from.type != to.type || from.domain != to.domain || from.scale != to.scale) return false;
-  return is_string ? from.length <= to.length : from.type == Type::decimal;
+  if (from.domain != to.domain || from.scale > to.scale) return false;
+  if (from.type == Type::varchar && to.type == Type::text) return to.size_limit == 0 || from.length <= to.size_limit;
+  if (from.type != to.type) return false;
+  if (is_string || from.type == Type::character) return from.length <= to.length;
+  const bool has_fraction = from.type == Type::time || from.type == Type::datetime || from.type == Type::timestamp;
+  return from.type == Type::decimal || (has_fraction && from.precision <= to.precision);
 }
 
 // The old table. A dropped column loses its name.
@@ -117,7 +121,8 @@ void list_changes(const feed::Event& e, const meta::Table& renamed, Clauses* dro
     (std::ranges::any_of(old_keys[n].parts, is_dropped) ? drops : adds)->push_back(from.constraints[n].drop);
   for (const std::size_t n : difference.new_constraints) {
     // IF NOT EXISTS would find the index that the same statement drops.
-    const bool replaces = std::ranges::count(*adds, to.constraints[n].drop) != 0;
+    const bool replaces = std::ranges::any_of(
+        *adds, [&](const std::string& clause) { return same_name(clause, to.constraints[n].drop); });
     adds->push_back("ADD " + new_keys[n].text(t, replaces ? "" : " IF NOT EXISTS"));
   }
   if (difference.has_new_options) adds->push_back(to.options);

@@ -348,7 +348,7 @@ struct BackupCommand final : Command {
     if (const auto all = read_backups(tool); !all) return tool.fail(all.failure());
     tool.set_timeout(timeout_s);
     take_expected_places();
-    RunOptions o{directory, remote, {}, keep, {}};
+    RunOptions o{directory, remote, {}, keep, {}, encrypt};
     feed::SealOptions seal{.compress = compress == "zstd", .recipient = {}};
     if (const int status = encrypt ? read_seal(tool, &seal, &o.passphrases) : kExitDone) return status;
     const auto passphrases = encrypt ? Result<std::string>(o.passphrases) : read_passphrase(password_file, true);

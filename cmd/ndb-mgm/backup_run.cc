@@ -7,6 +7,13 @@
 namespace ndb::cli {
 namespace {
 
+bool is_wrong_passphrase(const Failure& failure) { return failure.text.ends_with("the passphrase is wrong"); }
+
+Failure has_other_passphrase(const std::string& place) {
+  return {Error::bad_definition,
+          fmt::format("the archive in '{}' has another passphrase than this backup; nothing was pruned", place)};
+}
+
 class NightlyJob {
  public:
   NightlyJob(Tool& tool, Notebook& notebook, const RunOptions& options)
@@ -33,6 +40,10 @@ class NightlyJob {
     const auto status = read_status(tool_);
     if (!status) return;  // the next step says why
     for (const view::ArchiverState& archiver : status->recovery.archivers) {
+      if (!archiver.remote.empty() && !remote_ && !notebook_.known().expectation.is_stated) {
+        tool_.note(fmt::format("warning: the archive goes to '{}', but this backup does not; see 'backup expect'",
+                               archiver.remote));
+      }
       if (archiver.host == os::host_name() && archive::ArchiveFiles(archiver.directory).exists())
         spools_.insert(archiver.directory);
     }
@@ -44,15 +55,19 @@ class NightlyJob {
     has_backup_ = true;
     result_.backup = std::move(*backup);
     const BackupRow& made = result_.backup;
-    // An encrypted cluster encrypts its backups without being asked.
-    const bool can_open = !made.encrypted || !options_.passphrases.empty();
-    if (remote_) {
-      if (Failure failure = upload_and_verify(*remote_, can_open)) return failure;
-    } else if (Failure failure = can_open ? own_.verify(made, options_.passphrases) : own_.check(made)) {
-      return failure;
-    }
-    return verify_own_archives();
+    // An encrypted cluster encrypts its backups without being asked, and with its own password.
+    const bool may_open = !made.encrypted || !options_.passphrases.empty();
+    Failure failure = may_open ? verify_backup() : Failure{};
+    if (!may_open || (is_wrong_passphrase(failure) && !options_.encrypts)) failure = check_backup();
+    if (!failure && uploaded_) failure = verify_and_mend_archive(*remote_, *uploaded_);
+    return failure ? failure : verify_own_archives();
   }
+
+  Failure verify_backup() {
+    return remote_ ? upload_and_verify(*remote_, true) : own_.verify(result_.backup, options_.passphrases);
+  }
+
+  Failure check_backup() { return remote_ ? upload_and_verify(*remote_, false) : own_.check(result_.backup); }
 
   Failure upload_and_verify(RemoteStore& remote, bool can_open) {
     constexpr int kUploadsMax = 2;
@@ -62,7 +77,7 @@ class NightlyJob {
       if (!upload) return upload.failure();
       result_.has_uploaded = result_.has_uploaded || upload->is_new;
       failure = can_open ? remote.verify(upload->manifest, options_.passphrases) : remote.check(upload->manifest);
-      if (!failure) return verify_and_mend_archive(remote, upload->manifest);
+      uploaded_ = upload->manifest;
       if (!archive::is_damage(failure)) break;
     }
     return failure;
@@ -105,6 +120,10 @@ class NightlyJob {
       if (reach && reach->damage && !spools_.empty()) {
         if (Failure failure = mend_archive(remote)) return failure;
         reach = remote.verify_archive(from, options_.passphrases);
+      }
+      if (is_wrong_passphrase(reach.failure()) && options_.encrypts) {
+        if (std::exchange(from.epoch, backup.epoch) != backup.epoch) continue;  // it may have been changed since
+        return has_other_passphrase(options_.remote);
       }
       if (!reach) tool_.note("warning: cannot verify the archive: " + reach.failure().sentence());
       if (!reach || !reach->has_hole()) return {};
@@ -173,6 +192,7 @@ class NightlyJob {
   const RunOptions& options_;
   OwnBackups own_;
   std::optional<RemoteStore> remote_;
+  std::optional<archive::Manifest> uploaded_;  // of result_.backup
   std::set<std::string> spools_;
   bool has_backup_ = false;
   RunResult result_;

@@ -14,6 +14,7 @@ struct RunOptions {
   std::uint64_t keep = 0;  // 0: nothing is pruned
   // Gives a complete backup. `again`: it must be a new one.
   std::function<Result<BackupRow>(bool again)> make;
+  bool encrypts = false;  // with the first of the passphrases
 };
 
 struct RunResult {

@@ -204,7 +204,7 @@ class RollingRestart final : public Command {
       tool.on_interrupt(fmt::format("node {} is still restarting; continue with {}", steps_[i].node, rest(i + 1)));
       Failure trouble;
       say(tool, "restarting", i, {});
-      const std::optional<GroupId> read_group = feeds && steps_[i].initial ? group_with_feed(tool, i) : std::nullopt;
+      const bool is_read = feeds && steps_[i].initial && slowest_feed(tool).has_value();
       int status = restart_one(tool, steps_[i], &trouble);
       if (status == kExitDone) status = await_latency(node_began, &trouble);
       if (status == kExitDone && canary_ && i == 0 && steps_.size() > 1) status = watch(tool, &trouble);
@@ -219,7 +219,7 @@ class RollingRestart final : public Command {
       }
       done_.push_back(steps_[i].node);
       say_restarted(tool, i, node_began);
-      if (feeds && steps_[i].initial && i + 1 < steps_.size()) await_feeds(tool, read_group);
+      if (feeds && steps_[i].initial && i + 1 < steps_.size()) await_feeds(tool, is_read);
     }
     const double seconds = static_cast<double>(os::monotonic_now() - began) / static_cast<double>(kSecond);
     if (tool.json())
@@ -302,34 +302,25 @@ class RollingRestart final : public Command {
     return static_cast<Time>(seconds * static_cast<double>(kSecond));
   }
 
-  // That of the step's node, if a change feed reads it.
-  std::optional<GroupId> group_with_feed(Tool& tool, std::size_t step) const {
+  // A feed tells its position to one node. If it has lost that one, no other knows it until it asks again.
+  static std::optional<Epoch> slowest_feed(Tool& tool) {
     const auto status = read_status(tool);
-    const NodeStatus* own = status ? status->node(steps_[step].node) : nullptr;
-    if (own == nullptr) return std::nullopt;
-    const auto is_read = [&](const NodeStatus& n) { return n.group == own->group && n.feed_position; };
-    return std::ranges::any_of(status->nodes, is_read) ? own->group : std::nullopt;
-  }
-
-  // A feed that has lost its node is known to no other one until it asks again.
-  static bool has_feed_reached(Tool& tool, GroupId group, Epoch epoch) {
-    const auto status = read_status(tool);
-    if (!status) return false;
-    std::vector<Epoch> positions;
+    std::optional<Epoch> slowest;
+    if (!status) return slowest;
     for (const NodeStatus& n : status->nodes) {
-      if (n.group == group && n.feed_position) positions.push_back(*n.feed_position);
+      if (n.feed_position && (!slowest || *n.feed_position < *slowest)) slowest = n.feed_position;
     }
-    return !positions.empty() && std::ranges::min(positions) >= epoch;
+    return slowest;
   }
 
   // The changes from before an initial restart are only in the redo logs of the other members, which go next.
-  static void await_feeds(Tool& tool, std::optional<GroupId> read_group) {
+  static void await_feeds(Tool& tool, bool is_read) {
     const Time in_sync = os::monotonic_now();
     const os::Waiting waiting("for the change feeds to catch up");
     const auto at_first = read_status(tool);
     const auto is_behind = [&] {
       if (os::monotonic_now() - in_sync < feed_lag(tool) + 2 * limits::kStatisticsEvery) return true;
-      return read_group && at_first && !has_feed_reached(tool, *read_group, at_first->durable_epoch);
+      return is_read && at_first && slowest_feed(tool).value_or(0) < at_first->durable_epoch;
     };
     for (std::uint64_t version = 0; is_behind();) {
       if (os::monotonic_now() - in_sync > kPatience)

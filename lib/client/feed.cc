@@ -60,47 +60,47 @@ View last_restart(const meta::Catalog& c) {
   return last;
 }
 
-// Another node may be in a later epoch than the one that answers, so this takes two rounds.
-Failure Cluster::wait_for_disks(Time timeout) {
-  const Time deadline = deadline_after(now(), timeout);
+// False: this client may not ask. Another node may be in a later epoch than the one that answers, so this takes two
+// rounds.
+static Result<bool> await_recorded_epoch(Cluster& cluster, Time timeout) {
+  const Time deadline = deadline_after(cluster.now(), timeout);
   Epoch wanted = 0;
-  for (int rounds = 0; now() < deadline; refresh(), sleep(limits::kClientBackOffMax)) {
-    const auto known = catalog();
+  for (int rounds = 0; cluster.now() < deadline; cluster.refresh(), cluster.sleep(limits::kClientBackOffMax)) {
+    const auto known = cluster.catalog();
     for (const auto& [id, node] : known->nodes) {
-      while (node.state == meta::NodeState::in_sync && node.group != kNoGroup && now() < deadline) {
+      while (node.state == meta::NodeState::in_sync && node.group != kNoGroup && cluster.now() < deadline) {
         Writer ask;
         ask.u64(wanted);
         ask.u64(0);
-        const auto answer = call({id, 0, wire::Type::feed_state, std::string(ask.view()), kSecond});
-        if (answer.error() == Error::no_feed || answer.error() == Error::no_read_right) return {};
+        const auto answer = cluster.call({id, 0, wire::Type::feed_state, std::string(ask.view()), kSecond});
+        if (answer.error() == Error::no_feed) return true;
+        if (answer.error() == Error::no_read_right) return false;
         if (answer.error() == Error::single_user) return answer.failure();
         if (!answer) break;
         const auto state = Reader(*answer).get<wire::FeedState>();
         if (state.durable < wanted) {
-          sleep(kMillisecond);
+          cluster.sleep(kMillisecond);
         } else if (rounds++ < 2) {
           wanted = std::max(+state.epoch, state.durable + 1);
         } else {
-          if (catalog()->view < state.view) refresh();
-          return {};
+          if (cluster.catalog()->view < state.view) cluster.refresh();
+          return true;
         }
       }
     }
   }
-  return {wanted == 0 ? Error::unreachable : Error::not_ready, "the last commits have not become durable"};
+  return Failure{wanted == 0 ? Error::unreachable : Error::not_ready, "the last commits have not become durable"};
 }
+
+Failure Cluster::wait_for_disks(Time timeout) { return await_recorded_epoch(*this, timeout).failure(); }
 
 // Without the right to ask for it, the client waits for the record that the leader makes by itself.
 Failure Cluster::wait_for_record(Time timeout) {
   constexpr Time kRecordedWithin = kSecond;
   if (catalog()->feature_level < meta::kLevelWithPeerRounds) return {};
-  Epoch answered_in = 0;
-  core_->with([&](ClientMachine& m) { answered_in = m.epoch(); });
-  if (Failure failure = wait_for_disks(timeout)) return failure;
-  const Time deadline = deadline_after(now(), std::min(timeout, kRecordedWithin));
-  const auto is_recorded = [&] { return catalog()->durable_epoch + 1 >= answered_in; };
-  for (refresh(); !is_recorded() && now() < deadline; refresh()) sleep(limits::kClientTick);
-  return {};
+  const Result<bool> has_asked = await_recorded_epoch(*this, timeout);
+  if (has_asked && !*has_asked) sleep(std::min(timeout, kRecordedWithin));
+  return has_asked.failure();
 }
 
 Result<std::string> Cluster::call(Call call) {

@@ -1,9 +1,12 @@
 #include "handler/range_pieces.h"
 
+#include <utility>
+
 namespace ndb::handler {
 namespace {
 
-constexpr std::uint32_t kPieceGrowth = 4, kPieceRowsMax = 4096;  // a larger piece takes all that is left
+constexpr std::uint32_t kPieceGrowth = 4,
+                        kPieceRowsMax = 4096;  // unless it is the first, a larger piece takes the rest
 
 }  // namespace
 
@@ -17,9 +20,9 @@ RangePieces::RangePieces(Transaction& x, const client::Table& table, client::Sca
 
 // Sets reached_; it is empty if fewer rows are left.
 Failure RangePieces::look_ahead() {
-  reached_.clear();
-  if (order_ == nullptr || !rest_.range || rows_ > kPieceRowsMax) return {};
-  rest_.range->wanted = rows_;
+  const bool is_first = std::exchange(reached_, {}).empty();
+  if (order_ == nullptr || !rest_.range || (rows_ > kPieceRowsMax && !is_first)) return {};
+  rest_.range->wanted = std::min(rows_, kPieceRowsMax);
   auto scan = x_.newest().scan(table_, rest_);
   if (!scan) return scan.failure();
   Bytes image;
@@ -29,12 +32,13 @@ Failure RangePieces::look_ahead() {
   }
   store::SortBuffer buffer;
   reached_ = order_->sort_key(image, buffer);
-  rows_ *= kPieceGrowth;
+  rows_ = std::min(rows_, kPieceRowsMax) * kPieceGrowth;
   return {};
 }
 
 Result<client::ScanOptions> RangePieces::lock_next(Locking locking, Transaction::RowsOfRange* rows) {
   if (locking.lock == client::Lock::none) return at_end_ = true, rest_;
+  if (reached_.empty()) rows_ = std::max(rows_, locking.needed);
   if (Failure f = look_ahead()) return f;
   client::ScanOptions piece = rest_, rest = rest_;
   if (!reached_.empty() && piece.range && rest.range) {

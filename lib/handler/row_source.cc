@@ -480,6 +480,7 @@ std::size_t RowSource::lock_batch() const {
 std::size_t RowSource::next_lock_batch() const {
   const std::size_t needed = locking_.needed;
   if (needed == 0) return locking_.batch < kLockedTogether ? std::max(locking_.batch, 1u) : lock_batch();
+  if (granted_ >= needed && locking_.wait == client::Wait::skip) return 1;  // others would skip a spare row
   return std::clamp<std::size_t>(granted_ < needed ? needed - granted_ : (granted_ - needed) / 4, 1, lock_batch());
 }
 

@@ -11,6 +11,13 @@ namespace ndb::mgmt {
 namespace {
 constexpr std::size_t kAuditedBytesMax = 1024;  // of a request, and of its result
 constexpr int kRefusalsAudited = 60;            // of one certificate, in a minute
+
+bool is_of_retired_node(const std::string& certificate, const meta::Catalog* catalog) {
+  if (!certificate.starts_with("node-") || catalog == nullptr || catalog->nodes.empty()) return false;
+  return std::ranges::none_of(catalog->nodes, [&](const auto& node) {
+    return !node.second.disabled && certificate == fmt::format("node-{}", node.first);
+  });
+}
 }  // namespace
 
 // Also those that a change gives a name to, or constrains with a new foreign key.
@@ -149,9 +156,14 @@ void Access::step() {
   const bool may_be_revoked = std::exchange(certificates_read_, read) != read && read > 1;
   std::erase_if(expires_, [&](const auto& c) {
     if (may_be_revoked && !c.first.starts_with("node-")) return true;
+    if (is_of_retired_node(c.first, context_.seen.get())) return true;
     return c.second < now - env::kDay_s && !in_use_until_.contains(c.first);
   });
   saw_certificate(fmt::format("node-{}", context_.options.node), context_.out->certificate_expires_s);
+  Writer own;
+  own.put(context_.out->certificate_expires_s);
+  for (const env::LinkId link : context_.peers.links(wire::PeerKind::mgm))
+    context_.plane.send(link, wire::Type::certificate, own.view());
   for (const auto& [name, end] : expires_) {
     if (end - now > env::kExpiryNotice_s || now - announced_[name] < env::kDay_s) continue;
     announced_[name] = now;

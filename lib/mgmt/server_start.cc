@@ -264,7 +264,9 @@ void Server::check_file_against_catalog() {
   config::ParseResult present = config::from_image(*now_is->config());
   const std::vector<config::Change> changes = config::diff_in_cluster(present.config, *file_, now_is->nodes);
   if (changes.empty()) return;
-  if (options_.join) {
+  const bool is_goal_of_shrinking = std::ranges::all_of(
+      changes, [](const config::Change& c) { return c.kind == config::ChangeKind::removed && c.parameter.empty(); });
+  if (options_.join || is_goal_of_shrinking) {
     return out_->log(env::Severity::warning, fmt::format("the cluster's configuration holds, not the file '{}':\n{}",
                                                          options_.config_source, config::diff_text(changes)));
   }

@@ -8,10 +8,12 @@ bool ObjectComparison::may_have_made(const ObjectName& name) const {
   return (family == kTriggers && known.contains(name)) || report.may_name(name);
 }
 
-// Another statement may just have changed a view, and not have its lock yet.
+// Another statement may just have changed a view, and not have its lock yet. A dump may have replaced the rows of
+// routines and events.
 bool ObjectComparison::is_its_business(const ObjectName& name) const {
   if (report.statement == 0) return report.may_name(name);
-  return family != kViews || report.named.empty() || report.may_name(name);
+  const bool changes_only_named = (family & (kViews | kRoutines | kEvents)) != 0 && !report.named.empty();
+  return !changes_only_named || report.may_name(name);
 }
 
 // MariaDB takes the pairs in turn, and passes over those that it cannot make.
@@ -80,13 +82,14 @@ ObjectStore::Entries ObjectComparison::entries() const {
   return entries;
 }
 
-// A trigger stays the result of its CREATE when its place or its table changes, and so does an event that has run.
+// A trigger stays the result of its CREATE when its place changes, and so does an event that has run.
 void ObjectComparison::sign(ObjectStore::Entries* entries) const {
   for (auto& [name, entry] : *entries) {
     const std::optional<std::string> old = store.state_of(name);
     const bool stays = old && entry.state && kind.version(*old) == kind.version(*entry.state);
     entry.statement = stays ? store.entries().at(name).statement : report.statement;
     entry.server = stays ? store.entries().at(name).server : server;
+    if (stays && family == kTriggers && table_in_trigger(*old) != table_in_trigger(*entry.state)) entry.statement = 0;
     if (name.is_account()) entry.statement = 0;  // the text may have a password
   }
 }

@@ -26,6 +26,23 @@ std::shared_ptr<Credentials> find_credentials(const std::string& subdirectory, s
   return nullptr;
 }
 
+// A host may have one list of revocations for all its servers, above their own directories.
+std::vector<std::string> places_of_revocations(const std::string& directory, NodeId node) {
+  const std::string own = fmt::format("/node-{}", node);
+  if (!directory.ends_with(own)) return {directory};
+  return {directory, directory.substr(0, directory.size() - own.size())};
+}
+
+Result<std::vector<RevocationList>> read_all_revoked(const std::string& directory, NodeId node) {
+  std::vector<RevocationList> all;
+  for (const std::string& place : places_of_revocations(directory, node)) {
+    const auto lists = read_revoked(place);
+    if (!lists) return lists.failure();
+    all.insert(all.end(), lists->begin(), lists->end());
+  }
+  return all;
+}
+
 std::shared_ptr<Credentials>& process_credentials() {
   static std::shared_ptr<Credentials> credentials = find_credentials("", {kClientFile});
   return credentials;
@@ -45,8 +62,10 @@ std::shared_ptr<const Credentials::Loaded> Credentials::current() {
   if (loaded_ && monotonic_now() < next_look_) return loaded_;
   next_look_ = monotonic_now() + kSecond / 2;
   std::string stamps;
-  for (const std::string& path : {stem_ + kCertificateSuffix, stem_ + kKeySuffix, directory_ + kRevokedFile,
-                                  directory_ + kAuthorityFile + kCertificateSuffix}) {
+  std::vector<std::string> paths{stem_ + kCertificateSuffix, stem_ + kKeySuffix,
+                                 directory_ + kAuthorityFile + kCertificateSuffix};
+  for (const std::string& place : places_of_revocations(directory_, node_)) paths.push_back(place + kRevokedFile);
+  for (const std::string& path : paths) {
     if (struct stat s{}; ::stat(path.c_str(), &s) == 0)
       stamps += fmt::format("{} {} {} {},", s.st_ino, s.st_size, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
   }
@@ -85,7 +104,7 @@ Failure Credentials::check_successor(const Loaded& old, ssl_ctx_st* context, con
 }
 
 Failure Credentials::load(Loaded* into) const {
-  const auto revoked = read_revoked(directory_);
+  const auto revoked = read_all_revoked(directory_, node_);
   if (!revoked) return revoked.failure();
   // No revocation is ever taken back, so a file that lacks one is the wrong file.
   std::vector<RevocationList> kept = into->revoked;

@@ -75,10 +75,11 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
       return {f.error, fmt::format("table '{}': the backup lacks column '{}', whose default only MariaDB can compute; "
                                    "--rename restores into a new table",
                                    now.name, c.name)};
-    if (has_column(then, c.name) || c.nullable || c.default_value || c.now_by_default) continue;
+    if (has_column(then, c.name) || c.nullable || c.default_value || c.now_by_default || c.old_rows) continue;
     return {Error::no_such_column,
-            fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default", now.name,
-                        c.name)};
+            fmt::format("table '{}': the backup has no column '{}', which cannot be null and has no default; "
+                        "--rename restores into a new table",
+                        now.name, c.name)};
   }
   return {};
 }
@@ -346,7 +347,9 @@ Failure Restoration::open_loader(Restored& r, Loading how) {
   // A share cannot tell whether a row of another share refers to a value that one of its own gives up.
   load.restores = how == Loading::images && !share_;
   load.only_compares = how == Loading::comparison;
-  load.replace = load.replace && !load.only_compares;
+  // A cluster that is to follow another one takes its objects, also in place of those that it remembers as dropped.
+  const bool takes_objects = options_.restore_epoch && (r.name == kObjectsTable || r.name == kAccountsTable);
+  load.replace = (load.replace || takes_objects) && !load.only_compares;
   const char* conflict = load.only_compares
                              ? "a row of the backup is missing, or has other values"
                              : "a row with this primary key exists already, with other values; see --replace";

@@ -29,7 +29,12 @@ class Collector {
 
   void cluster() {
     if (status_.stock) return;
-    for (const std::string& expiry : status_.expiries) add(Severity::warning, 0, expiry, "'ndb-cert renew' renews it");
+    for (const std::string& expiry : status_.expiries) {
+      const bool locks_out_server = std::ranges::any_of(status_.nodes, [&](const NodeStatus& n) {
+        return expiry == expiry_sentence(fmt::format("node-{}", n.id), 0);
+      });
+      add(locks_out_server ? Severity::critical : Severity::warning, 0, expiry, "'ndb-cert renew' renews it");
+    }
     if (!status_.tls_trouble.empty()) add(Severity::info, 0, status_.tls_trouble, "check that peer's certificate");
     if (status_.full_disk != 0)
       add(Severity::warning, status_.full_disk,

@@ -20,7 +20,8 @@ static_assert(MY_UUID_SIZE == schema::kImageVersionBytes);
 const char* special_in(const Field& field) {
   const bool is_fraction = field.cmp_type() == REAL_RESULT || field.cmp_type() == DECIMAL_RESULT;
   if (field.vcol_info != nullptr) return "expression";
-  if (field.default_value != nullptr && !field.default_value->expr->basic_const_item()) return "default";
+  const bool has_computed_default = field.default_value != nullptr && !field.default_value->expr->basic_const_item();
+  if (has_computed_default && !field.has_default_now_unireg_check()) return "default";
   if (field.has_charset() && !collation_of(field.charset())) return "collation";
   if (field.invisible != VISIBLE || field.compression_method() != nullptr) return "attributes";
   const bool has_own_type =

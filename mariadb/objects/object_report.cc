@@ -6,7 +6,7 @@
 #include <sp_head.h>
 
 #include "base/hash.h"
-#include "compat/rewriter.h"
+#include "compat/mariadb_tokens.h"
 #include "meta/features.h"
 #include "settings.h"
 #include "trigger_files.h"
@@ -22,6 +22,17 @@ bool sets_account(const LEX& lex) {
   });
 }
 
+// The offset of the first quoted piece at or behind `from`, and its length. Without one, the end of the query.
+std::pair<std::size_t, std::size_t> next_quoted(const THD& thd, std::size_t from) {
+  using Kind = compat::MariaDbTokens::Kind;
+  const std::string_view rest(thd.query() + from, thd.query_length() - from);
+  compat::MariaDbTokens tokens(rest, {.backslash_escapes = thd.backslash_escapes()});
+  for (auto token = tokens.next(); token.kind != Kind::end && token.kind != Kind::doubt; token = tokens.next()) {
+    if (token.kind == Kind::quoted) return {token.text.data() - thd.query(), token.text.size()};
+  }
+  return {thd.query_length(), 0};
+}
+
 bool cluster_shares_objects() {
   const auto catalog = dictionary().catalog();
   return !catalog || (*catalog)->feature_level >= meta::kLevelWithSharedObjects;
@@ -31,6 +42,7 @@ bool cluster_shares_objects() {
 std::vector<ObjectName> accounts_named(const THD& thd, const LEX_USER& user) {
   if (user.user.str == current_user.str) return {{"ACCOUNT", thd.security_ctx->priv_host, thd.security_ctx->priv_user}};
   const std::string name(view_of(user.user));
+  if (same_name(name, "PUBLIC") && user.host.length == 0) return {{"ACCOUNT", "", "PUBLIC"}};
   if (user.host.str != nullptr && user.host.length != 0)
     return {{"ACCOUNT", lowered(std::string(view_of(user.host))), name}};
   return {{"ACCOUNT", "%", name}, {"ACCOUNT", "", name}};
@@ -129,15 +141,21 @@ unsigned families_of(const LEX& lex) {
 
 std::uint64_t hash_of_statement(const THD& thd) {
   std::string text(view_of(thd.db));
-  for (const std::string_view word : split_words({thd.query(), thd.query_length()}, " \t\r\n;"))
-    text.append(" ").append(word);
+  const std::string_view query(thd.query(), thd.query_length());
+  for (std::size_t done = 0; done < query.size();) {
+    const auto [quoted, length] = next_quoted(thd, done);
+    for (const std::string_view word : split_words(query.substr(done, quoted - done), " \t\r\n;"))
+      text.append(" ").append(word);
+    text.append(query.substr(quoted, length));
+    done = quoted + length;
+  }
   return block_hash(text) | 1;
 }
 
 bool has_shared_mark(const THD& thd) {
   const std::string_view query(thd.query(), thd.query_length());
   return (thd.lex->sql_command == SQLCOM_GRANT || thd.lex->sql_command == SQLCOM_REVOKE) &&
-         query.substr(0, query.find_first_of("'\"`")).find(compat::kSharedAccountMark) != query.npos;
+         query.substr(0, next_quoted(thd, 0).first).find(compat::kSharedAccountMark) != query.npos;
 }
 
 ObjectReport report_of(THD* thd, bool is_running) {

@@ -211,7 +211,9 @@ int TableReader::last(uchar* record) {
   if (is_handler_without_order()) return session_.fail(unsupported("HANDLER .. LAST without an ordered index"));
   if (auto range = std::exchange(list_.whole, {})) {
     // MariaDB would take the end for that of all its ranges. A row outside this one makes it go on with the next.
-    if (const int status = read_whole_backwards(record, std::move(*range)); status != HA_ERR_END_OF_FILE) return status;
+    const int status = read_whole_backwards(record, std::move(*range));
+    const bool is_last_range = ahead_ && ahead_->listed().empty() && list_.descending.empty();
+    if (status != HA_ERR_END_OF_FILE || is_last_range) return status;
   }
   return read_range(record, {}, {}, true);
 }
@@ -362,7 +364,7 @@ Failure TableReader::fetch_descending_batch() {
 }
 
 int TableReader::announce_descending(const KeyRange& range) {
-  if (binding_.has_own_order(owner_.active_index)) list_.whole = range;
+  if (binding_.has_own_order(owner_.active_index) || !range.is_value()) list_.whole = range;
   if (!ahead_) return 0;
   std::list<ReadAhead::Listed>& listed = ahead_->listed();
   if (listed.empty()) {
