@@ -7,6 +7,12 @@
 
 namespace ndb::changes {
 
+bool changes_objects(const feed::Batch& batch) {
+  return std::ranges::any_of(batch.changes, [](const feed::Change& c) {
+    return c.operation < feed::Operation::define && c.table->definition->name == "mysql.ndb_objects";
+  });
+}
+
 bool DatabaseFilter::is_chosen(std::string_view database) const {
   return std::ranges::any_of(databases_, [&](const std::string& name) { return same_name(name, database); });
 }

@@ -7,6 +7,8 @@
 
 namespace ndb::changes {
 
+bool changes_objects(const feed::Batch& batch);  // views, triggers, routines or events
+
 class DatabaseFilter {
  public:
   explicit DatabaseFilter(std::vector<std::string> databases) : databases_(std::move(databases)) {}

@@ -29,7 +29,7 @@ struct Changes final : cli::Command {
   client::FeedOptions options{.patience = 0};  // next() waits, and says why
   std::string from = "oldest";
   std::uint64_t interval_ms = 200, timeout_s = 60;
-  bool follow = false, before = false, has_warned_of_accounts = false;
+  bool follow = false, before = false, has_warned_of_accounts = false, has_warned_of_objects = false;
   std::vector<std::string> database_names, skipped_events;
   std::optional<DatabaseFilter> filter;
   std::set<std::string> homes;        // the databases of options.tables
@@ -101,9 +101,14 @@ struct Changes final : cli::Command {
     return {};
   }
 
-  Result<const feed::Batch*> filtered(const feed::Batch& batch) {
+  Result<const feed::Batch*> filtered(const cli::Tool& tool, const feed::Batch& batch) {
     if (!filter) return &batch;
-    if (batch.has_events) return &filter->chosen_part_of(batch);
+    if (batch.has_events) {
+      const feed::Batch& part = filter->chosen_part_of(batch);
+      if (changes_objects(batch) && !changes_objects(part) && !std::exchange(has_warned_of_objects, true))
+        tool.note("warning: a view, trigger, routine or event has changed; --database leaves those out");
+      return &part;
+    }
     return {Error::no_feed, fmt::format("--database needs the journal of definitions, which begins after epoch {}; run "
                                         "'ndb-mgm upgrade', and give a later epoch to --from",
                                         batch.epoch)};
@@ -114,7 +119,7 @@ struct Changes final : cli::Command {
     for (Time waited = kSecond;; waited += kSecond) {
       const auto batch = feed.next(kSecond);
       if (!batch) return batch;
-      if (*batch != nullptr) return filtered(**batch);
+      if (*batch != nullptr) return filtered(tool, **batch);
       const std::string why = feed.reader().trouble().empty() ? "no epoch becomes durable" : feed.reader().trouble();
       if (!follow && static_cast<std::uint64_t>(waited / kSecond) >= timeout_s) return {Error::not_ready, why};
       if (reader_is_gone()) return {Error::os_failed, "nobody reads the output any more"};

@@ -99,7 +99,7 @@ Failure SqlRows::remove(const feed::Table& table, const Row& row) {
                                         "set FeedBeforeImages=1' records them from now on",
                                         t.name)};
   }
-  Clauses same;
+  Clauses same, exact;
   for (const std::uint16_t n : shown_columns(t)) {
     const meta::Column& c = t.columns[n];
     const store::Value value = table.shape.get(row.before, n);
@@ -108,10 +108,16 @@ Failure SqlRows::remove(const feed::Table& table, const Row& row) {
               fmt::format("table '{}' has long values but no primary key, so a changed row cannot be found", t.name)};
     const std::string name = schema::quoted_name(c.name), old = literal(t, n, value);
     const bool is_text = c.collation != meta::Collation::none && old != "0";
+    if (c.type == meta::Type::float32) {  // a dump has only six of its digits
+      exact.push_back(fmt::format("{} <=> {} DESC", name, old));
+      same.push_back(fmt::format("({0} <=> {1} OR {0} = CAST(CONCAT(CAST({1} AS FLOAT)) AS FLOAT))", name, old));
+      continue;
+    }
     same.push_back(is_text ? fmt::format("BINARY CONVERT({} USING utf8mb4) <=> BINARY {}", name, old)
                            : fmt::format("{} <=> {}", name, old));
   }
-  out_.put(fmt::format("DELETE FROM {} WHERE {} LIMIT 1;\n", sql_name(t), fmt::join(same, " AND ")));
+  const std::string order = exact.empty() ? "" : fmt::format(" ORDER BY {}", fmt::join(exact, ", "));
+  out_.put(fmt::format("DELETE FROM {} WHERE {}{} LIMIT 1;\n", sql_name(t), fmt::join(same, " AND "), order));
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "database_filter.h"
 #include "base/text.h"
 #include "meta/rights.h"
 #include "sql_definitions.h"
@@ -83,9 +84,6 @@ Failure SqlScript::change_definitions(std::span<const feed::Event> entry) {
 }
 
 void SqlScript::warn_of_objects(const feed::Batch& batch) {
-  const auto is_object = [](const feed::Change& c) {
-    return c.operation < feed::Operation::define && c.table->definition->name == "mysql.ndb_objects";
-  };
   const auto is_account = [](const feed::Change& c) {
     return c.operation < feed::Operation::define && meta::has_passwords(*c.table->definition);
   };
@@ -93,7 +91,7 @@ void SqlScript::warn_of_objects(const feed::Batch& batch) {
     tool_.note("warning: shared accounts have changed; the output has only tables and their rows");
     warned_of_accounts_ = true;
   }
-  if (warned_ || std::ranges::none_of(batch.changes, is_object)) return;
+  if (warned_ || !changes_objects(batch)) return;
   tool_.note("warning: a view, trigger, routine or event has changed; the output has only tables and their rows");
   warned_ = true;
 }

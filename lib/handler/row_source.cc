@@ -16,6 +16,8 @@ constexpr std::size_t kLockedBeforeOverlap = 1024;
 constexpr std::uint32_t kBatchesAhead = 12;
 constexpr std::size_t kOwnRowsTogether = 256;
 constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
+
+bool has_isolation_level(Transaction& x) { return x.reads_moments() || x.options().lock_wait; }
 }  // namespace
 
 void RowSource::Queue::push(Bytes image) {
@@ -343,7 +345,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     if (Failure f = x_.flush_for_locks()) return f;
   }
   locked_first_.clear();
-  const bool has_level = x_.reads_moments() || x_.options().lock_wait;
+  const bool has_level = has_isolation_level(x_);
   if (locks() && has_level) options_.columns.clear();  // no later read brings the whole row
   if (locks() && x_.locks_ranges() && locking_.wait != client::Wait::skip) {
     Result<client::ScanOptions> rest = skip_shadowed_prefix(true);
@@ -512,12 +514,14 @@ Failure RowSource::lock_some() {
   locking.row_bytes = options_.columns.empty() ? locking.row_bytes / static_cast<std::uint32_t>(seen.size()) : 0;
   if (most >= kLockedTogether) locked_ += seen.size();
   ready_.clear();
-  bool moved = false, is_gone = false;
+  Bytes moved;  // the first row that has changed its place, as the scan saw it
+  bool is_gone = false;
   const auto take = [&](std::size_t i, Bytes image) {
+    if (!moved.empty()) return;
     if (image.empty() || (image != seen[i] && !matches(image))) return void(is_gone = true);
-    const bool displaced = sorted_ && !order_->same(seen[i], image);
-    moved = moved || displaced;
-    if (!displaced) ready_.push(image), granted_++;
+    if (sorted_ && !order_->same(seen[i], image)) return void(moved = seen[i]);
+    ready_.push(image);
+    granted_++;
   };
   Reader locked(*held ? ahead->images.view() : Bytes());
   store::KeyBuffer buffer;
@@ -530,10 +534,27 @@ Failure RowSource::lock_some() {
   for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
   Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking, take);
   // The transaction that has taken a row out of the scan may have put another one in.
-  if (!f && (moved || (is_gone && seeks_successors_ && granted_ == 0))) f = {Error::row_changed, {}};
+  if (!f && !moved.empty() && !seeks_successors_ && has_isolation_level(x_)) return resume_at(moved);
+  if (!f && (!moved.empty() || (is_gone && seeks_successors_ && granted_ == 0))) f = {Error::row_changed, {}};
   if (!f) f = lock_ahead();
   if (f) ready_.clear();
   return f;
+}
+
+// Reads the rest of the range again, from the place that this row had. The rows before it are ready, or were returned.
+Failure RowSource::resume_at(Bytes image) {
+  if (!options_.range) return {Error::internal, {}};
+  client::RangeOptions& range = *options_.range;
+  store::SortBuffer buffer;
+  (range.descending ? range.last : range.first) = order_->sort_key(image, buffer);
+  (range.descending ? range.behind_last : range.behind_first) = range.descending;
+  Queue ready = std::move(ready_);
+  const std::size_t granted = granted_;
+  nothing();
+  if (Failure f = start_scan()) return f;
+  ready_ = std::move(ready);
+  granted_ = granted;
+  return {};
 }
 
 Failure RowSource::lock_ahead() {

@@ -37,8 +37,8 @@ class RowSource {
   Failure by_unique(std::size_t index, client::Values values, Fetched fetched = {});  // none of them null
   // The same among the rows that the transaction has not changed.
   Failure by_unique_unchanged(std::size_t index, client::Values values, Fetched fetched = {});
-  // `sorted`: the owner relies on the order of the range, so the transaction's own rows take their places in it. Such a
-  // scan fails with row_changed if a row has moved within the range when it is locked, and others were returned.
+  // `sorted`: the owner relies on the order of the range, so the transaction's own rows take their places in it.
+  // Without an isolation level, such a scan fails with row_changed if a later row has moved when it is locked.
   Failure scan(client::ScanOptions options, bool sorted = false);
   Failure scan_fetched(const client::ScanOptions& options, Bytes fetched);  // a sorted one; the rows ascend
   // REQUIRES: no locks, and no own writes in the table. The copy must last until the next positioning.
@@ -117,6 +117,7 @@ class RowSource {
   std::size_t lock_batch() const;
   std::vector<Bytes> keys_of_next(std::size_t most, Writer& room) const;
   Failure lock_some();
+  Failure resume_at(Bytes image);
   Failure lock_ahead();
   void skip_locked_rows(client::ScanOptions* options);
   Failure lock_free_rows();

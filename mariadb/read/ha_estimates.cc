@@ -69,15 +69,25 @@ bool has_large_groups(const Binding& binding, const Estimates& summary) {
   return false;
 }
 
-// SELECT .. FROM one table ORDER BY its key, with no condition that an index could serve.
+// The ORDER BY of a SELECT from one table with no condition that an index could serve, or that of an UPDATE or DELETE
+// with a LIMIT, whose sort would lock the whole table. Null: the statement is another one.
+const ORDER* order_of_whole_table(const TABLE& form) {
+  LEX& statement = *form.in_use->lex;
+  if (statement.sql_command == SQLCOM_UPDATE || statement.sql_command == SQLCOM_DELETE) {
+    const bool is_target = form.pos_in_table_list != nullptr && form.pos_in_table_list == statement.query_tables;
+    if (is_target && has_limit(statement)) return statement.first_select_lex()->order_list.first;
+  }
+  const JOIN_TAB* tab = form.reginfo.join_tab;
+  if (tab == nullptr || tab->join == nullptr) return nullptr;
+  if (tab->join->table_count != 1 || tab->join->group_list != nullptr) return nullptr;
+  return tab->const_keys.is_clear_all() && tab->keyuse == nullptr ? tab->join->order : nullptr;
+}
+
 bool sorts_by_primary_key(const Binding& binding) {
   const TABLE& form = binding.form();
-  const JOIN_TAB* tab = form.reginfo.join_tab;
-  if (tab == nullptr || tab->join == nullptr || form.s->primary_key == MAX_KEY) return false;
-  const JOIN& join = *tab->join;
-  if (join.table_count != 1 || join.order == nullptr || join.group_list != nullptr) return false;
-  if (!tab->const_keys.is_clear_all() || tab->keyuse != nullptr) return false;
-  return binding.field_of(*join.order->item) == binding.bound(*form.key_info[form.s->primary_key].key_part[0].field);
+  const ORDER* order = form.s->primary_key == MAX_KEY ? nullptr : order_of_whole_table(form);
+  if (order == nullptr) return false;
+  return binding.field_of(*order->item) == binding.bound(*form.key_info[form.s->primary_key].key_part[0].field);
 }
 
 // MariaDB asks for the statistics before it plans a statement.

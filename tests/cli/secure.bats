@@ -90,17 +90,27 @@ setup() {
   refused expired as old ndb-sql -e 'SELECT 1'
   refused certificate as none ndb-mgm show
   rm "$CA"/node-*/ndb-revoked
+  mv "$CA/ndb-revoked" "$DIR/revoked"
   until_true grep -q 'ndb-revoked. is missing' "$DIR/node1.log"
   every_port refused "$CA/thief"
+  cp "$DIR/revoked" "$CA/ndb-revoked"
   cert revoke old
+  cp "$CA/ndb-revoked" "$DIR/revoked"
   ndb-cert revoke foreign --dir="$DIR/other"
-  for folder in "$CA"/node-*; do cp "$DIR/other/ndb-revoked" "$folder"; done
+  for folder in "$CA" "$CA"/node-*; do cp "$DIR/other/ndb-revoked" "$folder"; done
   until_true grep -q 'ndb-revoked. lacks certificates' "$DIR/node1.log"
   every_port refused "$CA/thief"
+  cp "$DIR/revoked" "$CA/ndb-revoked"
   cert client late --role=operator
   cert revoke late
   for folder in "$CA"/node-*; do cat "$DIR/other/ndb-revoked" "$CA/ndb-revoked" >"$folder/ndb-revoked"; done
   until_true every_port refused "$CA/late"
+  # One list in the search path serves all servers of a host.
+  cert client last --role=operator
+  cp -a "$CA" "$DIR/authority"
+  ndb-cert revoke last --dir="$DIR/authority"
+  cp "$DIR/authority/ndb-revoked" "$CA"
+  until_true every_port refused "$CA/last"
 }
 
 @test "a certificate that openssl has made works with a role, and not without" {

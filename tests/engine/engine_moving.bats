@@ -157,3 +157,25 @@ is_equal() { diff -a <(dump "$(socket_of 1)" "$@") <(dump "$MARIADB_DIR/socket" 
   catch_up
   [ "$(maria -e "SELECT group_concat(hex(k), ':', body = repeat(X'E9', 60000) ORDER BY k) FROM $DB.t")" = 3F3F:0,C3A9:1 ]
 }
+
+@test "wider types, a default of the current time and a respelled index arrive" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, c CHAR(3), m DECIMAL(5, 2), s DATETIME DEFAULT CURRENT_TIMESTAMP, v VARCHAR(9), UNIQUE u (c));
+        INSERT INTO t (id, c, m, v) VALUES (1, 'a', 1.25, 'b'); ALTER TABLE t RENAME INDEX u TO U;
+        ALTER TABLE t MODIFY c CHAR(10); ALTER TABLE t MODIFY m DECIMAL(9, 4); ALTER TABLE t MODIFY s DATETIME(6)"
+  catch_up
+  is_equal
+}
+
+@test "a row without a key is found although a dump has rounded its FLOAT" {
+  on 1 'CREATE TABLE t (n INT, f FLOAT); INSERT INTO t VALUES (1, 52.520008)'
+  catch_up
+  maria -e "UPDATE $DB.t SET f = 52.52"
+  on 1 'UPDATE t SET n = 2'
+  catch_up
+  is_equal
+}
+
+@test "--database warns of the objects that it leaves out" {
+  on 1 'CREATE VIEW v AS SELECT 1'
+  ndb-changes --database="$DB" --from="$(position)" 2>&1 >/dev/null | grep 'leaves those out'
+}

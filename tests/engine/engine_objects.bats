@@ -363,3 +363,26 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   on 1 "$(for _ in {1..60}; do echo "CREATE VIEW $DB.v AS SELECT 1; DROP DATABASE $DB; CREATE DATABASE $DB;"; done)"
   gives 2 'SHOW TABLES' ''
 }
+
+@test "a statement about one routine or event shares no other difference of its server" {
+  on 1 "$OBJECTS; DELETE FROM mysql.proc WHERE db = '$DB' AND name = 'p'; DELETE FROM mysql.event WHERE db = '$DB';
+        CREATE PROCEDURE other() DO 1; CREATE EVENT another ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DO 1"
+  gives 2 "SELECT name FROM mysql.proc WHERE db = '$DB' UNION SELECT name FROM mysql.event WHERE db = '$DB' ORDER BY 1" \
+    'another;e;f;other;p'
+}
+
+@test "another server's CREATE passes for a repetition only if its result is there" {
+  trigger='CREATE TRIGGER audit AFTER INSERT ON t FOR EACH ROW DO 1'
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY); $trigger; RENAME TABLE t TO old; CREATE TABLE t LIKE old;
+        CREATE FUNCTION f() RETURNS TEXT RETURN 'a  b'"
+  fails 2 "$trigger" 1359
+  fails 2 "CREATE FUNCTION f() RETURNS TEXT RETURN 'a b'" 1304
+}
+
+@test "an account is shared behind any comment, and PUBLIC in any spelling" {
+  mariadb --no-defaults --comments --socket="$(socket_of 1)" -e "CREATE USER commented;
+    /* the shop's */ GRANT NDB_STORED_USER ON *.* TO commented; SET ndb_share_accounts = ON; GRANT SELECT ON $DB.* TO public"
+  gives 2 "SELECT user FROM mysql.global_priv WHERE user = 'commented' UNION ALL SELECT user FROM mysql.db WHERE db = '$DB'" \
+    'commented;PUBLIC'
+  on 1 "DROP USER commented; REVOKE SELECT ON $DB.* FROM PUBLIC"
+}

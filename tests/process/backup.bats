@@ -188,6 +188,14 @@ print(answer.decode().strip())' "$PORT"
   [ "$(rows cased)" = "$(rows things)" ]
 }
 
+@test "a later column without a default gets the value that ADD COLUMN gave" {
+  ndb-sql -e 'CREATE TABLE grown (id INT PRIMARY KEY); INSERT INTO grown VALUES (1)'
+  ndb-mgm backup start --wait --to="$DIR/grown" --table=grown
+  ndb-sql -e 'ALTER TABLE grown ADD n INT NOT NULL DEFAULT 7; ALTER TABLE grown ALTER n DROP DEFAULT; DELETE FROM grown'
+  ndb-restore "$DIR"/grown/BACKUP-*
+  [ "$(ndb-sql --format=tsv -e 'SELECT n FROM grown' | tail -n 1)" = 7 ]
+}
+
 @test "a later column with the current time as its default gets the time of the backup" {
   ndb-sql -e 'CREATE TABLE old (id INT PRIMARY KEY); INSERT INTO old VALUES (1);
     CREATE TABLE new (id INT PRIMARY KEY, at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP)'

@@ -326,3 +326,15 @@ END
     as_nobody stop
   done
 }
+
+@test "the nightly job prunes nothing if the archive has another passphrase" {
+  start_with_remote
+  export NDB_BACKUP_PASSPHRASE=secret
+  archive start --encrypt --lag=1
+  ends_with 0 "see 'backup expect'" ndb-mgm backup run --encrypt
+  backup expect --archive="$REMOTE" --keep=1
+  ndb-mgm backup run --encrypt
+  uploaded_second
+  NDB_BACKUP_PASSPHRASE=secert ends_with 1 'has another passphrase' ndb-mgm backup run --encrypt
+  restore --backupid=2 --dry-run
+}

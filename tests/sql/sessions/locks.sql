@@ -64,3 +64,44 @@ CREATE TABLE t (id INT PRIMARY KEY, a INT, n INT, KEY (a));
 --session b on 2: SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${read}
 --order a b a
 --end
+
+--case a subquery counts after its statement has waited for the lock
+CREATE TABLE shows (id INT PRIMARY KEY, seats INT); CREATE TABLE bookings (id INT PRIMARY KEY, n INT);
+--before REPLACE INTO shows VALUES (1, 2); DELETE FROM bookings
+--session a on 1: BEGIN; UPDATE shows SET seats = 3 WHERE id = 1; INSERT INTO bookings VALUES (1, 1) | COMMIT
+--for sum in count(*) FROM bookings | sum(n) FROM bookings WHERE n = 1
+--session b on 2: BEGIN; SELECT seats - (SELECT ${sum}) FROM shows WHERE id = 1 FOR UPDATE; COMMIT
+--order a b a
+--end
+
+--case a descending or limited range locks nothing far from its rows
+CREATE TABLE entries (id INT PRIMARY KEY, account INT, day INT, n INT, KEY (account, day));
+INSERT INTO entries SELECT seq, seq DIV 20, seq % 20, 0 FROM seq_1_to_12000; ANALYZE TABLE entries;
+--for read in SELECT id FROM entries WHERE account = 70 AND day > 17 ORDER BY day DESC FOR UPDATE | SELECT id FROM entries WHERE account = 70 AND day > 99 ORDER BY day DESC LIMIT 1 FOR UPDATE | UPDATE entries SET n = 1 WHERE id BETWEEN 900 AND 910 ORDER BY id DESC
+--session a on 1: BEGIN; ${read} | ROLLBACK
+--session b on 2: BEGIN; UPDATE entries SET n = 2 WHERE id = 65; ROLLBACK
+--order a b a
+--end
+--session a on 1: BEGIN; DELETE FROM entries ORDER BY id LIMIT 5000 | ROLLBACK
+--session b on 2: BEGIN; INSERT INTO entries VALUES (20000, 1000, 0, 0); ROLLBACK
+--order a b a
+
+--case a worker whose condition MariaDB evaluates skips no free job
+CREATE TABLE jobs (id INT PRIMARY KEY, data JSON); INSERT INTO jobs SELECT seq, seq >= 50 FROM seq_1_to_55;
+--session a on 1: BEGIN; SELECT id FROM jobs WHERE json_value(data, '$') = 1 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED | COMMIT
+--session b on 2: SELECT id FROM jobs WHERE json_value(data, '$') = 1 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED
+--order a b a
+
+--case a limited read goes on behind a row that has moved while it waited
+CREATE TABLE tasks (id INT PRIMARY KEY, due INT, data JSON, KEY (due));
+--before DELETE FROM tasks; INSERT INTO tasks SELECT seq, seq, seq % 2 FROM seq_1_to_1000; ANALYZE TABLE tasks
+--session a on 1: BEGIN; UPDATE tasks SET due = due + 5 WHERE id = 4 | COMMIT
+--session b on 2: SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; SELECT id FROM tasks WHERE due < 30 AND json_value(data, '$') = 0 ORDER BY due LIMIT 4 FOR UPDATE; COMMIT
+--order a b a
+
+--case a locked parent leaves the children that only restrict it to others
+CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents VALUES (1);
+CREATE TABLE children (id INT PRIMARY KEY, p INT, n INT, FOREIGN KEY (p) REFERENCES parents (id)); INSERT INTO children VALUES (1, 1, 0);
+--session a on 1: LOCK TABLES parents WRITE; DELETE IGNORE FROM parents | UNLOCK TABLES
+--session b on 2: UPDATE children SET n = 1 WHERE id = 1
+--order a b a
