@@ -111,7 +111,11 @@ struct Apply final : cli::Command {
     const std::string own = hex(cluster.catalog()->cluster_id);
     std::erase_if(rows, [&](const follow::StatusRow& r) { return r.number == 0 || r.source == own; });
     if (position) {
-      if (rows.size() > 1) return tool.refuse("this cluster has several sources; --status shows their epochs");
+      if (rows.size() > 1) {
+        return tool.refuse(fmt::format(
+            "this cluster has several sources; --status shows their epochs, and deleting one's rows from {} forgets it",
+            meta::kApplyStatus));
+      }
       cli::print_line(rows.empty() ? "oldest" : std::to_string(rows.front().number));
       return cli::kExitDone;
     }

@@ -161,7 +161,8 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   return {Error::feed_gap,
           fmt::format("{}, and the archive {} after epoch {} ({} UTC){}", backup, gap ? "has a gap" : "ends", epoch_,
                       when(std::max(replay.time_ms(), reader_.written_ms())),
-                      gap ? "" : "; a running archive is some seconds behind")};
+                      gap ? fmt::format("; --to-epoch={} stops before that", epoch_)
+                          : "; a running archive is some seconds behind")};
 }
 
 Failure ClusterBackup::print_rows() {
