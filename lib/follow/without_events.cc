@@ -165,13 +165,7 @@ Result<Order> Guesser::meet(const feed::Event& e) {
     source.foreign.clear();
     return order_towards(target_, {}, {meta::Definition(source)}, false);
   }
-  if (claim != 0 && !target_.options.two_way) {
-    if (!target_.source.has_events && target_.catalog->table("mysql.ndb_objects") != nullptr) {
-      target_.warn(fmt::format("table '{}' is made anew, without any triggers; 'ndb-changes --definitions' keeps them",
-                               holder->name));
-    }
-    return drop_order(*holder, target_.has_identities());
-  }
+  if (claim != 0 && !target_.options.two_way) return drop_order(*holder, target_.has_identities());
   if (claim != 0) {
     target_.warn(
         fmt::format("the source has truncated or replaced table '{}'; unless you have, do so here, too", holder->name));

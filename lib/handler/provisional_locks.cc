@@ -38,4 +38,12 @@ std::vector<const ProvisionalLocks::Grant*> ProvisionalLocks::unused() const {
   return grants;
 }
 
+std::vector<ProvisionalLocks::Grant> ProvisionalLocks::withdraw_last(std::size_t count) {
+  NDB_CHECK(count <= grants_.size());
+  const auto first = grants_.end() - static_cast<std::ptrdiff_t>(count);
+  std::vector<Grant> withdrawn(first, grants_.end());
+  grants_.erase(first, grants_.end());
+  return withdrawn;
+}
+
 }  // namespace ndb::handler

@@ -26,6 +26,7 @@ class ProvisionalLocks {
   void use(const client::Table& table, Bytes image);
   void reject(const client::Table& table, Bytes image);  // cancels one use()
   std::vector<const Grant*> unused() const;
+  std::vector<Grant> withdraw_last(std::size_t count);  // the caller cancels these grants itself
 
  private:
   struct Rows {

@@ -516,8 +516,11 @@ Failure RowSource::lock_some() {
   ready_.clear();
   Bytes moved;  // the first row that has changed its place, as the scan saw it
   bool is_gone = false;
+  std::size_t found = 0, before_moved = 0;
   const auto take = [&](std::size_t i, Bytes image) {
+    found++;
     if (!moved.empty()) return;
+    before_moved = found - 1;
     if (image.empty() || (image != seen[i] && !matches(image))) return void(is_gone = true);
     if (sorted_ && !order_->same(seen[i], image)) return void(moved = seen[i]);
     ready_.push(image);
@@ -534,11 +537,27 @@ Failure RowSource::lock_some() {
   for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
   Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking, take);
   // The transaction that has taken a row out of the scan may have put another one in.
-  if (!f && !moved.empty() && !seeks_successors_ && has_isolation_level(x_)) return resume_at(moved);
-  if (!f && (!moved.empty() || (is_gone && seeks_successors_ && granted_ == 0))) f = {Error::row_changed, {}};
+  if (!f && (!moved.empty() || (is_gone && seeks_successors_ && granted_ == 0))) {
+    const bool resumes = !seeks_successors_ && has_isolation_level(x_);
+    if (!*held && !is_locked) f = give_back_locks(resumes ? found - before_moved : found);
+    if (!f && resumes) return resume_at(moved);
+    if (!f) f = {Error::row_changed, {}};
+  }
   if (!f) f = lock_ahead();
   if (f) ready_.clear();
   return f;
+}
+
+// Those of the last request. A scan that kept them while it waits for an earlier row could close a cycle.
+Failure RowSource::give_back_locks(std::size_t count) {
+  ProvisionalLocks* locks = locking_.provisional ? x_.provisional_locks() : nullptr;
+  if (locks == nullptr || locking_.absent_keys) return {};
+  const std::vector<ProvisionalLocks::Grant> grants = locks->withdraw_last(count);
+  std::vector<Transaction::Key> keys;
+  for (const ProvisionalLocks::Grant& grant : grants) {
+    if (x_.own(grant.table->id(), grant.key) == nullptr) keys.push_back({grant.table, grant.key, grant.lock});
+  }
+  return x_.unlock(keys);
 }
 
 // Reads the rest of the range again, from the place that this row had. The rows before it are ready, or were returned.

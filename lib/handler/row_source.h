@@ -117,6 +117,7 @@ class RowSource {
   std::size_t lock_batch() const;
   std::vector<Bytes> keys_of_next(std::size_t most, Writer& room) const;
   Failure lock_some();
+  Failure give_back_locks(std::size_t count);
   Failure resume_at(Bytes image);
   Failure lock_ahead();
   void skip_locked_rows(client::ScanOptions* options);

@@ -110,7 +110,9 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catal
 void Triggers::read_journal(const meta::Catalog& catalog) {
   for (std::vector<meta::SchemaEvent> events; !(events = events_from(next_event_, catalog)).empty();) {
     for (const meta::SchemaEvent& e : events) {
-      if (e.before && !e.after && !is_copy(*e.before.table)) dropped_[e.before->id] = e.before->name;
+      const bool drops = e.before && !e.after && !is_copy(*e.before.table);
+      const bool is_guess = e.origin.cluster != 0 && e.origin.event == 0;
+      if (drops) is_guess ? void(remade_.insert(e.before->id)) : void(dropped_[e.before->id] = e.before->name);
       if (e.replaces()) replaced_by_[e.before->id] = e.after->id;
       if (e.before && e.after && is_copy(*e.before.table)) {
         const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
@@ -145,6 +147,7 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
       if (catalog.table(was.in_cluster() + std::string(meta::kCopySuffix)) != nullptr)
         continue;  // it may take the name
       t = successor_of(subject->second.table, was, catalog);
+      if (t == nullptr && remade_.contains(subject->second.table)) continue;
       if (t != nullptr) subject->second.table = t->id;
     }
     if (t == nullptr || TableName::of(*t).database != trigger.database) {

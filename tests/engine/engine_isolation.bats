@@ -426,3 +426,18 @@ locks_after() {
     says ROLLBACK ""
   done
 }
+
+@test "at READ COMMITTED, transactions that each lock and move the first row of an index do not deadlock" {
+  on 1 'CREATE TABLE agents (id INT PRIMARY KEY, tickets INT, KEY (tickets)); INSERT INTO agents SELECT seq, 0 FROM seq_1_to_5'
+  work=$(for _ in {1..12}; do
+    echo 'BEGIN; SELECT id INTO @id FROM agents FORCE INDEX (tickets) ORDER BY tickets LIMIT 1 FOR UPDATE;
+          UPDATE agents SET tickets = tickets + 1 WHERE id = @id; COMMIT;'
+  done)
+  workers=()
+  for _ in {1..6}; do
+    on 1 "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; $work" 3>&- &
+    workers+=($!)
+  done
+  for worker in "${workers[@]}"; do wait "$worker"; done
+  gives 1 'SELECT sum(tickets) FROM agents' 72
+}

@@ -105,3 +105,22 @@ EOF
   both
   for server in 1 2; do gives $server 'SELECT * FROM t ORDER BY id; SHOW TABLES' '1 1 NULL;3 3 3;c;t'; done
 }
+
+@test "without --definitions, a second cluster keeps the triggers of a table that its source truncates or copies" {
+  local second socket
+  ndb-sandbox destroy --dir="$DIR/other" 2>/dev/null || true
+  ndb-sandbox start --dir="$DIR/other" --nodes=1 --sql-servers=1 --set=TimeBetweenGlobalCheckpoints=200 >&2 3>&-
+  read -r second socket < <(eval "$(ndb-sandbox env --dir="$DIR/other")" && echo "$NDB_CONNECTSTRING $NDB_SQL_SOCKETS")
+  NDB_SQL_SOCKETS+=" $socket"
+  from=$(ndb-changes --from=now | tail -n 1 | jq .epoch)
+  pass() { ndb-changes --table="$DB".{t,u} --table=mysql.ndb_objects --from="$1" | ndb-apply -c "$second"; }
+  for t in t u; do
+    on 1 "CREATE TABLE $t (id INT PRIMARY KEY, a VARCHAR(9)); CREATE TRIGGER of_$t BEFORE INSERT ON $t FOR EACH ROW SET NEW.a = 7"
+  done
+  pass "$from"
+  until_true gives 2 "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = '$DB'" 2
+  on 1 'ALTER TABLE t MODIFY a INT; TRUNCATE u; INSERT INTO t (id) VALUES (1); INSERT INTO u (id) VALUES (1); CREATE VIEW v AS SELECT 1'
+  pass "$(ndb-apply -c "$second" --position)"
+  until_true gives 2 'SELECT * FROM v' 1
+  gives 2 'INSERT INTO t (id) VALUES (2); INSERT INTO u (id) VALUES (2); SELECT t.a, u.a FROM t JOIN u USING (id)' '7 7;7 7'
+}

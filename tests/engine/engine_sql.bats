@@ -66,7 +66,7 @@ SQL
 @test "another client stores the bytes of a default that is no text" {
   new_database
   on 1 "$(statements_of columns --case 'no text')"
-  ndb-sql -e "INSERT INTO $DB.t (n) VALUES (3)"
+  ndb-sql -e "INSERT INTO $DB.t (n, p, next) VALUES (3, NULL, 4)"
   gives 2 'SELECT hex(a) FROM t WHERE n = 3' FFFE
 }
 
