@@ -197,6 +197,11 @@ class Transaction {
   // At any level: locks only the rows of a short range, as they are at one moment. Nothing, and no lock: another
   // transaction is in the way, this one has changed one of the rows, or the range is long.
   Result<RowsOfRange> try_lock_rows(const Table& t, const RangeOptions& range, Lock lock);
+  // Waits for the transactions that have uncommitted rows in the range, and locks nothing. With Wait::refuse, they give
+  // row_locked. REQUIRES for both: feature level 12, and a lock wait time.
+  Failure await_writers(const Table& t, const std::optional<RangeOptions>& range, Wait wait);
+  // How many of the first ranges have no such rows.
+  Result<std::size_t> count_ranges_without_writers(const Table& t, std::span<const RangeOptions> ranges);
   // As lock_range() for many ranges in one round trip, without waiting. Nothing: another transaction is in the way of
   // that one, and a part of it may stay locked.
   Result<std::vector<std::optional<std::uint64_t>>> try_lock_ranges(const Table& t,

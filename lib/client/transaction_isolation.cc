@@ -142,6 +142,29 @@ Result<Transaction::RowsOfRange> Transaction::try_lock_rows(const Table& t, cons
   return rows;
 }
 
+// It first asks all fragments at once. To wait, a range goes to one of them before the others.
+Failure Transaction::await_writers(const Table& t, const std::optional<RangeOptions>& range, Wait wait) {
+  const RangeOptions awaited = range.value_or(RangeOptions{});
+  const Result<std::size_t> unwritten = count_ranges_without_writers(t, {&awaited, 1});
+  if (!unwritten || *unwritten == 1) return unwritten.failure();
+  if (wait != Wait::wait) return {Error::row_locked, {}};
+  const RangeRequest request(t, range);
+  if (Failure f =
+          collect(wire::Op::read_shared, t.id(), request.hash(), {},
+                  request.payload(++ranges_, wire::RangeLock::kAwaitsWriters), wire::kFailsAlone | wire::kRange))
+    return f;
+  Error error = Error::ok;
+  if (Failure f = execute([&](Error e, Bytes) { error = e; })) return f;
+  return {error, {}};
+}
+
+Result<std::size_t> Transaction::count_ranges_without_writers(const Table& t, std::span<const RangeOptions> ranges) {
+  const auto passed =
+      try_ranges(t, ranges, Lock::shared, wire::RangeLock::kUntilConflict | wire::RangeLock::kAwaitsWriters);
+  if (!passed) return passed.failure();
+  return static_cast<std::size_t>(std::find(passed->begin(), passed->end(), std::nullopt) - passed->begin());
+}
+
 Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optional<RangeOptions>& range, Lock lock,
                                               Wait wait) {
   return lock_range(t, range, lock, wait, nullptr);

@@ -20,8 +20,9 @@ bool changes_locks(const Listed& op, Error result) {
   if (op.head.kind == wire::Op::read) return false;
   if (!has_read_flag(op.head, wire::kRange))
     return result == Error::ok || (result == Error::no_such_row && has_read_flag(op.head, wire::kAbsent));
-  // Only a range that has failed is ever released.
-  return result == Error::ok && (load<wire::RangeLock>(op.payload.data()).flags & wire::RangeLock::kRelease) == 0;
+  const auto range = load<wire::RangeLock>(op.payload.data());
+  if ((range.flags & wire::RangeLock::kRelease) != 0) return false;  // only a range that has failed is ever released
+  return result == Error::ok && !range.awaits_writers();
 }
 
 void put_listed(Writer& to, Listed op) {
@@ -163,7 +164,7 @@ void TransactionLog::add(Bytes operations, Bytes results, wire::Steps steps, Vie
     };
     if (!has_read_flag(op.head, wire::kRange)) {
       note(op, image);
-    } else if ((load<wire::RangeLock>(op.payload.data()).flags & wire::RangeLock::kOnlyRows) == 0) {
+    } else if (!load<wire::RangeLock>(op.payload.data()).keeps_only_rows()) {
       note(op, image.substr(0, sizeof(std::uint64_t)));  // a replay asks only for the sum
     } else {
       wire::read_rows_of_range(image, [&](const wire::RowOfRange& row) {

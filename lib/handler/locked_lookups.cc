@@ -61,13 +61,19 @@ Result<FoundRows> lock_unique_keys(Transaction& x, const client::Table& table, s
   return found;
 }
 
-Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& table, const client::Lookups& lookups,
-                                        std::span<const std::string> keys, Locking locking) {
+std::vector<client::RangeOptions> ranges_of(const client::Table& table, const client::Lookups& lookups,
+                                            std::span<const std::string> keys) {
   std::vector<client::RangeOptions> ranges;
   for (const std::string& key : keys) ranges.push_back({table.orders()[lookups.access().index]->id(), key, key});
-  const Result<std::vector<bool>> locked = x.try_lock_ranges(table, ranges, locking.lock);
+  return ranges;
+}
+
+Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& table, const client::Lookups& lookups,
+                                        std::span<const std::string> keys, Locking locking) {
+  const Result<std::vector<bool>> locked = x.try_lock_ranges(table, ranges_of(table, lookups, keys), locking.lock);
   if (!locked) return locked.failure();
   Result<FoundRows> found = x.newest().look_up(lookups, keys);
+  if (!found) return found;
   for (std::size_t i = 0; i < found->size(); i++) {
     if (!(*locked)[i]) (*found)[i].reset();
   }
@@ -76,7 +82,13 @@ Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& tab
 
 Result<FoundRows> read_then_lock_rows(Transaction& x, const client::Table& table, const client::Lookups& lookups,
                                       std::span<const std::string> keys, Locking locking) {
-  Result<FoundRows> found = x.newest().look_up(lookups, keys);
+  const Result<std::size_t> unwritten =
+      x.awaits_writers(locking) ? x.count_ranges_without_writers(table, ranges_of(table, lookups, keys)) : keys.size();
+  if (!unwritten) return unwritten.failure();
+  if (*unwritten == 0) return FoundRows(keys.size());
+  Result<FoundRows> found = x.newest().look_up(lookups, keys.first(*unwritten));
+  if (!found) return found;
+  found->resize(keys.size());
   std::vector<std::string> row_keys;
   std::vector<std::pair<std::size_t, Bytes>> seen;  // the place of its key, and its image
   store::KeyBuffer buffer;

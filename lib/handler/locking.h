@@ -20,6 +20,8 @@ struct Locking {
   bool absent_keys = false;     // a key without a row is locked at every level. REQUIRES: feature level 10
   std::uint32_t row_bytes = 0;  // of the rows, on average, if they have just been read without a lock
   bool provisional = false;     // its owner reports the rows that it uses (provisional_locks.h)
+  // Where no range is locked: a scan first waits for the transactions that have put rows into its way, as in InnoDB.
+  bool awaits_writers = false;
 };
 
 inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows

@@ -20,8 +20,8 @@ RangePieces::RangePieces(Transaction& x, const client::Table& table, client::Sca
 
 // Sets reached_; it is empty if fewer rows are left.
 Failure RangePieces::look_ahead() {
-  const bool is_first = std::exchange(reached_, {}).empty();
-  if (order_ == nullptr || !rest_.range || (rows_ > kPieceRowsMax && !is_first)) return {};
+  reached_.clear();
+  if (order_ == nullptr || !rest_.range || (rows_ > kPieceRowsMax && !is_first_)) return {};
   rest_.range->wanted = std::min(rows_, kPieceRowsMax);
   auto scan = x_.newest().scan(table_, rest_);
   if (!scan) return scan.failure();
@@ -32,14 +32,10 @@ Failure RangePieces::look_ahead() {
   }
   store::SortBuffer buffer;
   reached_ = order_->sort_key(image, buffer);
-  rows_ = std::min(rows_, kPieceRowsMax) * kPieceGrowth;
   return {};
 }
 
-Result<client::ScanOptions> RangePieces::lock_next(Locking locking, Transaction::RowsOfRange* rows) {
-  if (locking.lock == client::Lock::none) return at_end_ = true, rest_;
-  if (reached_.empty()) rows_ = std::max(rows_, locking.needed);
-  if (Failure f = look_ahead()) return f;
+std::pair<client::ScanOptions, client::ScanOptions> RangePieces::split() const {
   client::ScanOptions piece = rest_, rest = rest_;
   if (!reached_.empty() && piece.range && rest.range) {
     const bool descending = piece.range->descending;
@@ -48,12 +44,34 @@ Result<client::ScanOptions> RangePieces::lock_next(Locking locking, Transaction:
     lower.last = upper.first = reached_;
     lower.behind_last = upper.behind_first = !descending;
   }
-  Result<Transaction::RowsOfRange> locked = x_.lock_range(table_, piece.range, locking);
-  if (!locked) return locked.failure();
-  if (rows != nullptr) *rows = std::move(*locked);
-  at_end_ = reached_.empty();
-  rest_ = std::move(rest);
-  return piece;
+  return {std::move(piece), std::move(rest)};
+}
+
+Result<Transaction::RowsOfRange> RangePieces::lock(const client::ScanOptions& piece, Locking locking) {
+  if (!x_.awaits_writers(locking)) return x_.lock_range(table_, piece.range, locking);
+  if (Failure f = x_.await_writers(table_, piece.range, locking.wait)) return f;
+  return Transaction::RowsOfRange();
+}
+
+Result<client::ScanOptions> RangePieces::lock_next(Locking locking, Transaction::RowsOfRange* rows) {
+  if (locking.lock == client::Lock::none) return at_end_ = true, rest_;
+  if (is_first_) rows_ = std::max(rows_, locking.needed);
+  for (;; rows_ = std::max(rows_ / kPieceGrowth, 1u)) {
+    if (Failure f = look_ahead()) return f;
+    auto [piece, rest] = split();
+    const bool has_spare_rows = !is_first_ && rows_ > 1 && x_.can_try_locks();
+    Locking of_piece = locking;
+    if (has_spare_rows) of_piece.wait = client::Wait::refuse;
+    Result<Transaction::RowsOfRange> locked = lock(piece, of_piece);
+    if (has_spare_rows && locked.error() == Error::row_locked) continue;
+    if (!locked) return locked.failure();
+    if (rows != nullptr) *rows = std::move(*locked);
+    rows_ = std::min(rows_, kPieceRowsMax) * kPieceGrowth;
+    is_first_ = false;
+    at_end_ = reached_.empty();
+    rest_ = std::move(rest);
+    return std::move(piece);
+  }
 }
 
 }  // namespace ndb::handler

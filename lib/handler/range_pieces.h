@@ -1,5 +1,8 @@
 // Locks the range of a scan a piece at a time, for an owner that may stop after any row: it looks how far the next rows
-// reach, and locks up to there. The pieces grow, so a long scan takes few of them.
+// reach, and locks up to there. The pieces grow, so a long scan takes few of them. A piece that meets a lock shrinks
+// again, so the scan waits only at a row that its owner has asked for.
+//
+// If the transaction locks no ranges, it awaits the writers of each piece instead (Locking::awaits_writers).
 #pragma once
 #include "handler/transaction.h"
 
@@ -17,6 +20,8 @@ class RangePieces {
 
  private:
   Failure look_ahead();
+  std::pair<client::ScanOptions, client::ScanOptions> split() const;  // into that piece and the rest
+  Result<Transaction::RowsOfRange> lock(const client::ScanOptions& piece, Locking locking);
 
   Transaction& x_;
   const client::Table& table_;
@@ -24,6 +29,7 @@ class RangePieces {
   const store::SortOrder* order_;
   std::uint32_t rows_;  // in the next piece
   std::string reached_;
+  bool is_first_ = true;
   bool at_end_ = false;
 };
 

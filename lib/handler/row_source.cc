@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "client/constraints/unique_key.h"
-#include "meta/features.h"
 
 namespace ndb::handler {
 
@@ -12,12 +11,8 @@ namespace {
 constexpr std::size_t kPieceBytes = 1u << 20;
 constexpr std::size_t kFirstInOrder = 1024;  // of rows in the order of an index; most owners want a few
 constexpr std::size_t kRowsUninterrupted = 64;
-constexpr std::size_t kLockedBeforeOverlap = 1024;
 constexpr std::uint32_t kBatchesAhead = 12;
-constexpr std::size_t kOwnRowsTogether = 256;
 constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
-
-bool has_isolation_level(Transaction& x) { return x.reads_moments() || x.options().lock_wait; }
 }  // namespace
 
 void RowSource::Queue::push(Bytes image) {
@@ -345,7 +340,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     if (Failure f = x_.flush_for_locks()) return f;
   }
   locked_first_.clear();
-  const bool has_level = has_isolation_level(x_);
+  const bool has_level = has_isolation_level();
   if (locks() && has_level) options_.columns.clear();  // no later read brings the whole row
   if (locks() && x_.locks_ranges() && locking_.wait != client::Wait::skip) {
     Result<client::ScanOptions> rest = skip_shadowed_prefix(true);
@@ -356,11 +351,14 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     if (Failure f = scan_next_piece()) return f;
     return next();
   }
-  if (locks() && has_level && locking_.to_end && locking_.wait == client::Wait::wait) {
-    const Result<bool> has_rows = lock_while_reading();
+  if (locks() && has_level && locking_.to_end) {
+    const bool waits = locking_.wait == client::Wait::wait;
+    const Result<bool> has_rows = waits ? lock_while_reading() : false;
     if (!has_rows) return has_rows.failure();
     if (*has_rows) return next();
-    if (Failure f = lock_all_first()) return f;
+    if (Failure f = x_.awaits_writers(locking_) ? x_.await_writers(table_, options_.range, locking_.wait) : Failure{})
+      return f;
+    if (Failure f = waits ? lock_all_first() : Failure{}) return f;
   }
   for (int starts = 1;; starts++) {
     if (Failure f = start_scan()) return f;
@@ -381,11 +379,17 @@ Failure RowSource::start_scan() {
   if (!rest) return rest.failure();
   unlocked_since_.reset();
   if (locks() && locking_.wait == client::Wait::skip) skip_locked_rows(&*rest);
+  const Result<bool> goes_by_pieces = may_meet_writers(rest->range);
+  if (!goes_by_pieces) return goes_by_pieces.failure();
+  open_own_rows();
+  if (*goes_by_pieces) {
+    pieces_.emplace(x_, table_, std::move(*rest), order_);
+    return scan_next_piece();
+  }
   auto s = committed_.scan(table_, *rest);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
   scan_over_ = false;
-  open_own_rows();
   return compare_with_snapshot(rest->range);
 }
 
@@ -426,18 +430,6 @@ Failure RowSource::next() {
   }
 }
 
-// The transaction may have changed the row since it was scanned, or have undone its change. False: the row is gone.
-Result<bool> RowSource::bring_up_to_date() {
-  store::KeyBuffer buffer;
-  const Bytes key = table_.shape().key_of(image_, buffer);
-  const auto* mine = x_.own(table_.id(), key);
-  if (mine == nullptr && !own_keys_.contains(table_.shape(), key)) return true;
-  Result<bool> exists = mine != nullptr ? mine->has_value() : committed_.read(table_, key, &one_);
-  if (mine != nullptr && *exists) one_ = **mine;
-  image_ = one_;
-  return exists;
-}
-
 Failure RowSource::more() {
   scanned_.clear();
   if (merge_) {
@@ -473,121 +465,6 @@ Failure RowSource::more() {
   return {};
 }
 
-// An owner that has taken many rows will take many more.
-std::size_t RowSource::lock_batch() const {
-  constexpr std::size_t kLockedTogetherMax = 4096;
-  return std::clamp<std::size_t>(locked_ / 4, kLockedTogether, kLockedTogetherMax);
-}
-
-std::size_t RowSource::next_lock_batch() const {
-  const std::size_t needed = locking_.needed;
-  if (needed == 0) return locking_.batch < kLockedTogether ? std::max(locking_.batch, 1u) : lock_batch();
-  if (granted_ >= needed && locking_.wait == client::Wait::skip) return 1;  // others would skip a spare row
-  return std::clamp<std::size_t>(granted_ < needed ? needed - granted_ : (granted_ - needed) / 4, 1, lock_batch());
-}
-
-// Of the first rows of scanned_. They are views of `room`.
-std::vector<Bytes> RowSource::keys_of_next(std::size_t most, Writer& room) const {
-  store::KeyBuffer buffer;
-  std::size_t count = 0;
-  for (Reader r(scanned_.rest()); r.left() > 0 && count < most; count++)
-    room.bytes16(table_.shape().key_of(r.bytes32(), buffer));
-  std::vector<Bytes> keys(count);
-  Reader r(room.view());
-  for (Bytes& key : keys) key = r.bytes16();
-  return keys;
-}
-
-// Moves the next rows that the scan saw to ready_, locked and as they are now.
-Failure RowSource::lock_some() {
-  if (x_.interrupted()) return {Error::cancelled, "interrupted"};
-  if (locking_.wait == client::Wait::skip) return lock_free_rows();
-  const auto ahead = std::exchange(ahead_, nullptr);
-  const Result<bool> held = ahead != nullptr && ahead->locking.lock == locking_.lock ? x_.await_locks(*ahead) : false;
-  if (!held) return held.failure();
-  const std::size_t most = next_lock_batch();
-  Writer room;
-  const std::vector<Bytes> keys = *held ? std::vector<Bytes>() : keys_of_next(most, room);
-  std::vector<Bytes> seen(*held ? ahead->asked : keys.size());
-  Locking locking = locking_;
-  for (Bytes& image : seen) locking.row_bytes += static_cast<std::uint32_t>((image = scanned_.pop()).size());
-  locking.row_bytes = options_.columns.empty() ? locking.row_bytes / static_cast<std::uint32_t>(seen.size()) : 0;
-  if (most >= kLockedTogether) locked_ += seen.size();
-  ready_.clear();
-  Bytes moved;  // the first row that has changed its place, as the scan saw it
-  bool is_gone = false;
-  std::size_t found = 0, before_moved = 0;
-  const auto take = [&](std::size_t i, Bytes image) {
-    found++;
-    if (!moved.empty()) return;
-    before_moved = found - 1;
-    if (image.empty() || (image != seen[i] && !matches(image))) return void(is_gone = true);
-    if (sorted_ && !order_->same(seen[i], image)) return void(moved = seen[i]);
-    ready_.push(image);
-    granted_++;
-  };
-  Reader locked(*held ? ahead->images.view() : Bytes());
-  store::KeyBuffer buffer;
-  for (std::size_t i = 0; locked.left() > 0; i++) {
-    const Bytes image = locked.bytes32();
-    if (x_.has_buffer()) x_.note_lock(table_, table_.shape().key_of(seen[i], buffer), image, locking_);
-    take(i, image);
-  }
-  const bool is_locked = !*held && has_locked(keys);
-  for (std::size_t i = 0; is_locked && i < keys.size(); i++) take(i, seen[i]);
-  Failure f = *held || is_locked ? Failure{} : x_.lock(table_, keys, locking, take);
-  // The transaction that has taken a row out of the scan may have put another one in.
-  if (!f && (!moved.empty() || (is_gone && seeks_successors_ && granted_ == 0))) {
-    const bool resumes = !seeks_successors_ && has_isolation_level(x_);
-    if (!*held && !is_locked) f = give_back_locks(resumes ? found - before_moved : found);
-    if (!f && resumes) return resume_at(moved);
-    if (!f) f = {Error::row_changed, {}};
-  }
-  if (!f) f = lock_ahead();
-  if (f) ready_.clear();
-  return f;
-}
-
-// Those of the last request. A scan that kept them while it waits for an earlier row could close a cycle.
-Failure RowSource::give_back_locks(std::size_t count) {
-  ProvisionalLocks* locks = locking_.provisional ? x_.provisional_locks() : nullptr;
-  if (locks == nullptr || locking_.absent_keys) return {};
-  const std::vector<ProvisionalLocks::Grant> grants = locks->withdraw_last(count);
-  std::vector<Transaction::Key> keys;
-  for (const ProvisionalLocks::Grant& grant : grants) {
-    if (x_.own(grant.table->id(), grant.key) == nullptr) keys.push_back({grant.table, grant.key, grant.lock});
-  }
-  return x_.unlock(keys);
-}
-
-// Reads the rest of the range again, from the place that this row had. The rows before it are ready, or were returned.
-Failure RowSource::resume_at(Bytes image) {
-  if (!options_.range) return {Error::internal, {}};
-  client::RangeOptions& range = *options_.range;
-  store::SortBuffer buffer;
-  (range.descending ? range.last : range.first) = order_->sort_key(image, buffer);
-  (range.descending ? range.behind_last : range.behind_first) = range.descending;
-  Queue ready = std::move(ready_);
-  const std::size_t granted = granted_;
-  nothing();
-  if (Failure f = start_scan()) return f;
-  ready_ = std::move(ready);
-  granted_ = granted;
-  return {};
-}
-
-Failure RowSource::lock_ahead() {
-  if (!locking_.reads_all || locking_.wait != client::Wait::wait || locked_ < kLockedBeforeOverlap ||
-      !locked_first_.empty())
-    return {};
-  if (Failure f = scanned_.empty() && !scan_over_ ? more() : Failure{}) return f;
-  if (scanned_.empty()) return {};
-  Writer room;
-  auto rows = x_.lock_ahead(table_, keys_of_next(lock_batch(), room), locking_);
-  if (rows) ahead_ = std::move(*rows);
-  return rows.failure();
-}
-
 // ---- snapshot isolation
 
 void RowSource::note_row_of_snapshot() {
@@ -621,50 +498,6 @@ Failure RowSource::check_end_of_range() {
   return conflicts != nullptr ? conflicts->check_rest() : Failure{};
 }
 
-// ---- SKIP LOCKED
-
-void RowSource::skip_locked_rows(client::ScanOptions* options) {
-  constexpr std::uint32_t kSpareRows = 16;  // others may take some of the free rows first
-  const wire::SkipLocked asker{x_.client().id(), locking_.lock == client::Lock::exclusive};
-  options->skip_locked = asker;
-  if (options->range && options->range->wanted != 0) options->range->wanted += kSpareRows;
-  if (asker.txn == TxnId{} && asker.exclusive != 0 && !x_.has_changes()) unlocked_since_ = RowClaims::now();
-}
-
-// As lock_some(), but it keeps no lock on a row that it does not return.
-Failure RowSource::lock_free_rows() {
-  RowClaims claims(unlocked_since_.value_or(0));
-  const std::uint64_t table_hash = x_.cluster().catalog()->cluster_id + table_.id();
-  const std::size_t most = next_lock_batch();
-  std::vector<Bytes> seen;
-  std::vector<std::string> keys;
-  store::KeyBuffer buffer;
-  while (!scanned_.empty() && seen.size() < most) {
-    const Bytes image = scanned_.pop(), key = table_.shape().key_of(image, buffer);
-    if (unlocked_since_ && !claims.claim(block_hash(key) + (table_hash << 32))) continue;
-    seen.push_back(image);
-    keys.emplace_back(key);
-  }
-  if (most >= kLockedTogether) locked_ += seen.size();
-  ready_.clear();
-  const bool is_provisional = locking_.provisional && x_.provisional_locks() != nullptr;
-  std::vector<Transaction::Key> unwanted;
-  const auto take = [&](std::size_t i, Bytes image) {
-    const bool is_displaced = sorted_ && !order_->same(seen[i], image);
-    if (!is_displaced && matches(image)) {
-      ready_.push(image);
-      granted_++;
-      unlocked_since_.reset();
-    } else if (!is_provisional && x_.own(table_.id(), keys[i]) == nullptr) {
-      unwanted.push_back({&table_, keys[i], locking_.lock});
-    }
-  };
-  Failure failure = x_.lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking_, take);
-  if (!failure) failure = x_.unlock(unwanted);
-  if (failure) ready_.clear();
-  return failure;
-}
-
 // Whether the data nodes would return this row.
 bool RowSource::matches(Bytes image) {
   if (!filter_) filter_ = *store::Filter::parse(options_.filter, table_.shape());
@@ -675,85 +508,6 @@ bool RowSource::matches(Bytes image) {
   const Bytes place = order_->sort_key(image, buffer);
   return !store::SortPlace{r.first, r.behind_first}.follows(place) &&
          store::SortPlace{r.last, r.behind_last}.follows(place);
-}
-
-// ---- own rows
-
-void RowSource::open_own_rows() {
-  own_ = {};
-  own_keys_ = {};
-  OwnRows* changed = x_.changed(table_.id());
-  if (changed == nullptr) return;
-  own_keys_ = changed->keys();
-  const client::RangeOptions range = options_.range.value_or(client::RangeOptions{});
-  own_ = changed->scan(order_, {range.first, range.behind_first}, {range.last, range.behind_last},
-                       sorted_ && range.descending);
-  own_batch_ = range.wanted != 0 ? range.wanted : kOwnRowsTogether;
-}
-
-// Adds a row from the data nodes to scanned_, unless the transaction has changed it. Own rows may have to go first.
-void RowSource::take_committed(Bytes image) {
-  NDB_CHECK(!merge_);
-  store::KeyBuffer key;
-  const bool is_shadowed = own_keys_.contains(table_.shape(), table_.shape().key_of(image, key));
-  if (!is_shadowed) shadowed_.reset();
-  if (shadowed_ && shadowed_->lock() != locking_.lock) shadowed_.reset();
-  if (shadowed_) shadowed_->extend(*order_, image);
-  if (sorted_ && !own_.at_end()) {
-    store::SortBuffer buffer;
-    const Bytes sort_key = order_->sort_key(image, buffer);
-    if (has_own_until(sort_key)) merge_.emplace().until = sort_key;
-  }
-  if (is_shadowed) return;
-  if (merge_) {
-    merge_->committed = image;
-  } else {
-    scanned_.push(image);
-  }
-}
-
-bool RowSource::has_own_until(Bytes sort_key) const {
-  if (own_.at_end()) return false;
-  if (sort_key.empty()) return true;
-  return options_.range->descending ? own_.sort_key() >= sort_key : own_.sort_key() <= sort_key;
-}
-
-// Adds the own rows that are due to scanned_. False: more are due, but the owner may have enough.
-bool RowSource::merge_own_rows() {
-  if (!merge_) return true;
-  if (locks_rows()) own_batch_ = std::max(own_batch_, next_lock_batch());
-  for (std::size_t rows = 0; has_own_until(merge_->until); rows++) {
-    if (rows == own_batch_) {
-      own_batch_ *= 2;
-      return false;
-    }
-    const OwnRows::Row& row = own_.row();
-    if (row && matches(*row)) scanned_.push(*row);
-    own_.next();
-  }
-  if (!merge_->committed.empty()) scanned_.push(merge_->committed);
-  merge_.reset();
-  return true;
-}
-
-// Whether the scan meets the changed rows as they will stay committed, and not as they were before they were locked.
-bool RowSource::sees_own_rows_as_locked() const {
-  if (x_.has_collected()) return false;
-  return reads_newest() || !x_.has_written_since_moment();
-}
-
-// The options for the data nodes.
-Result<client::ScanOptions> RowSource::skip_shadowed_prefix(bool is_stable) {
-  client::ScanOptions rest = options_;
-  OwnRows* changed = x_.changed(table_.id());
-  if (changed == nullptr || !rest.range) return rest;
-  if (!is_stable) {
-    if (!sees_own_rows_as_locked()) return rest;
-    if (x_.cluster().catalog()->feature_level < meta::kLevelWithAggregates) return rest;
-  }
-  ShadowedPrefix& prefix = shadowed_.emplace(*changed, options_, locking_.lock, is_stable);
-  if (Failure failure = prefix.skip(committed_, table_, &rest)) return failure;
-  return rest;
 }
 
 }  // namespace ndb::handler

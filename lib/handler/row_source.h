@@ -89,11 +89,16 @@ class RowSource {
     std::string committed;  // the image that follows them, if any
   };
 
+  using EachLocked = std::function<void(Bytes seen, Bytes image)>;  // no image: the row is gone
+  static constexpr std::size_t kOwnRowsTogether = 256;
+
+  bool has_isolation_level() const { return x_.reads_moments() || x_.options().lock_wait; }
   Failure found(const Result<bool>& found);
   Failure set_options(client::ScanOptions options, bool sorted);
   Failure start_scan();
   Failure scan_next_piece();
   Failure lock_all_first();
+  Result<bool> may_meet_writers(const std::optional<client::RangeOptions>& range);
   Result<bool> lock_while_reading();
   void take_locked(const std::vector<std::string>& images);
   Result<bool> next_committed(Bytes* image);
@@ -103,7 +108,7 @@ class RowSource {
   void note_row_of_snapshot();  // the present one
   bool has_locked(std::span<const Bytes> keys) const;
   bool reads_newest() const { return locks() || locking_.newest || locking_.alone; }
-  bool locks_rows() const { return locks() && !pieces_; }
+  bool locks_rows() const { return locks() && (!pieces_ || !x_.locks_ranges()); }
   Result<bool> read_alone(const std::function<Result<bool>()>& settled, const std::function<Result<bool>()>& in_moment);
   Result<bool> take_one(Bytes fetched);
   Result<bool> lock_one(Bytes key);
@@ -116,6 +121,8 @@ class RowSource {
   Failure more();  // the next piece of the scan, into scanned_
   std::size_t lock_batch() const;
   std::vector<Bytes> keys_of_next(std::size_t most, Writer& room) const;
+  Result<bool> take_locks_ahead(const EachLocked& each);
+  Result<bool> lock_next_rows(const EachLocked& each);
   Failure lock_some();
   Failure give_back_locks(std::size_t count);
   Failure resume_at(Bytes image);

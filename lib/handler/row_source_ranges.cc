@@ -20,6 +20,14 @@ Failure RowSource::scan_next_piece() {
   return compare_with_snapshot(piece->range);
 }
 
+// For a scan whose owner may stop before it reaches them. One without an order has no row that it must reach.
+Result<bool> RowSource::may_meet_writers(const std::optional<client::RangeOptions>& range) {
+  if (locking_.to_end || !sorted_ || !range || !x_.awaits_writers(locking_)) return false;
+  const Result<std::size_t> unwritten = x_.count_ranges_without_writers(table_, {&*range, 1});
+  if (!unwritten) return unwritten.failure();
+  return *unwritten == 0;
+}
+
 // False: it has locked nothing.
 Result<bool> RowSource::lock_while_reading() {
   if (!options_.range) return false;

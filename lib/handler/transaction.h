@@ -172,6 +172,14 @@ class Transaction {
   // In one round trip, without waiting. False: that one is not locked, and its owner has to wait for it alone.
   Result<std::vector<bool>> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
                                             client::Lock lock);
+  // As those of client::Transaction. REQUIRES for the last two: awaits_writers().
+  bool awaits_writers(Locking locking) const;
+  Failure await_writers(const client::Table& table, const std::optional<client::RangeOptions>& range,
+                        client::Wait wait);
+  Result<std::size_t> count_ranges_without_writers(const client::Table& table,
+                                                   std::span<const client::RangeOptions> ranges);
+  // Whether a refused lock leaves the transaction open, and without any lock behind that one.
+  bool can_try_locks() const { return options_.lock_wait && can_unlock(); }
   // The WriteBuffer logs these, in order to take them again after a failure.
   struct TakenLock {
     std::shared_ptr<const client::Table> table;

@@ -238,6 +238,25 @@ Result<std::vector<bool>> Transaction::try_lock_ranges(const client::Table& tabl
   return locked;
 }
 
+bool Transaction::awaits_writers(Locking locking) const {
+  if (!locking.awaits_writers || locking.lock == client::Lock::none || locking.wait == client::Wait::skip) return false;
+  return !locks_ranges() && options_.lock_wait && cluster_->catalog()->feature_level >= meta::kLevelWithLockedReads;
+}
+
+Failure Transaction::await_writers(const client::Table& table, const std::optional<client::RangeOptions>& range,
+                                   client::Wait wait) {
+  begin();
+  if (Failure f = flush_for_locks()) return f;
+  return client_->await_writers(table, range, wait);
+}
+
+Result<std::size_t> Transaction::count_ranges_without_writers(const client::Table& table,
+                                                              std::span<const client::RangeOptions> ranges) {
+  begin();
+  if (Failure f = flush_for_locks()) return f;
+  return client_->count_ranges_without_writers(table, ranges);
+}
+
 void Transaction::hold(const client::Table& table, Bytes key, client::Lock lock, Bytes image) {
   if (own(table.id(), key) != nullptr) return;
   if (table.definition().owner != 0) changes_when_held_ = undoable_.size();

@@ -92,7 +92,9 @@ inline constexpr std::uint8_t kLevelWithFollowedCopies = 12;  // SealTable::for_
 
 inline constexpr std::uint8_t kLevelWithPeerRounds = 12;   // node/peer_rounds.h
 inline constexpr std::uint8_t kLevelWithBackupReads = 12;  // txn/reads/settled_epochs.h
-inline constexpr std::uint8_t kLevelWithLockedReads = 12;  // wire::RangeLock::kWithRows and kOnlyRows
+inline constexpr std::uint8_t kLevelWithLockedReads = 12;  // the last three flags of wire::RangeLock
+
+inline constexpr std::uint8_t kLevelWithAwaitedAborts = 12;  // txn::kBranchAwaited
 
 inline constexpr std::uint8_t kNewestLevel = 12;
 

@@ -93,6 +93,8 @@ inline constexpr std::uint16_t kBranchUnheard = 8;
 inline constexpr std::uint16_t kBranchKept = 16;
 // branch_give_up: all fragments have answered a range with wire::RangeLock::kOnlyRows.
 inline constexpr std::uint16_t kBranchOnlyRows = 32;
+// branch_abort: the participant answers with branch_done. It needs meta::kLevelWithAwaitedAborts.
+inline constexpr std::uint16_t kBranchAwaited = 64;
 // In place of the participant's number for such a branch, which the coordinator does not know yet.
 inline constexpr std::uint32_t kUnnumberedBranch = UINT32_MAX;
 

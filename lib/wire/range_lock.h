@@ -29,6 +29,9 @@ struct RangeLock {
     // With kWithRows. Only the rows stay locked, each as by a read of its key. It counts as a conflict if the result
     // would lack them, or if the transaction has changed one of them.
     kOnlyRows = 128,
+    // The same bit without kWithRows, in any request. The range locks nothing. It only waits for the transactions that
+    // have uncommitted images or exclusive row locks in it when it arrives.
+    kAwaitsWriters = 128,
   };
   static constexpr std::size_t kRowsMax = 256, kRowBytesMax = std::size_t{64} << 10;  // that one fragment returns
   static constexpr std::uint16_t kAnyFragment = UINT16_MAX;
@@ -38,6 +41,9 @@ struct RangeLock {
   std::uint16_t first_bytes = 0, last_bytes = 0;
   std::uint16_t begin_at = kAnyFragment;
   std::uint8_t flags = 0;
+
+  bool keeps_only_rows() const { return (flags & (kOnlyRows | kWithRows)) == (kOnlyRows | kWithRows); }
+  bool awaits_writers() const { return (flags & (kAwaitsWriters | kWithRows)) == kAwaitsWriters; }
 };
 static_assert(sizeof(RangeLock) == 19);
 #pragma pack(pop)

@@ -56,6 +56,12 @@ bool TableReader::is_only_read() const {
   return has_one_source(*form_.in_use);
 }
 
+// InnoDB's single-table UPDATE passes over the locked rows of the clustered index whose committed values do not match.
+bool TableReader::is_semi_consistent() const {
+  if (form_.in_use->lex->sql_command != SQLCOM_UPDATE || !lock_.is_for_writes()) return false;
+  return owner_.active_index == MAX_KEY || owner_.active_index == form_.s->primary_key;
+}
+
 Cursor::Options TableReader::cursor_options(Extent extent) const {
   const StatementTraits traits = StatementTraits::of(form_.in_use);
   Cursor::Options options{{row_lock(), lock_wait()}, filter_};
@@ -63,6 +69,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
   locking.newest = is_source_of_copy();
   locking.alone = is_only_read();
   locking.provisional = true;
+  locking.awaits_writers = !is_semi_consistent();
   ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(form_);
   if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
   locking.to_end = needed == 0;

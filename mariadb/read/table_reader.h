@@ -86,6 +86,7 @@ class TableReader {
   bool is_source_of_copy() const;
   client::Wait lock_wait() const;
   bool is_only_read() const;
+  bool is_semi_consistent() const;
   Cursor& cursor() { return cursor_ ? *cursor_ : cursor_.emplace(binding_, buffer_); }
   int deliver(Failure failure, uchar* record);
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);

@@ -441,3 +441,11 @@ locks_after() {
   for worker in "${workers[@]}"; do wait "$worker"; done
   gives 1 'SELECT sum(tickets) FROM agents' 72
 }
+
+@test "when ROLLBACK returns, its locks are gone" {
+  on 1 'CREATE TABLE jobs (id INT PRIMARY KEY, queue INT, n INT, KEY (queue)); INSERT INTO jobs SELECT seq, seq % 10, 0 FROM seq_1_to_200'
+  for _ in {1..500}; do
+    echo 'BEGIN; UPDATE jobs SET n = n + 1 WHERE queue = 3; ROLLBACK; SELECT count(*) FROM jobs WHERE queue = 3 FOR UPDATE SKIP LOCKED;'
+  done >"$BATS_TEST_TMPDIR/rounds.sql"
+  [ "$(on 1 "source $BATS_TEST_TMPDIR/rounds.sql" | sort -u)" = 20 ]
+}

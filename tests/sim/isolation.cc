@@ -65,6 +65,7 @@ class IsolatedSession : public sim::Actor {
   void answered(Time now, const client::RequestResult& r, client::ClientMachine& m) override {
     if (r.error != Error::ok) model_.errors[r.error]++;
     if (r.error == Error::deadlock && model_.in_order) model_.run.world.fail("a victim without a deadlock");
+    if (std::exchange(awaiting_, false) && r.state == wire::TxnState::open) return think(now);
     const bool is_batch = !steps_.empty() && !steps_.front().batch.empty();
     if (is_batch && (r.error == Error::row_exists || r.error == Error::no_such_row))
       model_.run.world.fail("a write of a batch is lost or doubled");
@@ -177,12 +178,25 @@ class IsolatedSession : public sim::Actor {
     m.set_lock_wait(handle_, prng_.chance(0.3) ? static_cast<Time>(prng_.below(50)) * kMillisecond : kEndless);
     locking_ = model_.begin();
     state_ = State::thinking;
-    releasing_ = writing_ = false;
+    releasing_ = writing_ = awaiting_ = false;
     with_rows_ = 0;
   }
 
   void step_done(Time now) {
     steps_.pop_front();
+    think(now);
+  }
+
+  // It must leave no lock behind, and no wait that the detector of deadlocks cannot see.
+  void await_writers(client::ClientMachine& m) {
+    constexpr std::uint8_t kAwaits = wire::RangeLock::kAwaitsWriters;
+    awaiting_ = true;
+    range_ = {};
+    const bool waits = prng_.chance(0.6);
+    send_range(m, waits ? kAwaits : kAwaits | wire::RangeLock::kUntilConflict, Op::read_shared, waits);
+  }
+
+  void think(Time now) {
     state_ = State::thinking;
     next_ = now + static_cast<Time>(prng_.below(prng_.chance(0.003) ? 1'500'000 : 4000)) * kMicrosecond;
   }
@@ -192,7 +206,10 @@ class IsolatedSession : public sim::Actor {
     state_ = State::requesting;
     if (steps_.empty()) return m.send(handle_, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
     const Step& step = steps_.front();
-    if (!step.batch.empty()) {
+    const bool may_await = !model_.in_order && m.catalog()->feature_level >= meta::kLevelWithLockedReads;
+    if (may_await && prng_.chance(0.1)) {
+      await_writers(m);
+    } else if (!step.batch.empty()) {
       lock_batch(m);
     } else if (step.lock == Op::read) {
       if (level_ == Isolation::read_committed) close_snapshot(m);
@@ -245,6 +262,10 @@ class IsolatedSession : public sim::Actor {
   }
 
   void lock_range(client::ClientMachine& m, std::uint8_t flags) {
+    send_range(m, flags, steps_.front().lock, with_rows_ == 0);
+  }
+
+  void send_range(client::ClientMachine& m, std::uint8_t flags, Op lock, bool waits) {
     const client::RangeOptions range = range_of(m).value_or(client::RangeOptions{});
     if (flags != wire::RangeLock::kRelease) range_.serial = ++serials_;
     range_.index = range.index;
@@ -255,8 +276,8 @@ class IsolatedSession : public sim::Actor {
     Writer payload;
     payload.put(range_);
     payload.raw(range.first + range.last);
-    m.add(handle_, steps_.front().lock, table_.id(), 0, {}, payload.view(),
-          wire::kRange | (with_rows_ != 0 ? wire::kNoWait : wire::kFailsAlone));
+    m.add(handle_, lock, table_.id(), 0, {}, payload.view(),
+          wire::kRange | (waits ? wire::kFailsAlone : wire::kNoWait));
     m.send(handle_, 0);
   }
 
@@ -395,7 +416,7 @@ class IsolatedSession : public sim::Actor {
   std::uint32_t serials_ = 0;
   int yields_ = 0;
   std::uint8_t with_rows_ = 0;  // the flags of the range under way, if it asks for its rows
-  bool releasing_ = false, writing_ = false;
+  bool releasing_ = false, writing_ = false, awaiting_ = false;
 };
 
 Verdict run_isolation_with(std::uint64_t seed, Flaw flaw) {

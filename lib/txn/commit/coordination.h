@@ -15,6 +15,7 @@ enum class CoordinationState : std::uint8_t {
   open,  // interactive, waiting for the client
   executing,
   preparing,
+  releasing,   // its client has rolled it back, and hears of that when the branches have given up their locks
   lost,        // a later step aborts it, with `error`
   deciding,    // the decide record is not committed yet
   committing,  // decided; waiting until every participant has committed
@@ -37,6 +38,7 @@ struct RemoteBranch {
   std::uint32_t last_write = 0;        // no later step has changed rows there
   std::vector<std::uint16_t> sent;     // operations of the request under way, in the order sent
   std::vector<std::uint16_t> planned;  // after a conflict: all of them, while `sent` has those of the last message
+  bool is_open() const { return branch != 0 || busy || admitted; }  // or may be
 };
 
 struct RequestedOperation {  // of the request under way

@@ -125,7 +125,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
     return refuse(Error::bad_message, TxnState::open);
   note_request(c, head, operations, context_);
   if (replay != nullptr) note_replay(c, *replay);
-  if ((head.flags & wire::kAbort) != 0) return abort(n, Error::ok, true);
+  if ((head.flags & wire::kAbort) != 0) return roll_back(n);
   if (c.lost_request.node != 0 && !may_repeat_lost_request(c)) return abort(n, Error::node_failure, true);
   Error e = read_operations(c, head.operations);
   if (e != Error::ok && (head.reserved & wire::kResends) != 0 && wire::is_about_catalog(e)) {
@@ -433,7 +433,7 @@ void Coordinator::round_done(std::uint32_t n) {
     if (has_double_writes(c)) return send_round(n, true);
   }
   if ((c.flags & wire::kCommit) != 0) return begin_commit(n);
-  if (is_lone_range_with(c, wire::RangeLock::kOnlyRows)) release_gaps(n);
+  if (is_lone_range_with(c, wire::RangeLock::kOnlyRows | wire::RangeLock::kWithRows)) release_gaps(n);
   c.state = CoordinationState::open;
   c.since = context_.now;
   reply(c, failed ? TxnState::undone : TxnState::open);

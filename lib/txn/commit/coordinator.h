@@ -106,7 +106,7 @@ class Coordinator {
   // coordinator_ranges.cc
   std::vector<FragmentId> fragments_of_range(const Coordination& c, const RequestedOperation& o) const;
   FragmentId first_of_range(const Coordination& c, const RequestedOperation& o, FragmentId usual) const;
-  bool is_lone_range_with(const Coordination& c, std::uint8_t flag) const;  // of wire::RangeLock
+  bool is_lone_range_with(const Coordination& c, std::uint8_t flags) const;  // of wire::RangeLock
   void take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error, Bytes result);
   void release_gaps(std::uint32_t n);
   // coordinator_commit.cc
@@ -124,6 +124,8 @@ class Coordinator {
   void resend_commits();
   void on_ask(const BranchMessage& m, NodeId from, WorkerId from_worker);
   void reply(Coordination& c, wire::TxnState state);
+  void roll_back(std::uint32_t n);  // as its client asks
+  void on_released(std::uint32_t n, std::uint32_t slot);
   void abort_branch(std::uint32_t n, std::uint32_t slot, bool keeps_locks);
   void abort(std::uint32_t n, Error e, bool tell_client);  // also releases the locks of one that only read
   void lose(std::uint32_t n, Error e, Slice& slice);

@@ -40,7 +40,8 @@ bool at_work(const Coordination& c, Time now) {
 
 // A job's barriers wait for transactions of older views. One that may write nothing must not hold a job up for long.
 constexpr Time kIdleBeforeJob = 5 * kSecond;
-constexpr Time kIdleBeforeStop = 2 * kSecond;  // half of the time that a node has to drain
+constexpr Time kReleasedWithin = 200 * kMillisecond;  // a silent participant must not hold a rollback up
+constexpr Time kIdleBeforeStop = 2 * kSecond;         // half of the time that a node has to drain
 bool must_be_brief(const Coordination& c, const meta::Catalog& catalog) {
   if ((c.flags & wire::kBrief) != 0) return true;  // an alteration's pass over the rows
   return !c.reader.empty() && c.view < catalog.view && catalog.current_job() != nullptr;
@@ -222,7 +223,9 @@ void Coordinator::decided(std::uint32_t n) {
 void Coordinator::on_done(const BranchMessage& m) {
   if (!coordinations_.used(m.coordinator)) return;
   Coordination& c = coordinations_[m.coordinator];
-  if (c.txn != m.txn() || !c.decided() || m.slot >= c.branches_used) return;
+  if (c.txn != m.txn() || m.slot >= c.branches_used) return;
+  if (c.state == CoordinationState::releasing) return on_released(m.coordinator, m.slot);
+  if (!c.decided()) return;
   RemoteBranch& b = c.branches[m.slot];
   if (b.done) return;
   if (c.state == CoordinationState::deciding) {
@@ -341,10 +344,41 @@ void Coordinator::reply(Coordination& c, TxnState state) {
 
 void Coordinator::abort_branch(std::uint32_t n, std::uint32_t slot, bool keeps_locks) {
   const RemoteBranch& b = coordinations_[n].branches[slot];
-  if (b.branch == 0 && !b.busy && !b.admitted) return;
+  if (!b.is_open()) return;
   BranchMessage m = message_for(n, coordinations_[n], slot);
   if (keeps_locks) m.flags = kBranchKept;
   context_.send(b.node, b.worker, Type::branch_abort, m);
+}
+
+// A client with a level of isolation may ask for the same locks next, without waiting, and on a shorter path.
+void Coordinator::roll_back(std::uint32_t n) {
+  Coordination& c = coordinations_[n];
+  const bool awaits_branches = c.state == CoordinationState::open && (c.wait_flags & wire::kPatient) != 0 &&
+                               context_.catalog->feature_level >= meta::kLevelWithAwaitedAborts;
+  if (!awaits_branches) return abort(n, Error::ok, true);
+  c.state = CoordinationState::releasing;
+  c.since = context_.now;
+  c.is_replayable = false;
+  c.outstanding = 0;
+  for (std::uint32_t i = 0; i < c.branches_used; i++) {
+    RemoteBranch& b = c.branches[i];
+    b.busy = b.is_open() && context_.can_reach(b.node);
+    if (!b.busy) continue;
+    BranchMessage m = message_for(n, c, i);
+    m.flags = kBranchAwaited;
+    context_.send(b.node, b.worker, Type::branch_abort, m);
+    c.outstanding++;
+  }
+  if (c.outstanding == 0) abort(n, Error::ok, true);
+}
+
+void Coordinator::on_released(std::uint32_t n, std::uint32_t slot) {
+  Coordination& c = coordinations_[n];
+  RemoteBranch& b = c.branches[slot];
+  if (!b.busy) return;
+  b.busy = b.admitted = false;
+  b.branch = 0;
+  if (--c.outstanding == 0) abort(n, Error::ok, true);
 }
 
 void Coordinator::abort(std::uint32_t n, Error e, bool tell_client) {
@@ -412,6 +446,10 @@ void Coordinator::on_time() {
     const Coordination& c = coordinations_[n];
     const Time patience =
         must_be_brief(c, *context_.catalog) ? std::min(kIdleBeforeJob, context_.inactive) : context_.inactive;
+    if (c.state == CoordinationState::releasing && context_.now - c.since > kReleasedWithin) {
+      abort(n, Error::ok, true);
+      continue;
+    }
     if (c.state != CoordinationState::open) continue;
     const Time unreported = (c.wait_flags & wire::kPatient) != 0 ? wire::kDirectReportWithin : 0;
     if (context_.now - c.since - unreported > patience)

@@ -41,11 +41,11 @@ FragmentId Coordinator::first_of_range(const Coordination& c, const RequestedOpe
   return std::ranges::count(fragments_of_range(c, o), asked) != 0 ? asked : usual;
 }
 
-bool Coordinator::is_lone_range_with(const Coordination& c, std::uint8_t flag) const {
+bool Coordinator::is_lone_range_with(const Coordination& c, std::uint8_t flags) const {
   if (c.operations.size() != 1 || !c.operations.front().range) return false;
   Bytes key, payload;
   operation_at(c, c.operations.front(), &key, &payload);
-  return (load<wire::RangeLock>(payload.data()).flags & flag) != 0;
+  return (load<wire::RangeLock>(payload.data()).flags & flags) == flags;
 }
 
 void Coordinator::take_range_result(Coordination& c, RequestedOperation& o, FragmentId fragment, Error error,

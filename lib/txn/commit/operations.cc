@@ -247,7 +247,7 @@ Progress Operations::refuse(std::uint32_t id, const Operation& op) {
   if (!range) return fail(branch, Error::bad_message);
   if ((range->head.flags & wire::RangeLock::kRelease) != 0)
     return ranges_.release(id, range->head.serial), succeed(branch);
-  if (std::vector<store::RowRef> rows; (range->head.flags & wire::RangeLock::kOnlyRows) != 0) {
+  if (std::vector<store::RowRef> rows; range->head.keeps_only_rows()) {
     if (!branch.attempts()) return fail(branch, Error::bad_message);
     if (!find_rows_of(id, *range, &rows)) return fail(branch, Error::lock_timeout);  // before it has locked them all
   }

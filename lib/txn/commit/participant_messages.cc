@@ -27,6 +27,7 @@ void Participant::on_message(const wire::Message& m, NodeId from) {
   if (type == Type::branch_prepare) on_prepare(b, from, m.from);
   if (type == Type::branch_commit) on_commit(b, from, m.from);
   if (type == Type::branch_abort) on_abort(b);
+  if (type == Type::branch_abort && (b.flags & kBranchAwaited) != 0) context_.send(from, m.from, Type::branch_done, b);
   if (type == Type::branch_answer) on_answer(b);
   const std::uint32_t id = type == Type::branch_give_up ? find(b) : 0;
   if (id == 0) return;

@@ -94,7 +94,7 @@ bool RangeLocks::find_blockers(std::uint32_t id, InHeld in_held, InLast in_last)
     if (other == id) continue;
     if (in_held(state)) {
       found_.push_back({other, 0});
-    } else if (state.last && !state.last->abandoned && in_last(*state.last)) {
+    } else if (state.last && state.last->is_claim() && in_last(*state.last)) {
       if (state.last->granted || (is_newcomer && state.arrival < arrival))
         found_.push_back({other, state.last->head.serial});
     }
@@ -218,8 +218,28 @@ std::optional<bool> RangeLocks::has_image_in(std::uint32_t writer, const Range& 
   return first != images.keys.end() && range.keys.contains(*first);
 }
 
+// A client may keep its change of a locked row until its commit. Nothing: the slice is over.
+std::optional<bool> RangeLocks::may_write_in(std::uint32_t writer, Range& range, Slice& slice) {
+  const Branch& b = branches_[writer];
+  if (b.straight || b.state == BranchState::undoing) return false;  // nobody can know of its change yet
+  if (range.order == nullptr) return has_row_lock_against(b, LockMode::shared);
+  const std::optional<bool> has_image = b.changes.empty() ? false : has_image_in(writer, range, slice);
+  if (has_image != false || b.released != 0) return has_image;
+  store::SortBuffer buffer;
+  // From the back, because the last row takes the place of one that is unlocked.
+  std::size_t& left = range.unseen_rows.try_emplace(writer, SIZE_MAX).first->second;
+  for (left = std::min(left, b.touched.size()); left > 0; left--) {
+    if (slice.over()) return std::nullopt;
+    const Touched& t = b.touched[left - 1];
+    if (t.lock == 0 || t.mode != LockMode::exclusive || t.inserted) continue;
+    work::add(2);
+    if (range.keys.contains(range.order->sort_key(b.replica->rows.in_memory(t.row), buffer))) return true;
+  }
+  return false;
+}
+
 // False: the slice is over. The straight path keeps no image in its branch, but it ends soon, and none begins now.
-bool RangeLocks::find_writers(std::uint32_t id, const Range& range, Slice& slice) {
+bool RangeLocks::find_writers(std::uint32_t id, Range& range, Slice& slice) {
   const Replica* r = branches_[id].replica;
   if (r->branches == 1) return true;
   work::add(branches_.in_use() / 8);
@@ -228,7 +248,9 @@ bool RangeLocks::find_writers(std::uint32_t id, const Range& range, Slice& slice
     if (b.replica != r || other == id || b.touched.empty()) continue;
     if (b.moves_rows() && b.state != BranchState::undoing) continue;
     std::optional<bool> blocks = b.straight;
-    if (range.order == nullptr) {
+    if (range.head.awaits_writers()) {
+      blocks = may_write_in(other, range, slice);
+    } else if (range.order == nullptr) {
       blocks = has_row_lock_against(b, range.mode);
     } else if (!b.straight && !b.changes.empty()) {
       blocks = has_image_in(other, range, slice);
@@ -237,6 +259,21 @@ bool RangeLocks::find_writers(std::uint32_t id, const Range& range, Slice& slice
     if (*blocks) found_.push_back({other, 0});
   }
   return true;
+}
+
+// Later writers do not count, so they cannot starve it.
+RangeLocks::Grant RangeLocks::await_writers(std::uint32_t id, Range& range, Slice& slice) {
+  found_.clear();
+  if (!find_writers(id, range, slice)) return Grant::unfinished;
+  State& own = state_of(id);
+  if (std::exchange(range.knows_writers, true)) {
+    std::erase_if(found_,
+                  [&](const Blocker& b) { return std::ranges::count(own.blockers, b.branch, &Blocker::branch) == 0; });
+  }
+  if (!found_.empty()) return Grant::blocked;
+  own.last.reset();
+  own.arrival = 0;
+  return Grant::granted;
 }
 
 RangeLocks::Grant RangeLocks::lock_rows(std::uint32_t id, Range& range, Slice& slice) {
@@ -275,6 +312,7 @@ RangeLocks::Grant RangeLocks::lock(std::uint32_t id, const wire::LockedRange& wa
                                    std::uint64_t* sum) {
   Range& range = begin(id, wanted, mode);
   Slice slice(context_);
+  if (range.head.awaits_writers()) return await_writers(id, range, slice);
   find_ranges(id, range);
   if (found_.empty() && !find_writers(id, range, slice)) return Grant::unfinished;
   if (!found_.empty()) return Grant::blocked;
@@ -286,7 +324,7 @@ RangeLocks::Grant RangeLocks::lock(std::uint32_t id, const wire::LockedRange& wa
   State& own = state_of(id);
   own.arrival = 0;
   *sum = range.order == nullptr ? branches_[id].replica->rows.checksum() : range.sum;
-  if (branches_[id].attempts() && (wanted.head.flags & wire::RangeLock::kOnlyRows) == 0) {
+  if (branches_[id].attempts() && !wanted.head.keeps_only_rows()) {
     own.range_undo.push_back(own.merge_last());
     own.range_undo.back().operation = branches_[id].results_count;
   }
@@ -332,7 +370,7 @@ void RangeLocks::release(std::uint32_t id, std::uint32_t serial) {
 
 void RangeLocks::keep_only_rows(std::uint32_t id) {
   State* own = find(id);
-  if (own == nullptr || !own->last || (own->last->head.flags & wire::RangeLock::kOnlyRows) == 0) return;
+  if (own == nullptr || !own->last || !own->last->head.keeps_only_rows()) return;
   own->last.reset();
   wake_behind(id);
 }
@@ -398,13 +436,13 @@ std::vector<RangeLocks::Blocker> RangeLocks::blockers_of(std::uint32_t id) const
 
 std::uint32_t RangeLocks::range_behind(LockTable::Holder holder) const {
   const State* own = find(holder.first);
-  if (own == nullptr || !own->last || own->last->abandoned || holder.second < own->last->first_row) return 0;
+  if (own == nullptr || !own->last || !own->last->is_claim() || holder.second < own->last->first_row) return 0;
   return !own->last->granted || holder.second < own->last->behind_rows ? own->last->head.serial : 0;
 }
 
 const wire::RangeLock* RangeLocks::pending(std::uint32_t id) const {
   const State* own = find(id);
-  return own != nullptr && own->last && !own->last->granted && !own->last->abandoned ? &own->last->head : nullptr;
+  return own != nullptr && own->last && !own->last->granted && own->last->is_claim() ? &own->last->head : nullptr;
 }
 
 }  // namespace ndb::txn

@@ -62,11 +62,14 @@ class RangeLocks {
     LockMode mode = LockMode::shared;
     bool granted = false;
     bool abandoned = false;
-    bool disturbed = false;                      // an image has entered it since the walk over its rows began
-    std::string walked;                          // the sort key of the last row that was locked
-    std::uint64_t sum = 0;                       // of those
-    std::size_t first_row = 0, behind_rows = 0;  // in Branch::touched
-    std::size_t changed_bytes = 0;               // of the branch, when it began
+    bool knows_writers = false;                        // that it awaits: they are State::blockers
+    bool disturbed = false;                            // an image has entered it since the walk over its rows began
+    std::string walked;                                // the sort key of the last row that was locked
+    std::uint64_t sum = 0;                             // of those
+    std::size_t first_row = 0, behind_rows = 0;        // in Branch::touched
+    std::size_t changed_bytes = 0;                     // of the branch, when it began
+    std::map<std::uint32_t, std::size_t> unseen_rows;  // of each branch, while it looks for writers to await
+    bool is_claim() const { return !abandoned && !head.awaits_writers(); }  // others have to respect it
   };
   struct Held {  // in one index
     Order order;
@@ -120,8 +123,10 @@ class RangeLocks {
   bool passes(std::uint32_t id);
   Range& begin(std::uint32_t id, const wire::LockedRange& range, LockMode mode);
   void find_ranges(std::uint32_t id, const Range& range);
-  bool find_writers(std::uint32_t id, const Range& range, Slice& slice);
+  bool find_writers(std::uint32_t id, Range& range, Slice& slice);
   std::optional<bool> has_image_in(std::uint32_t writer, const Range& range, Slice& slice);
+  std::optional<bool> may_write_in(std::uint32_t writer, Range& range, Slice& slice);
+  Grant await_writers(std::uint32_t id, Range& range, Slice& slice);
   Grant lock_rows(std::uint32_t id, Range& range, Slice& slice);
 
   Context& context_;

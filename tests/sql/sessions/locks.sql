@@ -105,3 +105,34 @@ CREATE TABLE children (id INT PRIMARY KEY, p INT, n INT, FOREIGN KEY (p) REFEREN
 --session a on 1: LOCK TABLES parents WRITE; DELETE IGNORE FROM parents | UNLOCK TABLES
 --session b on 2: UPDATE children SET n = 1 WHERE id = 1
 --order a b a
+
+--case READ COMMITTED waits for the uncommitted rows in its way, and for no others
+CREATE TABLE lines_of (id INT PRIMARY KEY, k INT, paid INT, KEY (k)); CREATE TABLE picks (k INT PRIMARY KEY);
+INSERT INTO picks VALUES (7), (2000);
+--before DELETE FROM lines_of; INSERT INTO lines_of SELECT 2 * seq, seq, 0 FROM seq_1_to_1000; ANALYZE TABLE lines_of
+--for write in INSERT INTO lines_of VALUES (15, 2000, 1) | UPDATE lines_of SET k = 2000, paid = 1 WHERE id = 16
+--for read in SELECT max(k) FROM lines_of FOR UPDATE | SELECT id FROM lines_of ORDER BY k DESC LIMIT 2 FOR UPDATE | SELECT id FROM lines_of ORDER BY k LIMIT 2 FOR UPDATE | SELECT id FROM lines_of WHERE id BETWEEN 10 AND 20 AND paid = 1 FOR UPDATE | DELETE FROM lines_of WHERE paid = 1 | UPDATE lines_of SET paid = 2 WHERE paid = 1 | UPDATE lines_of SET paid = 2 WHERE k = 2000 | SELECT id FROM picks STRAIGHT_JOIN lines_of USING (k) ORDER BY id FOR UPDATE | SELECT id FROM lines_of WHERE k > 1500 FOR UPDATE SKIP LOCKED
+--session a on 1: BEGIN; ${write} | COMMIT
+--session b on 2: SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; ${read}; COMMIT
+--order a b a
+--end
+--end
+
+--case a LIMIT waits for no row behind its last one
+CREATE TABLE chores (id INT PRIMARY KEY, data JSON, n INT); INSERT INTO chores SELECT seq, seq >= 50, 0 FROM seq_1_to_55;
+--session a on 1: BEGIN; UPDATE chores SET n = 1 WHERE id = 52 | ROLLBACK
+--for level in READ COMMITTED | REPEATABLE READ
+--for patience in NOWAIT | WAIT 20
+--session b on 2: SET TRANSACTION ISOLATION LEVEL ${level}; SELECT id FROM chores WHERE json_value(data, '$') = 1 ORDER BY id LIMIT 1 FOR UPDATE ${patience}
+--order a b a
+--end
+--end
+
+--case a range that ends on a day that does not exist locks nothing far from it
+CREATE TABLE sales (id INT PRIMARY KEY, day DATE, n INT, KEY (day));
+INSERT INTO sales SELECT seq, '2020-01-01' + INTERVAL seq DAY, 0 FROM seq_1_to_2000; ANALYZE TABLE sales;
+--for days in '2020-04-01' AND '2020-04-31' | '2020-04-00' AND '2020-05-00' | '2021-02-30' AND '2021-03-02' | '2021-00-00' AND '2021-01-03'
+--session a on 1: BEGIN; SELECT id, n FROM sales WHERE day BETWEEN ${days} ORDER BY day FOR UPDATE | ROLLBACK
+--session b on 2: BEGIN; INSERT INTO sales VALUES (5000, '2026-01-01', 0), (5001, '2019-01-01', 0); ROLLBACK
+--order a b a
+--end
