@@ -195,6 +195,28 @@ bool FieldCodec::read_number(const uchar* at, Value* value, std::string* scratch
   }
 }
 
+MYSQL_TIME FieldCodec::date_at(const uchar* at) const {
+  MYSQL_TIME t{};
+  if (form_ == Form::date) {
+    const auto packed = static_cast<uint>(little_endian(at, 3));
+    t.year = packed >> 9;
+    t.month = packed >> 5 & 15;
+    t.day = packed & 31;
+  } else {
+    TIME_from_longlong_datetime_packed(&t, my_datetime_packed_from_binary(at, decimals_));
+  }
+  return t;
+}
+
+std::optional<Value> FieldCodec::next_real_day(const uchar* at) const {
+  if (form_ != Form::date && form_ != Form::datetime) return std::nullopt;
+  const MYSQL_TIME t = date_at(at);
+  const bool is_partial = t.month == 0 || t.day == 0;
+  if (t.year == 0 || (!is_partial && store::day_number({t.year, t.month, t.day}))) return std::nullopt;
+  const std::int64_t day = store::days_of(t.year, is_partial ? std::max(t.month, 1u) : t.month + 1, 1);
+  return Value::of_int(form_ == Form::date ? day : day * kDayUs);
+}
+
 bool FieldCodec::read_time(const uchar* at, Value* value) const {
   MYSQL_TIME t{};
   if (form_ == Form::timestamp) {
@@ -208,14 +230,7 @@ bool FieldCodec::read_time(const uchar* at, Value* value) const {
     *value = Value::of_int(t.neg ? -microseconds_of_day(t) : microseconds_of_day(t));
     return true;
   }
-  if (form_ == Form::date) {
-    const auto packed = static_cast<uint>(little_endian(at, 3));
-    t.year = packed >> 9;
-    t.month = packed >> 5 & 15;
-    t.day = packed & 31;
-  } else {
-    TIME_from_longlong_datetime_packed(&t, my_datetime_packed_from_binary(at, decimals_));
-  }
+  t = date_at(at);
   const std::optional<std::int64_t> day = store::day_number({t.year, t.month, t.day});
   if (day) *value = Value::of_int(form_ == Form::date ? *day : *day * kDayUs + microseconds_of_day(t));
   return day.has_value();

@@ -48,6 +48,8 @@ class FieldCodec {
   bool write(const store::Value& value, uchar* at, std::string* scratch) const;
   // False: MariaDB and the cluster put this value at different places among the others.
   bool orders_alike(const store::Value& value) const;
+  // The midnight that follows a date such as 2020-04-31 or 2020-05-00. Nothing: the value at `at` is no such date.
+  std::optional<store::Value> next_real_day(const uchar* at) const;
   // MariaDB's zero TIMESTAMP stands for two neighbouring values of the cluster: the start of 1970, which read() gives,
   // and the zero date, which other programs write.
   bool is_zero_timestamp(const store::Value& v) const { return form_ == Form::timestamp && !v.is_null() && v.i <= 0; }
@@ -58,6 +60,7 @@ class FieldCodec {
   bool read_stored(Bytes stored, store::Value* value, std::string* scratch) const;
   bool compress(Bytes* text, std::string* scratch) const;
   bool read_number(const uchar* at, store::Value* value, std::string* scratch) const;
+  MYSQL_TIME date_at(const uchar* at) const;
   bool read_time(const uchar* at, store::Value* value) const;
   bool read_members(const uchar* at, store::Value* value, std::string* scratch) const;
   bool write_text(Bytes text, uchar* at, std::string* scratch) const;

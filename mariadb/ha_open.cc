@@ -234,6 +234,7 @@ int ha_ndb::extra(ha_extra_function operation) {
     hide_partitions_from_foreign_keys();
     disguise_partition_move();
   }
+  if (operation == HA_EXTRA_PREPARE_FOR_ALTER_TABLE && is_copy_) TableCopy::of(ha_thd())->spare_old_values(*table);
   if (operation == HA_EXTRA_PREPARE_FOR_RENAME) {
     if (const Failure failure = complete_arrival(ha_thd())) return report_change(ha_thd(), failure);
   }

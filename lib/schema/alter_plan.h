@@ -17,6 +17,7 @@ struct Doubt {
   enum class Kind : std::uint8_t {
     obstacle,    // it cannot make the change at all
     rows,        // its result is right only for some rows
+    index,       // the same, because it lacks the values of a virtual column that gets an index
     misfit,      // it refuses a value that a lenient sql_mode would adjust
     difference,  // it gives other warnings, or another order of rows
     counter,     // it would not lower the AUTO_INCREMENT counter
@@ -61,6 +62,7 @@ struct AlterFacts {
   bool restricts_rows = false;    // its job refuses some writes that the old definition allows
   bool affords_copy = false;      // of a table that loses a partition: it has room, and at most kAffordableRows
   bool was_never_online = false;  // release 1.1 has refused it, too
+  bool converts_values = true;    // or InnoDB needs MariaDB's copy for another reason than the doubts
 };
 
 struct AlterPlan {
@@ -87,6 +89,7 @@ struct AlterPlan {
   bool begins_late = false;         // not before the statement is certain to commit
   bool overrides_clauses = false;   // it copies in spite of LOCK=NONE or ALGORITHM=INPLACE
   bool hides_key_columns = false;   // from MariaDB's test
+  bool keeps_values = false;        // InnoDB would not copy, so this copy judges no old value again
   std::vector<std::string> warnings{};
 };
 

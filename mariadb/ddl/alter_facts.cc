@@ -136,8 +136,13 @@ void examine_column(const Field& old, const Field& field, const Alter_info& stat
     if (!keeps_values && is_used_by_rule(field)) doubt(rows, "can compute what depends on");
     return;
   }
-  if (!is_stored(old) || !has_same_expression(old, field, statement)) doubt(rows, "can compute");
+  if (!has_same_expression(old, field, statement)) {
+    doubt(rows, "can compute");
+  } else if (!is_stored(old)) {
+    doubt(field.stored_in_db() ? rows : DoubtKind::index, "can compute");
+  }
   if (field.unireg_check == Field::NEXT_NUMBER && old.unireg_check != Field::NEXT_NUMBER) doubt(rows, "can number");
+  if (!keeps_type) facts->converts_values = true;
   const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
   if (conversion == Conversion::needs_copy || (loses_null && field.type() == MYSQL_TYPE_TIMESTAMP) ||
       (!keeps_type && (field.vcol_info != nullptr || is_used_by_rule(field))))
@@ -215,9 +220,14 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   const auto has = [&](alter_table_operations flags) { return (info.handler_flags & flags) != 0; };
   const auto doubt = [&](DoubtKind kind, std::string reason) { facts.doubts.push_back({kind, std::move(reason)}); };
   if (altered.s->sequence != nullptr) doubt(obstacle, "a table cannot become a sequence in place");
+  const bool tests_parents = (old.in_use->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
+  facts.converts_values = statement.partition_flags != 0 || (tests_parents && has(ALTER_ADD_FOREIGN_KEY)) ||
+                          (has(ALTER_DROP_PK_INDEX) && !has(ALTER_ADD_PK_INDEX)) || orders_rows(*old.in_use->lex);
   Field** next = altered.field;
   for (const Create_field& given : items_of(statement.create_list)) {
     const Field& field = **next++;
+    const bool is_computed = field.default_value != nullptr || (field.vcol_info != nullptr && is_stored(field));
+    if (given.field == nullptr && is_computed) facts.converts_values = true;
     if (given.field != nullptr) examine_column(*given.field, field, statement, &facts);
     if (given.field != nullptr && shrinks_unseen(*given.field, field, alteration.target()))
       doubt(rows, fmt::format("only a copy can test the lengths in column '{}'", field.field_name.str));

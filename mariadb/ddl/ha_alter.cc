@@ -233,7 +233,8 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
     return PartitionMove(*table, definition()).convert_to_partition(path, alteration.target(), statement, altered);
   if (Failure f = plan_copy(*table)) return f;
   if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, definition())) return f;
-  if ((statement.partition_flags & ALTER_PARTITION_DROP) != 0) report_no_rows(thd);
+  const bool drops_partition = (statement.partition_flags & ALTER_PARTITION_DROP) != 0;
+  if (drops_partition || notes_of(thd).alter_plan->keeps_values) report_no_rows(thd);
   warn_of_side_effects(*table, altered, statement);
   meta::Table result = alteration.target();
   std::vector<std::string> parents;

@@ -101,6 +101,8 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
   only_moves_rows_ = (statement.partition_flags & kMovesRows) != 0;
   keeps_all_rows_ = !only_moves_rows_ && !thd_->lex->ignore;
   path_ = TableName::of_path(path);
+  keeps_values_ = notes_of(thd_).alter_plan->keeps_values;
+  for (const Create_field& given : items_of(statement.create_list)) origins_.push_back(given.field);
   binlog::describe_copy(old_, facts_of_copy(source_, old_, statement), &result);
   return create(std::move(result), first_new_key);
 }
@@ -124,8 +126,32 @@ TableName TableCopy::name() const {
   return name;
 }
 
-// MariaDB's copy has computed them again, perhaps in another time zone. Its partition engine would not have.
+// MariaDB restores the sql_mode after the last row, and opens the table anew.
+void TableCopy::spare_old_values(TABLE& copy) const {
+  if (!keeps_values_) return;
+  thd_->variables.sql_mode &= ~(MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE);
+  copy.check_constraints = nullptr;
+}
+
+// Where a column becomes NOT NULL, InnoDB stores its former default. MariaDB's copy has stored zero.
+void TableCopy::fill_in_defaults(TABLE& copy) const {
+  const my_ptrdiff_t to_defaults = source_.s->default_values - source_.record[0];
+  bool has_filled = false;
+  for (std::size_t i = 0; i < origins_.size(); i++) {
+    Field* origin = origins_[i];
+    if (origin == nullptr || copy.field[i]->real_maybe_null() || !origin->is_real_null()) continue;
+    if (origin->is_real_null(to_defaults) || origin->default_value != nullptr) continue;
+    origin->move_field_offset(to_defaults);
+    copy.field[i]->store_field(origin);
+    origin->move_field_offset(-to_defaults);
+    has_filled = true;
+  }
+  if (has_filled && copy.vfield != nullptr) compute_virtual_columns(copy);
+}
+
+// MariaDB's copy has computed columns again, perhaps in another time zone. Its partition engine would not have.
 void TableCopy::restore_stored_columns(TABLE& copy) const {
+  if (keeps_values_) fill_in_defaults(copy);
   if (!only_moves_rows_ || copy.vfield == nullptr) return;
   for (Field** field = copy.vfield; *field != nullptr; field++) {
     if (!(*field)->stored_in_db()) continue;

@@ -44,6 +44,7 @@ class TableCopy {
   bool stays_in_cluster() const { return !path_.table.empty(); }
   TableName name_at(const char* path) const;  // in the cluster, of MariaDB's table with this path
   bool is_at(const char* path) const { return stays_in_cluster() && path_.is(TableName::of_path(path)); }
+  void spare_old_values(TABLE& copy) const;  // before its first row
   void restore_stored_columns(TABLE& copy) const;
   bool leaves_out(TABLE& copy) const;  // its record[0], which has lost its partition
   Failure exchange(const TableName& name);
@@ -53,6 +54,7 @@ class TableCopy {
  private:
   TableCopy(TABLE& source, meta::Table old, std::unique_ptr<HeldLock> lock)
       : source_(source), thd_(source.in_use), old_(std::move(old)), lock_(std::move(lock)) {}
+  void fill_in_defaults(TABLE& copy) const;
 
   TABLE& source_;  // open while the rows are copied
   THD* thd_;
@@ -64,6 +66,8 @@ class TableCopy {
   bool reorganises_partitions_ = false;
   bool only_moves_rows_ = false;  // between partitions
   bool keeps_all_rows_ = false;
+  bool keeps_values_ = false;    // schema::AlterPlan::keeps_values
+  std::vector<Field*> origins_;  // in the source, of the copy's fields; null for a new one
 };
 
 }  // namespace ndb::mariadb

@@ -4,8 +4,10 @@
 #include <set>
 
 #include "dictionary.h"
+#include "local_objects.h"
 #include "meta/names.h"
 #include "settings.h"
+#include "standing.h"
 #include "statement.h"
 
 namespace ndb::mariadb {
@@ -53,9 +55,27 @@ void substitute_in_partitions(THD* thd, handlerton* engine) {
   for (partition_element& partition : items_of(partitions->partitions)) substitute_in(partition, engine);
 }
 
-std::string hiding_text(const TableName& name) {
-  return fmt::format("this server's own table {}.{} hides the cluster's table of that name; rename or drop it",
-                     name.database, name.table);
+std::string hiding_text(const char* own_kind, const TableName& name, const char* hidden_kind = "table") {
+  return fmt::format("this server's own {} {}.{} hides the cluster's {} of that name; rename or drop it", own_kind,
+                     name.database, name.table, hidden_kind);
+}
+
+// Null: this server has nothing of its own with that name.
+const char* own_kind_of(const TableName& name) {
+  if (is_local_table(name)) return "table";
+  const bool is_view = is_view_file(path_of(name.database, name.table, reg_ext));
+  return is_view && !standing().is_shared({"VIEW", name.database, name.table}) ? "view" : nullptr;
+}
+
+void warn_if_name_hides(THD* thd, const TableName& name) {
+  const auto catalog = dictionary().catalog();
+  std::unique_lock lock(hiding_mutex);
+  const auto known = hiding_tables.find({name.database, name.table});
+  if (known == hiding_tables.end() || !catalog) return;
+  if (const char* kind = find_table(**catalog, name) != nullptr ? own_kind_of(name) : nullptr)
+    return lock.unlock(), warn(thd, hiding_text(kind, name));
+  hiding_tables.erase(known);
+  any_table_hides = !hiding_tables.empty();
 }
 
 }  // namespace
@@ -151,8 +171,9 @@ void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now) {
       .differences(now.tables.map(), [&](TableId, const auto* old, const auto* t) {
         if (t == nullptr || (*t)->owner != 0 || (old != nullptr && (*old)->name == (*t)->name)) return;
         const TableName name = TableName::of(**t);
-        if (!is_local_table(name)) return;
-        sql_print_warning("NDB: %s", hiding_text(name).c_str());
+        const char* kind = own_kind_of(name);
+        if (kind == nullptr) return;
+        sql_print_warning("NDB: %s", hiding_text(kind, name).c_str());
         const std::lock_guard lock(hiding_mutex);
         hiding_tables.emplace(name.database, name.table);
         any_table_hides = true;
@@ -161,15 +182,16 @@ void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now) {
 
 void warn_if_it_hides(THD* thd, std::string_view database, std::string_view table) {
   if (!any_table_hides || settings::local_tables(thd) == settings::LocalTables::allow) return;
-  const TableName name{std::string(database), std::string(table)};
-  const auto catalog = dictionary().catalog();
-  std::unique_lock lock(hiding_mutex);
-  const auto known = hiding_tables.find({name.database, name.table});
-  if (known == hiding_tables.end() || !catalog) return;
-  if (find_table(**catalog, name) != nullptr && is_local_table(name))
-    return lock.unlock(), warn(thd, hiding_text(name));
-  hiding_tables.erase(known);
-  any_table_hides = !hiding_tables.empty();
+  warn_if_name_hides(thd, {std::string(database), std::string(table)});
+  for (const TABLE_LIST* used = thd->lex->query_tables; used != nullptr; used = used->next_global) {
+    const bool begins_with_it = used->next_global != nullptr && view_of(used->next_global->table_name) == table;
+    if (used->view != nullptr && begins_with_it)
+      warn_if_name_hides(thd, {std::string(view_of(used->view_db)), std::string(view_of(used->view_name))});
+  }
+}
+
+void log_hidden_view(const TableName& name) {
+  sql_print_warning("NDB: %s", hiding_text("table", name, "view").c_str());
 }
 
 }  // namespace ndb::mariadb

@@ -23,8 +23,9 @@ bool asks_for_myisam_or_aria(THD* thd);
 void warn_of_changed_meaning(THD* thd, const TABLE_SHARE& share, const meta::Table& t);  // of such a definition
 
 void warn_of_new_local_table(THD* thd);  // after a statement
-// Logs the new tables that a local one hides. `before` may be null.
+// Logs the new tables that a local table or view hides. `before` may be null.
 void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now);
 void warn_if_it_hides(THD* thd, std::string_view database, std::string_view table);  // a statement uses this table
+void log_hidden_view(const TableName& name);                                         // a local table has its name
 
 }  // namespace ndb::mariadb

@@ -151,12 +151,14 @@ void EventRunner::try_run(const ObjectName& name, my_time_t due_s) {
   const bool has_held_back = late < kDelayIfDoubtful + kSecond;  // that must not cost it the next due times
   event.last_executed = has_held_back ? due_s : event_clock_s();
   due_s_[name] = next_due(event, event.last_executed);
-  if (!*is_claimed) return;
+  // The end of an event comes from the server that has run it.
+  const bool is_run_elsewhere = !*is_claimed && fitness != Fitness::unfit && due_s_[name] != 0;
+  if (!*is_claimed && !is_run_elsewhere) return;
   if (due_s_[name] == 0) ending_.insert(name);
   Events::get_db_repository()->update_timing_fields_for_event(thd_, &event.dbname, &event.name, event.last_executed,
                                                               static_cast<ulonglong>(event.status));
   thd_->clear_error();
-  start_event_worker(event);
+  if (*is_claimed) start_event_worker(event);
 }
 
 bool EventRunner::may_run_events() {

@@ -10,6 +10,7 @@ class LocalObjects : public LocalFamily {
   bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const override;
 };
 
+bool is_view_file(const std::string& path);
 std::unique_ptr<LocalObjects> local_views(THD* thd);
 std::unique_ptr<LocalObjects> local_routines(THD* thd);
 std::unique_ptr<LocalObjects> local_events(THD* thd);

@@ -10,6 +10,7 @@
 #include "object_thread.h"
 #include "password_errors.h"
 #include "session.h"
+#include "settings.h"
 #include "statement_change.h"
 #include "statement.h"
 #include "stop_points.h"
@@ -168,8 +169,15 @@ unsigned family_in_table(std::string_view system_table) {
 }
 
 // As in a dump of the database mysql.
-void warn_of_direct_write(THD* thd, unsigned family) {
-  if ((family != kRoutines && family != kEvents) || thd->system_thread != NON_SYSTEM_THREAD) return;
+void warn_of_direct_write(THD* thd, std::string_view system_table) {
+  if (thd->system_thread != NON_SYSTEM_THREAD) return;
+  if (system_table == "global_priv" && !settings::shares_accounts(thd)) {
+    const auto catalog = dictionary().catalog();
+    if (catalog && ObjectStore::exists(ObjectStore::Of::accounts, **catalog))
+      warn(thd, "NDB shares no new account from rows of mysql.global_priv; grant NDB_STORED_USER to it afterwards");
+  }
+  const unsigned family = family_in_table(system_table);
+  if (family != kRoutines && family != kEvents) return;
   if (standing().select([family](const ObjectName& name) { return name.family() == family; }).empty()) return;
   constexpr const char* kWarning =
       "rows of mysql.proc and mysql.event change routines and events on this server only; load a dump that was made "
@@ -187,7 +195,7 @@ bool may_change_objects(const LEX& lex) { return families_of(lex) != 0; }
 
 void prepare_object_change(THD* thd, std::string_view system_table) {
   const unsigned families = families_of(*thd->lex);
-  if (families == 0 && !opt_bootstrap) return warn_of_direct_write(thd, family_in_table(system_table));
+  if (families == 0 && !opt_bootstrap) return warn_of_direct_write(thd, system_table);
   if ((families & family_in_table(system_table)) == 0 || (families & kTriggers) != 0 || opt_bootstrap) return;
   if (std::exchange(notes_of(thd).is_object_change_prepared, true)) return;
   if (has_shared_mark(*thd) && (thd->security_ctx->master_access & CREATE_USER_ACL) == NO_ACL)

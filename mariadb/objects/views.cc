@@ -5,17 +5,13 @@
 
 #include "discovery.h"
 #include "local_objects.h"
+#include "local_tables.h"
 #include "os/files.h"
 
 namespace ndb::mariadb {
 namespace {
 
 constexpr std::string_view kViewHead = "TYPE=VIEW\n";
-
-bool is_view_file(const std::string& path) {
-  std::string head(kViewHead.size(), '\0');
-  return std::ifstream(path).read(head.data(), std::ssize(head)) && head == kViewHead;
-}
 
 class Views final : public LocalObjects {
  public:
@@ -41,8 +37,9 @@ class Views final : public LocalObjects {
   // A local table of the same name stays.
   bool has_place(const ObjectName& view, Bytes state, const meta::Catalog& catalog) const override {
     const std::string path = path_of(view.database, view.name, reg_ext);
-    return LocalObjects::has_place(view, state, catalog) && state.starts_with(kViewHead) &&
-           (!os::exists(path) || is_view_file(path));
+    if (!LocalObjects::has_place(view, state, catalog) || !state.starts_with(kViewHead)) return false;
+    if (const TableName name{view.database, view.name}; is_local_table(name)) log_hidden_view(name);
+    return !os::exists(path) || is_view_file(path);
   }
 
   Failure write(const ObjectChanges& changes, const meta::Catalog&) override {
@@ -63,6 +60,11 @@ class Views final : public LocalObjects {
 };
 
 }  // namespace
+
+bool is_view_file(const std::string& path) {
+  std::string head(kViewHead.size(), '\0');
+  return std::ifstream(path).read(head.data(), std::ssize(head)) && head == kViewHead;
+}
 
 std::unique_ptr<LocalObjects> local_views(THD* thd) { return std::make_unique<Views>(thd); }
 

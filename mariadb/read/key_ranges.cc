@@ -51,6 +51,18 @@ std::optional<std::string> unpadded_place(const Binding& binding, uint key, uint
   return place;
 }
 
+// No index holds a date that does not exist, so the next real one is wide enough for both ends.
+std::optional<std::string> place_of_real_day(const Binding& binding, uint key, uint part, Bytes tuple) {
+  const KEY_PART_INFO& info = binding.form().key_info[key].key_part[part];
+  if (tuple.empty() || binding.digest(key, part) != nullptr) return std::nullopt;
+  const auto* at = reinterpret_cast<const uchar*>(tuple.data());
+  if (info.null_bit != 0 && *at++ != 0) return std::nullopt;
+  const std::optional<store::Value> day = binding.bound(*info.field)->codec.next_real_day(at);
+  std::string place;
+  if (!day || binding.key(key).order->append(part, *day, &place) != Error::ok) return std::nullopt;
+  return place;
+}
+
 // A prefix has only the first level of such a collation, so the index does not tell 'a' from 'A'.
 bool is_coarse(const Binding& binding, uint key, uint part) {
   const store::SortOrder& order = *binding.key(key).order;
@@ -96,6 +108,7 @@ bool set_places(const Binding& binding, uint key, const KeyRange& range, client:
           begins_with_zero_timestamp(info, ends[i].rest))
         binding.key(key).order->append(part, outer_zero_timestamp(info, ends[i].outer), ends[i].place);
       wider[i] = unpadded_place(binding, key, part, ends[i].rest, ends[i].outer);
+      if (!wider[i]) wider[i] = place_of_real_day(binding, key, part, ends[i].rest);
       valid[i] = given[i] && append_part(binding, key, part, &ends[i].rest, &more[i], &ordered[i]);
     }
     equal = equal && valid[0] && valid[1] && more[0] == more[1];

@@ -149,6 +149,9 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   start_schedulers
   on 2 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO runs VALUES (@@server_id)'
   until_true has_runs 1 TRUE 4
+  for server in 1 2; do
+    until_true gives $server "SELECT last_executed IS NOT NULL FROM information_schema.events WHERE event_name = 'tick'" 1
+  done
   gives 1 "SELECT (SELECT count(*) FROM runs) <= 1 + timestampdiff(SECOND, starts, sysdate()) FROM information_schema.events
            WHERE event_name = 'tick'" 1
   on 2 'SET GLOBAL read_only = ON; DELETE FROM runs'

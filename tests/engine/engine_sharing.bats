@@ -97,6 +97,13 @@ END
   [[ $(on 1 'SELECT * FROM t; SHOW WARNINGS') == *"hides the cluster's table"* ]]
 }
 
+@test "so does a local view that hides a table, and the log names a local table that hides a view" {
+  on 1 'CREATE TABLE old (n INT) ENGINE=InnoDB; CREATE VIEW t AS SELECT * FROM old; CREATE TABLE v (n INT) ENGINE=InnoDB'
+  on 2 'CREATE TABLE t (n INT); CREATE VIEW v AS SELECT 1 AS n'
+  [[ $(on 1 'INSERT INTO t VALUES (1); SHOW WARNINGS') == *"own view $DB.t hides the cluster's table"* ]]
+  until_true grep -q "own table $DB.v hides the cluster's view" "$DIR/box/sql/1.log"
+}
+
 @test "ndb_local_tables = NDB replaces the three local engines in any sql_mode, but not in the system databases" {
   for mode in '' NO_ENGINE_SUBSTITUTION; do
     on 1 "SET ndb_local_tables = NDB, sql_mode = '$mode'; CREATE OR REPLACE TABLE a (n INT) ENGINE=InnoDB;

@@ -58,3 +58,23 @@ CREATE TABLE c (id INT PRIMARY KEY, `a``b` INT, CONSTRAINT f FOREIGN KEY (`a``b`
 SET sql_mode = ANSI_QUOTES; SHOW CREATE TABLE c;
 SET sql_mode = DEFAULT, sql_quote_show_create = 0; SHOW CREATE TABLE c;
 SET sql_quote_show_create = DEFAULT;
+
+--case NOT NULL turns NULL into the former default, unless InnoDB copies too
+SET sql_mode = '';
+--for change in MODIFY s VARCHAR(10) NOT NULL DEFAULT 'new', MODIFY n INT NOT NULL DEFAULT 8 | MODIFY b BIT(3) NOT NULL, MODIFY x TEXT NOT NULL, MODIFY z INT NOT NULL | DROP PRIMARY KEY, ADD PRIMARY KEY (n) | MODIFY n INT NOT NULL DEFAULT 7, ALGORITHM=COPY | MODIFY n BIGINT NOT NULL DEFAULT 7
+CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, s VARCHAR(10) DEFAULT 'new', n INT DEFAULT 7, b BIT(3) DEFAULT 5, x TEXT, z INT);
+INSERT INTO t VALUES (1, NULL, NULL, NULL, NULL, NULL), (2, 'old', 2, 2, 'two', 2);
+ALTER TABLE t ${change};
+SELECT id, s, n, b + 0, x, z FROM t ORDER BY id;
+--end
+
+--case a new index judges no old value
+--for change in ADD KEY (twice) | ADD FULLTEXT (body)
+CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, body TEXT, day DATETIME NOT NULL, n INT CHECK (n > 0), twice INT AS (2 * n));
+SET sql_mode = '', check_constraint_checks = 0; INSERT INTO t (id, body, day, n) VALUES (1, 'draft', '0000-00-00', -1);
+SET sql_mode = 'TRADITIONAL', check_constraint_checks = 1;
+ALTER TABLE t ${change};
+SELECT @@sql_mode, t.* FROM t;
+--error 4025
+INSERT INTO t (id, day, n) VALUES (2, '2020-01-01', -1);
+--end
