@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # What scripts/demo and scripts/test share. Sourced, from the root of the tree.
 
+unset RES_OPTIONS # scripts/test turns the name server off for the tests, and some of them run a script that fetches packages
+
 say() { printf '== %s\n' "$*" >&2; }
 
 # shellcheck source=scripts/install.sh

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "changes.h"
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "admin/status.h"
@@ -15,6 +16,7 @@ namespace {
 
 // The format in which parse_any() reads the text.
 struct Set final : Command {
+  using Sections = std::map<config::Kind, std::vector<NodeId>>;  // without nodes: the defaults
   std::vector<std::string> assignments, nodes;
   std::string section;
   bool live = false, stored = false;
@@ -42,17 +44,19 @@ struct Set final : Command {
       if (equal == std::string::npos || equal == 0) return tool.usage("'" + a + "' is not NAME=VALUE");
       const std::string name = a.substr(0, equal);
       const std::string value = a.substr(equal + 1);
-      config::Kind kind = config::Kind::ndbd;
+      Sections sections;
       std::string why;
-      if (!find_section(*present, *ids, name, &kind, &why)) return tool.usage(why);
-      auto problems = config::set_parameter(next, kind, *ids, name,
-                                            value.empty() ? std::nullopt : std::optional<std::string_view>(value));
-      drop_outdated_warnings(tool, next, problems);
-      print_problems(tool, "'" + a + "'", problems);
-      if (config::has_errors(problems))
-        return tool.fail({Error::illegal_change, "'" + a + "' is not possible; nothing was changed"});
-      if (ids->empty() && !live && !present->stock()) {
-        if (auto f = look_at_own_values(tool, next, kind, name); f) return tool.fail(f);
+      if (!find_sections(*present, *ids, name, &sections, &why)) return tool.usage(why);
+      for (const auto& [kind, of_kind] : sections) {
+        auto problems = config::set_parameter(next, kind, of_kind, name,
+                                              value.empty() ? std::nullopt : std::optional<std::string_view>(value));
+        drop_outdated_warnings(tool, next, problems);
+        print_problems(tool, "'" + a + "'", problems);
+        if (config::has_errors(problems))
+          return tool.fail({Error::illegal_change, "'" + a + "' is not possible; nothing was changed"});
+        if (ids->empty() && !live && !present->stock()) {
+          if (auto f = look_at_own_values(tool, next, kind, name); f) return tool.fail(f);
+        }
       }
     }
     if (Failure f = options.check(*present)) return tool.fail(f);
@@ -207,23 +211,24 @@ struct Set final : Command {
     return ids ? join_ids(*ids, " ") : std::string{};
   }
 
-  bool find_section(const StoredConfig& present, const std::vector<NodeId>& ids, const std::string& name,
-                    config::Kind* kind, std::string* why) const {
-    if (!ids.empty()) {
-      for (NodeId id : ids) {
-        const config::Node* n = present.config.find(id);
-        if (n == nullptr) {
-          *why = fmt::format("no node {} in the configuration", id);
-          return false;
-        }
-        if (id != ids.front() && n->kind != *kind) {
-          *why = "nodes of different kinds cannot be changed together";
-          return false;
-        }
-        *kind = n->kind;
+  bool find_sections(const StoredConfig& present, const std::vector<NodeId>& ids, const std::string& name,
+                     Sections* sections, std::string* why) const {
+    for (const NodeId id : ids) {
+      const config::Node* n = present.config.find(id);
+      if (n == nullptr) {
+        *why = fmt::format("no node {} in the configuration", id);
+        return false;
       }
-      return true;
+      (*sections)[n->kind].push_back(id);
     }
+    if (!ids.empty()) return true;
+    config::Kind kind = config::Kind::ndbd;
+    if (!find_defaults(name, &kind, why)) return false;
+    sections->try_emplace(kind);
+    return true;
+  }
+
+  bool find_defaults(const std::string& name, config::Kind* kind, std::string* why) const {
     if (!section.empty()) {
       const auto found = config::find_kind(section);
       if (!found)

@@ -155,8 +155,10 @@ std::string running_elsewhere(const admin::ConnectString& servers, NodeId id, co
   return settings.running_at;
 }
 
+bool lacks_password(const Settings& s) { return s.encrypted_files && !os::FileKey::has_password(); }
+
 Failure check_security(const Options& o, NodeId id, const Settings& s) {
-  if (s.encrypted_files && !os::FileKey::has_password())
+  if (lacks_password(s))
     return {Error::bad_definition, "EncryptedFileSystem=1 needs a password; give --filesystem-password-file"};
   if (Failure f = o.security.use_certificate(id, false, s.require_tls || s.require_certificate)) return f;
   return o.security.check_address(o.bind_address.empty() ? s.host : o.bind_address);
@@ -348,7 +350,8 @@ int serve(Process& process, os::Daemon& daemon) {
   if (process.settings.keeps_layout) {
     loop.log(env::Severity::warning,
              "it keeps the place, redo log, workers and encryption of its files; "
-             "'ndb-mgm rolling-restart --pending' changes them");
+             "'ndb-mgm rolling-restart --pending' changes them, but encryption needs a start with --initial and "
+             "--filesystem-password-file");
   }
   if (Failure f = process.settings.lock_memory ? cli::lock_memory() : Failure{})
     loop.log(env::Severity::warning, f.sentence());
@@ -372,12 +375,14 @@ int serve(Process& process, os::Daemon& daemon) {
   return status;
 }
 
-int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> nowait, const Options& o, int argc,
+int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> nowait, Options o, int argc,
            char** argv) {
   auto settings = (o.force_quorum ? stored_settings : fetch_settings)(servers, id, o);
   if (!settings.ok()) return complain(settings.failure(), error_info(settings.error()).exit_status);
   const std::string base = o.data_dir.empty() ? settings->data_dir : o.data_dir;
   const std::string files = o.data_dir.empty() ? settings->file_system_path : o.data_dir;
+  // A restart on the cluster's order cannot bring a password, and must not leave the node down.
+  if (os::is_started_again() && lacks_password(*settings)) o.initial = false;
   if (!o.initial && !settings->diskless) keep_layout_of_files(file_system_of(files, id), id, &*settings);
   const auto reported = [&](const Failure& f) {
     report_failed_start(servers, id, f);

@@ -14,6 +14,7 @@ constexpr std::uint64_t kTagServer = std::uint64_t{0x5045} << 48;  // + round <<
 constexpr std::uint64_t kTagNode = std::uint64_t{0x5046} << 48;    // + node id
 constexpr std::uint64_t kTagKnock = std::uint64_t{0x5047} << 48;   // + node id
 constexpr std::size_t kMuteClosedAtOnce = 32;  // in a millisecond: each costs a step, and other events wait
+constexpr Time kServerOverdue = 4 * limits::kMetaElection;
 constexpr std::string_view kConnectRequest = "transporter connect\n\n";
 
 const std::string kNoAddress;
@@ -347,19 +348,34 @@ bool Peers::wants_server(std::size_t index) const {
   for (std::size_t i = 0; i < servers_.size(); ++i) {  // of two links at once, each side would close another one
     if (id_of(i) == id && server_dials_[i].under_way) return false;
   }
-  return self_.kind != wire::PeerKind::mgm || s.node == 0 || id < self_.node;
+  return true;
+}
+
+// The other server should connect. But a new one may have a file that lacks this one, and would wait for a leader.
+bool Peers::is_awaited_server(std::size_t index) const {
+  return self_.kind == wire::PeerKind::mgm && servers_[index].node > self_.node;
 }
 
 void Peers::dial_servers(Time now, env::Outbox& out) {
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     Dial& dial = server_dials_[i];
-    if (dial.under_way || !wants_server(i)) continue;
+    if (dial.under_way) continue;
+    const bool is_awaited = is_awaited_server(i);
+    if (!wants_server(i) || (is_awaited && (!catalog_ || !catalog_->started))) {
+      dial.missed_since = kNever;
+      continue;
+    }
+    if (is_awaited && dial.missed_since == kNever) {
+      dial.missed_since = now;
+      dial.next = now + kServerOverdue;
+    }
     if (now < dial.next) {
       wish(dial.next, out);
       continue;
     }
     dial.under_way = true;
     dial.next = now + limits::kConnectRetry;
+    dial.missed_since = kNever;
     out.connect(kTagServer | std::uint64_t{servers_round_} << 16 | i, servers_[i].host, servers_[i].port, true);
   }
 }

@@ -13,7 +13,7 @@
 // A data node that has not been let in yet also connects to data nodes with higher ids, which cannot know its address.
 // All other data nodes try to connect to data nodes that are down in the catalog, every limits::kMetaElection: a node
 // that returns may have a vote in the log without knowing any address. They also try nodes whose link has been missing
-// for longer than that, whatever their ids.
+// for longer than that, whatever their ids. Management servers of a started cluster do the same among themselves.
 //
 // A Hello is refused for another protocol version, cluster id or cluster name (both values in the text), a node id that
 // is not in the configuration or is disabled, a node of another kind, an incarnation older than the catalog's, and a
@@ -158,7 +158,7 @@ class Peers {
     bool under_way = false;  // a connect, or its link before it is open
     Time next = 0;
     std::uint32_t incarnation = 0;  // in the catalog when the connect began
-    Time missed_since = kNever;     // since when a data node has had no link
+    Time missed_since = kNever;     // since when it has had no link
   };
 
   void look_after(Time now, env::LinkId id, Link& link, env::Outbox& out);
@@ -190,6 +190,7 @@ class Peers {
   void dial_nodes(Time now, env::Outbox& out);
   void wish(Time t, env::Outbox& out);
   bool wants_server(std::size_t index) const;
+  bool is_awaited_server(std::size_t index) const;
   bool let_in() const;
 
   Self self_;

@@ -30,7 +30,9 @@ bool is_about_row(Error e) {
 }  // namespace
 
 Loader::Loader(client::ClientOptions client, LoadOptions o, Hear hear)
-    : o_(o), hear_(std::move(hear)), machine_(std::move(client)), host_(admin::loop_host()(machine_)) {}
+    : o_(o), hear_(std::move(hear)), machine_(std::move(client)), host_(admin::loop_host()(machine_)) {
+  machine_.follow_rebuilds(!machine_.options().replays);
+}
 
 Failure Loader::open_table(const std::string& name) {
   const Time deadline = os::Loop::now() + 3 * kSecond;

@@ -94,6 +94,7 @@ class PlacementPool {
   void place();
   void even_workers();
   void rejoin_relatives();
+  bool follows_weights(const Family& f) const { return meta::follows_weights(f.groups, f.next, weights_); }
   // The index is that among these families.
   std::optional<LargeBucket> large_bucket(const std::vector<Family>& families) const;
 
@@ -388,20 +389,22 @@ meta::TablespaceId pool_of(const meta::Catalog& c, const PlacementGoal& goal, co
   return in_memory > std::max(on_disk, kSpreadPromised * static_cast<double>(goal.memory.size())) ? 0 : space->id;
 }
 
-}  // namespace
-
-// DataMemory comes last, because rows on disk take some of it, too.
-std::vector<LargeBucket> place_families(const meta::Catalog& c, const PlacementGoal& goal,
-                                        std::vector<Family>* families) {
+// DataMemory comes last, because rows on disk take some of it, too. Nothing: a family would copy the uneven map of a
+// forerunner, which gives that map up in the same job.
+std::optional<std::vector<LargeBucket>> place_in_pools(const meta::Catalog& c, const PlacementGoal& goal,
+                                                       bool follows_forerunners, std::vector<Family>* families) {
   std::set<meta::TablespaceId, std::greater<>> spaces;
   for (const Family& family : *families) spaces.insert(pool_of(c, goal, family));
   std::vector<LargeBucket> large;
   for (const meta::TablespaceId space : spaces) {
     PlacementPool pool(c, goal, c.disk.space(space));
+    std::vector<std::pair<const Family*, const Family*>> followers;
     for (Family& family : *families) {
       if (c.table(family.tables.front())->purpose == meta::Purpose::copy) continue;
       if (family.kind != Family::Kind::fixed && pool_of(c, goal, family) == space) {
-        pool.add(&family, forerunner_of(family, *families));
+        const Family* forerunner = follows_forerunners ? forerunner_of(family, *families) : nullptr;
+        pool.add(&family, forerunner);
+        if (forerunner != nullptr && !family.requested.empty()) followers.emplace_back(&family, forerunner);
       } else if (space == 0 || space == family.tablespace) {
         pool.add_load(family);
       }
@@ -409,9 +412,21 @@ std::vector<LargeBucket> place_families(const meta::Catalog& c, const PlacementG
     pool.place();
     if (goal.evens_workers) pool.even_workers();
     pool.rejoin_relatives();
+    for (const auto& [family, forerunner] : followers) {
+      if (!pool.follows_weights(*family) && pool.follows_weights(*forerunner)) return std::nullopt;
+    }
     if (const auto bucket = pool.large_bucket(*families)) large.push_back(*bucket);
   }
   return large;
+}
+
+}  // namespace
+
+std::vector<LargeBucket> place_families(const meta::Catalog& c, const PlacementGoal& goal,
+                                        std::vector<Family>* families) {
+  if (auto large = place_in_pools(c, goal, true, families)) return std::move(*large);
+  for (Family& family : *families) family.next = family.usual;
+  return place_in_pools(c, goal, false, families).value_or(std::vector<LargeBucket>());
 }
 
 }  // namespace ndb::mgmt

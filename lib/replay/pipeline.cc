@@ -120,6 +120,8 @@ Failure Pipeline::run() {
 }
 
 Result<Version> Pipeline::carry_out(const follow::Order& order) {
+  // A binary log here must have the rows and objects before the order, too.
+  if (Failure f = cluster_.wait_for_record(limits::kClientDeadline)) return f;
   Result<Version> outcome = Version{0};
   const Failure failure = executor_.get().in_turn([&] {
     const auto reply = tool_.change(order.command, order.keys, {}, order.bulk);

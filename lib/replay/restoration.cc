@@ -300,6 +300,9 @@ Failure Restoration::verify() {
     }
     r.verified = sent.size() == rows && std::accumulate(sent.begin(), sent.end(), std::uint64_t{0}) == checksum;
     if (r.verified) continue;
+    const auto now = (*cluster)->known_table(r.name);
+    const bool has_shorter_rows = !r.created && now && now->definition().added != 0;  // they have other checksums
+    if (has_shorter_rows && sent.size() == rows) continue;
     const std::string text =
         fmt::format("table '{}' differs from the backup: it has {} rows, the backup {}; others may have written to it",
                     r.name, rows, sent.size());

@@ -158,6 +158,34 @@ reload() {
   matches config.ini
 }
 
+@test "a new management server joins although its file lacks the leader" {
+  mkdir third
+  printf '[ndb_mgmd]\nNodeId=12\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s\n' "$(free_port)" "$DIR/third" |
+    cat config.ini - >both.ini
+  ndb-config apply --accept-warnings both.ini
+  awk -v RS= -v ORS='\n\n' '!/NodeId=10\n/' both.ini >successor.ini
+  ndb-mgmd -f successor.ini --join --ndb-nodeid=12 --configdir="$DIR/third" --nodaemon >>third.log 2>&1 3>&- &
+  echo $! >third.started
+  converge both.ini
+  converge --allow-shrink config.ini
+  matches config.ini
+}
+
+@test "one command gives a zone to nodes of different kinds" {
+  ndb-config set LocationDomainId=1 --nodes=1,10 --accept-warnings
+  [ "$(ndb-config --print-config-ini | grep -c '^LocationDomainId=1$')" -eq 2 ]
+  converge config.ini
+}
+
+@test "a rolling restart leaves a node without a password running, although its files should be encrypted" {
+  ndb-config set EncryptedFileSystem=1 --accept-warnings
+  ends 3 'still has its old configuration' ndb-mgm rolling-restart --pending
+  await_sync
+  grep -q 'encryption needs a start with --initial' node*.log
+  converge config.ini
+  matches config.ini
+}
+
 @test "a reload keeps the memory that the rows need, and applies the rest" {
   sed -i 's/^DataMemory=.*/DataMemory=1M\nTransactionInactiveTimeout=70000/' config.ini
   ndb-mgm stop 10 --wait

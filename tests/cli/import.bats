@@ -202,6 +202,18 @@ CASES
   [ "$(rows)" = '1,1,a 2,2,b 3,3,c 4,4,d ' ]
 }
 
+@test "an import outlasts a rebuild of its table" {
+  ndb-sql -e 'CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, a INT, b INT UNIQUE)'
+  has_values() { [ "$(ndb-sql --format=tsv -e 'SELECT a FROM numbered ORDER BY a' | tail -n +2 | xargs)" = "$1" ]; }
+  {
+    echo 1,1
+    until_true has_values 1 >&2
+    ndb-sql -e 'ALTER TABLE numbered MODIFY a BIGINT' >&2
+    printf '2,2\n3,3\n'
+  } | ndb-import --table=numbered --columns=a,b --quiet
+  has_values '1 2 3'
+}
+
 @test "Ctrl-C ends it with 130; rows that were imported stay" {
   mkfifo "$DIR/pipe"
   ndb-import --table=t --batch=1 "$DIR/pipe" >"$DIR/out" 2>&1 3>&- &

@@ -209,6 +209,23 @@ setup() {
   until_true silent
 }
 
+@test "check names the certificate of every server, and forgets that of one that has left" {
+  warns_of() { [[ $(ndb-mgm check) == *"$1"* ]]; }
+  forgets() { [[ $(ndb-mgm check) != *"$1"* ]]; }
+  ndb-config --print-config-ini >"$DIR/before.ini"
+  mkdir "$DIR/second"
+  printf '[ndb_mgmd]\nNodeId=11\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s\n' "$(free_port)" "$DIR/second" |
+    cat "$DIR/before.ini" - | ndb-config apply --accept-warnings -
+  cert node 11 --host=127.0.0.1 --days=2
+  ndb-mgmd --ndb-nodeid=11 --configdir="$DIR/second" --ndb-tls-search-path="$CA" --filesystem-password-file="$PASSWORD" \
+    --nodaemon >>"$DIR/second.log" 2>&1 3>&- &
+  echo $! >"$DIR/second.started"
+  until_true warns_of node-11
+  ndb-converge --allow-shrink "$DIR/before.ini"
+  until_true forgets node-11
+  cert renew
+}
+
 @test "renew does not pass over the end of the authority" {
   cd "$BATS_TEST_TMPDIR"
   ndb-cert init --days=20

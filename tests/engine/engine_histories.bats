@@ -83,7 +83,7 @@ outlast_lease() { without_server "$1" 'CREATE OR REPLACE TABLE passed (n INT); D
     kill_server "sql/$other"
     wait $! || true
     start_again
-    ndb-reorg wait # the job outlives its server
+    outcome=$(ndb-reorg wait 2>&1) || [[ $outcome == *'its ALTER TABLE has ended'* ]] # before its commit, the job is undone
     narrow "$server"
 
     on "$other" "ALTER TABLE lists ALGORITHM=INPLACE, REORGANIZE PARTITION; ALTER TABLE account FORCE" 3>&- &

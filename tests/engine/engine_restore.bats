@@ -56,6 +56,14 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   gives 1 'DROP VIEW log; SELECT * FROM log' 1
 }
 
+@test "a restore into a table that has gained a column does not claim that it differs" {
+  on 1 'INSERT INTO ships VALUES (2)'
+  back_up
+  on 1 'ALTER TABLE ships ADD tons INT DEFAULT 7; DELETE FROM ships WHERE id = 2'
+  [[ $(restore --table="$DB.ships") != *differs* ]]
+  gives 1 'SELECT * FROM ships ORDER BY id' '1 7;2 7'
+}
+
 @test "rows need the digests of their table's keys, and may have more" {
   on 1 "CREATE TABLE u (id INT PRIMARY KEY, a TEXT UNIQUE, b TEXT); INSERT INTO u VALUES (1, 'a', 'b')"
   back_up
