@@ -60,7 +60,7 @@ bool uses_name_of_other_column(const TABLE& old, TABLE& altered, Virtual_column_
   return std::ranges::any_of(fields_in(altered, expression), [&](uint f) {
     const Create_field& given = fields[f];
     return std::ranges::any_of(std::span(old.field, old.s->fields), [&](const Field* was) {
-      return was != given.field && my_strcasecmp(system_charset_info, was->field_name.str, given.field_name.str) == 0;
+      return was != given.field && same_identifier(was->field_name.str, given.field_name.str);
     });
   });
 }
