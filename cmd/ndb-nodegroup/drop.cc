@@ -10,6 +10,17 @@
 namespace ndb::cli {
 namespace {
 
+// The nodes forget a reader that has stalled or is restarting, but the catalog remembers an archiver.
+bool awaits_absent_archiver(const ClusterStatus& status, std::uint64_t waited_s) {
+  constexpr std::uint64_t kPatience_s = 60;
+  const bool has_reader =
+      std::ranges::any_of(status.nodes, [](const NodeStatus& n) { return n.feed_position.has_value(); });
+  return std::ranges::any_of(status.recovery.archivers, [&](const view::ArchiverState& archiver) {
+    if (has_reader && !archiver.is_dead()) return false;
+    return std::max(archiver.silent_s, waited_s) < kPatience_s && archiver.behind_s >= waited_s;
+  });
+}
+
 struct Drop final : Command {
   std::uint64_t group = 0, timeout_s = 0;
   bool wait = false;
@@ -26,6 +37,7 @@ struct Drop final : Command {
   Result<bool> await_feeds(Tool& tool) const {
     const bool is_bounded = timeout_s != 0 && timeout_s <= UINT32_MAX;
     const Time deadline = is_bounded ? os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond : kNever;
+    const Time began = os::monotonic_now();
     for (std::optional<Epoch> last; os::monotonic_now() < deadline; os::Waiting::sleep(100 * kMillisecond)) {
       const auto status = read_status(tool, 10 * kSecond);
       if (!status) return status.failure();
@@ -35,7 +47,8 @@ struct Drop final : Command {
       const auto is_awaited = [&](const NodeStatus& n) {
         return n.serves() && n.feed_position.value_or(*last) < *last;
       };
-      if (std::ranges::none_of(status->nodes, is_awaited)) return true;
+      const auto waited_s = static_cast<std::uint64_t>((os::monotonic_now() - began) / kSecond);
+      if (std::ranges::none_of(status->nodes, is_awaited) && !awaits_absent_archiver(*status, waited_s)) return true;
       if (is_first) tool.note("waiting for a change feed that still reads the group");
     }
     return false;

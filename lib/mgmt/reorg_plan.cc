@@ -9,6 +9,7 @@
 #include "meta/destinations.h"
 #include "meta/weights.h"
 #include "view/json_records.h"
+#include "view/room.h"
 
 namespace ndb::mgmt {
 
@@ -78,6 +79,17 @@ std::uint64_t memory_of_group(const meta::Catalog& c, const meta::Group& group, 
   return has_reported ? least : 0;
 }
 
+// A node stops a job before its rows leave clients no room. It cannot foresee the first pages of many small fragments.
+Failure check_room_for_clients(const Room& room) {
+  for (const view::NodeForecast& n : room.nodes) {
+    if (n.memory_after <= n.memory_before) continue;
+    const std::uint64_t headroom = std::min(n.memory_after - n.memory_before, limits::headroom_bytes(n.memory_total));
+    const view::RoomNeed need{n.node, n.memory_total, n.memory_before, n.memory_after - n.memory_before + headroom};
+    if (Failure refusal = view::judge_room(need, "the new fragments and their writers").refusal) return refusal;
+  }
+  return {};
+}
+
 }  // namespace
 
 std::vector<TableId> ReorgPlan::requested_tables(const meta::Catalog& c, const meta::StartReorg& x) {
@@ -138,6 +150,7 @@ ReorgPlan::ReorgPlan(const meta::Catalog& c, meta::StartReorg x, const Sizes& si
   }
   const bool is_sampled = std::ranges::any_of(sizes, [](const auto& size) { return size.second.has_census; });
   room_ = check_room(c, reports, demand(), is_sampled ? kDoubtOfSamples : 0, "the rows to move");
+  if (!room_.refusal && command_.drain.empty() && adds_fragments_) room_.refusal = check_room_for_clients(room_);
 }
 
 const TableSize& ReorgPlan::size_of(TableId table) const {
@@ -253,6 +266,7 @@ Demand ReorgPlan::demand() {
     const std::vector<double> bases = base_changes(id, moves);
     for (std::size_t f = 0; f < bases.size(); f++) {
       if (bases[f] > 0) all.take(groups[f], {.bytes = bases[f]}, 0);
+      adds_fragments_ = adds_fragments_ || bases[f] > 0;
       if (bases[f] < 0) left_behind.emplace_back(groups[f], Amount{.bytes = -bases[f]}, meta::TablespaceId{0});
     }
     for (auto [way, amount] : moves) {

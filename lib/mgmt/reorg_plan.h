@@ -55,6 +55,7 @@ class ReorgPlan {
   std::map<TableId, std::size_t> family_numbers_;
   std::vector<LargeBucket> large_;
   bool moves_tables_ = false;
+  bool adds_fragments_ = false;  // that get rows
   Room room_;
 };
 

@@ -65,6 +65,8 @@ def is_alive(process):
 class StoppedRun(Run):
     """pause(), fail() and kill() return the differences from InnoDB, or None if the statement has not met the point."""
 
+    unstopped = ()  # the errors of the last statement that has ended without its pause
+
     def __exit__(self, failure, *details):
         if not failure:
             self.empty()
@@ -131,6 +133,7 @@ class StoppedRun(Run):
         try:
             running = {first: self.start(race, first)}
             if not self.reaches(race, first, running[first], PAUSED):
+                self.unstopped = [outcome.message for outcome in running[first].result() if outcome.error]
                 return None
             for name in sorted(set(race.scripts) - {first}):
                 running[name] = self.start(race, name)
@@ -198,7 +201,8 @@ def problems_at_points(run, race, serial, report):
         if found:
             yield "\n  ".join([f"{race.place}: --{stop.action} {stop.session} at {point}", *scripts, *found])
     if report.orders == stops_before:
-        yield "\n  ".join([f"{race.place}: session {stop.session} stops at none of these points", *scripts])
+        yield "\n  ".join([f"{race.place}: session {stop.session} stops at none of these points", *scripts,
+                           *run.unstopped])
 
 
 def compare(case, sockets, options):

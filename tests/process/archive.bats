@@ -427,3 +427,26 @@ END
   [ "$(rows t && rows u)" = "$before" ]
   refused 'no such table' ndb-sql -e 'SELECT * FROM gone'
 }
+
+@test "a node group is not dropped while an archiver that the nodes have forgotten lacks its changes" {
+  finish
+  start_cluster 1 2 3 4
+  TO=$DIR/shared
+  ndb-sql -e 'CREATE TABLE late (id INT PRIMARY KEY)'
+  ndb-mgm backup archive start --to="$TO" --lag=1 3>&-
+  ndb-mgm backup start --wait --to="$TO"
+  archiver=$(head -n 1 "$TO/ARCHIVE/archiver.pid")
+  freeze "$archiver"
+  seq 100 | ndb-import --table=late --quiet
+  ndb-reorg start --all --drain=1 --wait
+  has_no_reader() { ndb-mgm show --format=json | jq -e '[.nodes[].feed_position | numbers] == []' >/dev/null; }
+  until_true has_no_reader
+  run ndb-nodegroup drop 1 --wait --timeout=1
+  [ "$status" -eq 7 ]
+  kill -CONT "$archiver"
+  ndb-nodegroup drop 1 --wait
+  for node in 3 4; do ndb-mgm stop "$node" --wait; done
+  ndb-mgm backup archive stop --to="$TO"
+  ndb-restore "$TO" --to-epoch=latest --table=late --rename=late:back
+  diff <(rows late) <(rows back)
+}
