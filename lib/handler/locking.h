@@ -22,6 +22,7 @@ struct Locking {
   bool provisional = false;     // its owner reports the rows that it uses (provisional_locks.h)
   // Where no range is locked: a scan first waits for the transactions that have put rows into its way, as in InnoDB.
   bool awaits_writers = false;
+  bool ignores_snapshot = false;  // a row that has changed since the snapshot is no conflict (snapshot_conflicts.h)
 };
 
 inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows

@@ -89,7 +89,7 @@ Result<bool> RowSource::lock_one(Bytes key) {
                                   : x_.lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) { one_ = image; }))
     return f;
   if (one_.empty() && locking_.wait == client::Wait::skip) return false;  // it may only be locked
-  if (Failure f = x_.check_locked(table_, key, one_)) return f;
+  if (Failure f = check_locked(key, one_)) return f;
   return !one_.empty();
 }
 
@@ -147,7 +147,7 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
   x_.note_lock(table_, row_key, one_, locking_);
   ProvisionalLocks* provisional = locking_.provisional ? x_.provisional_locks() : nullptr;
   if (provisional != nullptr && locks_index) provisional->add(table_, row_key, hidden, index_key.view(), locking_.lock);
-  if (Failure f = x_.check_locked(table_, row_key, one_)) return f;
+  if (Failure f = check_locked(row_key, one_)) return f;
   return true;
 }
 
@@ -473,8 +473,12 @@ void RowSource::note_row_of_snapshot() {
   if (x_.own(table_.id(), key) == nullptr) x_.conflicts()->note_read(table_, key, image_);
 }
 
+Failure RowSource::check_locked(Bytes key, Bytes image) {
+  return locking_.ignores_snapshot ? Failure{} : x_.check_locked(table_, key, image);
+}
+
 Failure RowSource::compare_with_snapshot(const std::optional<client::RangeOptions>& range) {
-  if (!locks() || !x_.locks_ranges() || x_.conflicts() == nullptr) return {};
+  if (!locks() || !x_.locks_ranges() || x_.conflicts() == nullptr || locking_.ignores_snapshot) return {};
   auto conflicts = std::make_unique<RangeConflicts>(x_, table_, order_);
   if (Failure f = conflicts->open(range)) return f;
   conflicts_ = std::move(conflicts);
@@ -490,7 +494,7 @@ Failure RowSource::check_scanned_row() {
     }
   }
   store::KeyBuffer buffer;
-  return x_.check_locked(table_, table_.shape().key_of(image_, buffer), image_);
+  return check_locked(table_.shape().key_of(image_, buffer), image_);
 }
 
 Failure RowSource::check_end_of_range() {

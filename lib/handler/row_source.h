@@ -103,6 +103,7 @@ class RowSource {
   void take_locked(const std::vector<std::string>& images);
   Result<bool> next_committed(Bytes* image);
   Failure compare_with_snapshot(const std::optional<client::RangeOptions>& range);
+  Failure check_locked(Bytes key, Bytes image);
   Failure check_scanned_row();
   Failure check_end_of_range();
   void note_row_of_snapshot();  // the present one

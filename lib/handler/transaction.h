@@ -57,6 +57,7 @@ class Transaction {
 
   // ---- snapshot isolation (snapshot_conflicts.h)
   void detect_conflicts(bool on) { detects_conflicts_ = on; }
+  bool detects_conflicts() const { return detects_conflicts_; }
   // Null: it detects none, or has no moment yet.
   SnapshotConflicts* conflicts() { return detects_conflicts_ && has_moment() ? &conflicts_of_moment() : nullptr; }
   Failure check_locked(const client::Table& table, Bytes key, Bytes image) {

@@ -107,7 +107,7 @@ class AlterPlanner {
       return plan;
     }
     plan.keeps_values =
-        !facts_.converts_values && std::ranges::count(facts_.doubts, Doubt::Kind::rows, &Doubt::kind) == 0;
+        !facts_.innodb_may_copy && std::ranges::count(facts_.doubts, Doubt::Kind::rows, &Doubt::kind) == 0;
     plan.hides_key_columns = facts_.key_columns == KeyColumns::keep_values;
     if (can_copy() && !facts_.was_never_online)
       plan.overrides_clauses = insists_on_online() && facts_.algorithm <= Algorithm::inplace;

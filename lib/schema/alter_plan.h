@@ -62,7 +62,7 @@ struct AlterFacts {
   bool restricts_rows = false;    // its job refuses some writes that the old definition allows
   bool affords_copy = false;      // of a table that loses a partition: it has room, and at most kAffordableRows
   bool was_never_online = false;  // release 1.1 has refused it, too
-  bool converts_values = true;    // or InnoDB needs MariaDB's copy for another reason than the doubts
+  bool innodb_may_copy = true;    // for another reason than the doubts
 };
 
 struct AlterPlan {

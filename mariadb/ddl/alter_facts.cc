@@ -142,7 +142,6 @@ void examine_column(const Field& old, const Field& field, const Alter_info& stat
     doubt(field.stored_in_db() ? rows : DoubtKind::index, "can compute");
   }
   if (field.unireg_check == Field::NEXT_NUMBER && old.unireg_check != Field::NEXT_NUMBER) doubt(rows, "can number");
-  if (!keeps_type) facts->converts_values = true;
   const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
   if (conversion == Conversion::needs_copy || (loses_null && field.type() == MYSQL_TYPE_TIMESTAMP) ||
       (!keeps_type && (field.vcol_info != nullptr || is_used_by_rule(field))))
@@ -165,6 +164,22 @@ bool lowers_counter(TABLE& old, std::uint64_t next_number) {
   if (next_number == 0 || old.found_next_number_field == nullptr) return false;
   old.file->info(HA_STATUS_AUTO);
   return next_number < old.file->stats.auto_increment_value;
+}
+
+// False only for changes of indexes, of NULL and of the counter, which InnoDB is known to make in place.
+bool may_be_copied_by_innodb(const TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {
+  constexpr alter_table_operations kInPlace =
+      ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX | ALTER_DROP_NON_UNIQUE_NON_PRIM_INDEX | ALTER_ADD_UNIQUE_INDEX |
+      ALTER_DROP_UNIQUE_INDEX | ALTER_ADD_PK_INDEX | ALTER_DROP_PK_INDEX | ALTER_INDEX_ORDER | ALTER_COLUMN_NULLABLE |
+      ALTER_COLUMN_NOT_NULLABLE | ALTER_COLUMN_DEFAULT | ALTER_COLUMN_VCOL | ALTER_CHANGE_CREATE_OPTION;
+  if ((info.handler_flags & ~kInPlace) != 0 || info.alter_info->partition_flags != 0) return true;
+  if (old.s->primary_key != MAX_KEY && altered.s->primary_key == MAX_KEY) return true;
+  const std::span old_keys(old.key_info, old.s->keys), keys(altered.key_info, altered.s->keys);
+  if (std::ranges::any_of(old_keys, is_long_unique) || std::ranges::any_of(keys, is_long_unique)) return true;
+  const auto texts = std::ranges::count_if(keys, is_fulltext);
+  const bool only_adds_one = (info.handler_flags & ~ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX) == 0 &&
+                             texts <= std::ranges::count_if(old_keys, is_fulltext) + 1;
+  return texts > 1 && !only_adds_one;
 }
 
 // A copy needs the same room as a rebuild, which a management server can plan.
@@ -220,14 +235,10 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   const auto has = [&](alter_table_operations flags) { return (info.handler_flags & flags) != 0; };
   const auto doubt = [&](DoubtKind kind, std::string reason) { facts.doubts.push_back({kind, std::move(reason)}); };
   if (altered.s->sequence != nullptr) doubt(obstacle, "a table cannot become a sequence in place");
-  const bool tests_parents = (old.in_use->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
-  facts.converts_values = statement.partition_flags != 0 || (tests_parents && has(ALTER_ADD_FOREIGN_KEY)) ||
-                          (has(ALTER_DROP_PK_INDEX) && !has(ALTER_ADD_PK_INDEX)) || orders_rows(*old.in_use->lex);
+  facts.innodb_may_copy = may_be_copied_by_innodb(old, altered, info);
   Field** next = altered.field;
   for (const Create_field& given : items_of(statement.create_list)) {
     const Field& field = **next++;
-    const bool is_computed = field.default_value != nullptr || (field.vcol_info != nullptr && is_stored(field));
-    if (given.field == nullptr && is_computed) facts.converts_values = true;
     if (given.field != nullptr) examine_column(*given.field, field, statement, &facts);
     if (given.field != nullptr && shrinks_unseen(*given.field, field, alteration.target()))
       doubt(rows, fmt::format("only a copy can test the lengths in column '{}'", field.field_name.str));

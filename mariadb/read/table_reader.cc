@@ -59,7 +59,24 @@ bool TableReader::is_only_read() const {
 // InnoDB's single-table UPDATE passes over the locked rows of the clustered index whose committed values do not match.
 bool TableReader::is_semi_consistent() const {
   if (form_.in_use->lex->sql_command != SQLCOM_UPDATE || !lock_.is_for_writes()) return false;
+  if (buffer_.transaction().detects_conflicts() && form_.in_use->tx_isolation == ISO_READ_COMMITTED) return false;
   return owner_.active_index == MAX_KEY || owner_.active_index == form_.s->primary_key;
+}
+
+// InnoDB then shares the locks of a secondary index's entries, and never looks at the versions of their rows.
+bool TableReader::reads_only_entries() const {
+  const uint key = owner_.active_index, primary = form_.s->primary_key;
+  if (row_lock() != client::Lock::shared || key == MAX_KEY || key == primary) return false;
+  const auto holds = [&](uint number, const Field* field) {
+    if (number == MAX_KEY) return false;
+    const KEY& info = form_.key_info[number];
+    return std::ranges::any_of(std::span(info.key_part, info.user_defined_key_parts), [&](const KEY_PART_INFO& part) {
+      return part.fieldnr == field->field_index + 1 && (part.key_part_flag & HA_PART_KEY_SEG) == 0;
+    });
+  };
+  return std::ranges::all_of(std::span(form_.field, form_.s->fields), [&](const Field* field) {
+    return !bitmap_is_set(form_.read_set, field->field_index) || holds(key, field) || holds(primary, field);
+  });
 }
 
 Cursor::Options TableReader::cursor_options(Extent extent) const {
@@ -70,6 +87,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
   locking.alone = is_only_read();
   locking.provisional = true;
   locking.awaits_writers = !is_semi_consistent();
+  locking.ignores_snapshot = buffer_.transaction().detects_conflicts() && reads_only_entries();
   ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(form_);
   if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
   locking.to_end = needed == 0;

@@ -87,6 +87,7 @@ class TableReader {
   client::Wait lock_wait() const;
   bool is_only_read() const;
   bool is_semi_consistent() const;
+  bool reads_only_entries() const;
   Cursor& cursor() { return cursor_ ? *cursor_ : cursor_.emplace(binding_, buffer_); }
   int deliver(Failure failure, uchar* record);
   int read_range(uchar* record, KeyBound first, KeyBound last, bool backwards);

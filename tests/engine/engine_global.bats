@@ -87,7 +87,7 @@ END
   asks 2 "SELECT b.* FROM t a JOIN t b ON b.v = a.v WHERE a.id IN (%g, 0)" on 2
   asks 8 "SET ndb_shortcuts = OFF; SELECT * FROM t WHERE v = %g" on 2
   open_session 2
-  [ "$(say "BEGIN; SELECT id FROM t WHERE v = 5")" = 5 ]
+  [ "$(say "SET innodb_snapshot_isolation = OFF; BEGIN; SELECT id FROM t WHERE v = 5")" = 5 ]
   on 1 "UPDATE t SET v = 6 WHERE v = 5"
   [ "$(say "SELECT id FROM t WHERE v = 5; SELECT id FROM t WHERE v = 6 ORDER BY id FOR UPDATE; COMMIT")" = '5;5;6' ]
   on 2 "ALTER TABLE t DROP KEY v, ADD KEY v (v), ALGORITHM = INSTANT"

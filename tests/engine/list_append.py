@@ -16,7 +16,7 @@ import pymysql
 
 CLIENTS_PER_SERVER = 3
 KEYS_IN_USE, TRANSACTIONS_PER_KEY = 6, 8  # the keys in use move on, so lists stay short and clients still collide
-RETRYABLE = {1205, 1213, 1412}  # the last: a table was rebuilt after the snapshot
+RETRYABLE = {1020, 1205, 1213, 1412}  # the first and the last: a row or a table has changed since the snapshot
 SERVER_LOST = {2003, 2006, 2013}
 CLUSTER_ERROR = 1296
 

@@ -18,7 +18,7 @@ import pymysql
 CLIENTS_PER_SERVER = 2
 KEYS_IN_USE, VALUES = 12, 100
 GRAVE = 1_000_000  # a deleted row leaves its writers at its key plus this
-RETRYABLE = {1205, 1213, 1412}
+RETRYABLE = {1020, 1205, 1213, 1412}
 SERVER_LOST = {2003, 2006, 2013}
 
 database, files, *sockets = sys.argv[1:]

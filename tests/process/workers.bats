@@ -99,3 +99,22 @@ links_more_than() { [ "$(links_of 1)" -gt "$1" ]; }
   ndb-mgm backup remove 1
   until_true test ! -e "$DIR/BACKUP/BACKUP-1"
 }
+
+# bats test_tags=long
+@test "a spread over more workers is refused if its many small fragments would leave no room for inserts" {
+  MEMORY=16M DEFAULTS='' start_cluster 1 2
+  rows() { seq -f "(%g, '$(printf %087d 0)', 1)" "$1" "$2" | paste -sd ,; }
+  for n in {1..200}; do
+    echo "CREATE TABLE t$n (id INT PRIMARY KEY, v VARCHAR(100), k INT, INDEX (k)); INSERT INTO t$n VALUES $(rows 1 100);"
+  done | ndb-sql
+  ndb-config set MaxNoOfExecutionThreads=16 --accept-warnings
+  ndb-mgm rolling-restart --pending
+  for n in {200..100}; do
+    run ndb-reorg start --all --wait
+    [ "$status" -ne 0 ] || break
+    [[ $output == *'error 9032'* ]]
+    ndb-sql -e "DROP TABLE t$n"
+  done
+  [ "$status" -eq 0 ]
+  ndb-sql -e "INSERT INTO t1 VALUES $(rows 1001 2000)"
+}

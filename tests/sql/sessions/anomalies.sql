@@ -45,3 +45,17 @@ CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE);
 --session a on 1: BEGIN; INSERT INTO t VALUES (1, 1), (2, 2); SELECT * FROM t WHERE ${rows} | SELECT * FROM t WHERE id = 5
 --order a b a
 --end
+
+--case snapshot isolation spares a shared read of index entries, and makes an UPDATE wait at READ COMMITTED
+CREATE TABLE entries (id INT PRIMARY KEY, k INT, u INT UNIQUE, n INT, KEY (k));
+--before DELETE FROM entries; INSERT INTO entries SELECT seq, seq, seq, 0 FROM seq_1_to_50
+--session b on 2: BEGIN; INSERT INTO entries VALUES (60, 60, 60, 1) | COMMIT
+--for columns in id | n
+--for search in (k) WHERE k > 49 | (k) WHERE k = 60 | (u) WHERE u = 60
+--session a on 1: SET innodb_snapshot_isolation = ON; START TRANSACTION WITH CONSISTENT SNAPSHOT | SELECT ${columns} FROM entries FORCE INDEX ${search} LOCK IN SHARE MODE | UPDATE entries SET n = 2 WHERE id = 60
+--error 1020
+--order a b b a a
+--end
+--end
+--session a on 1: SET innodb_snapshot_isolation = ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; UPDATE entries SET n = 2 WHERE n = 1
+--order b a b
