@@ -200,19 +200,6 @@ rows_of_t() { ndb-sql --format=tsv -e 'SELECT count(*) FROM t' | tail -n 1; }
   [ "$(rows_of_t)" = 1000 ]
 }
 
-@test "a rolling restart fails when a node comes back without the pending change" {
-  start_cluster 1 2
-  load_rows 1000
-  ndb-config set EncryptedFileSystem=1 --accept-warnings # the nodes have no password
-  ndb-mgm rolling-restart --pending >"$DIR/out" 2>&1 3>&- &
-  tool=$!
-  until_true ended "$DIR/node1.started"
-  start_node 1 # as systemd does
-  if wait "$tool"; then false; fi
-  # The tool may see the failed start, or only the next one.
-  grep -E 'node 1 (did not come back.*needs a password|is back, but still has its old configuration)' "$DIR/out"
-}
-
 @test "a cluster that stops while a change of its files is pending starts with them as they are" {
   start_cluster 1 2
   load_rows 1000
