@@ -20,7 +20,11 @@ void set_pre_vote(raft_request_vote_result* result, bool pre_vote) {
 void Libraft::lift_limits() {}
 void Libraft::tick() { on_tick_(io); }
 void Libraft::receive(raft_message& m) { on_message_(io, &m); }
-void Libraft::settle(raft_index) {}
+
+void Libraft::settle(raft_index newest_membership) {
+  // If a snapshot replaces the entry of a membership, libraft never sees that membership committed.
+  if (newest_membership <= last_applied) configuration_uncommitted_index = 0;
+}
 
 raft_term Libraft::term_of(raft_index index) const {
   if (index != 0 && index == log.snapshot.last_index) return log.snapshot.last_term;

@@ -207,6 +207,37 @@ TEST_CASE("a late member gets a snapshot, and everybody restarts from one") {
   CHECK(w.at(w.leader()).members().size() == 3);
 }
 
+TEST_CASE("a member that learns from a snapshot that a membership is committed can change it as a leader") {
+  World w(5);
+  w.threshold = 20;
+  w.trailing = 5;
+  w.boot();
+  w.join(2, Role::voter);
+  w.join(3, Role::voter);
+  w.run(kSecond);
+  REQUIRE(w.leader() == 1);
+  w.asleep.insert(3);
+  w.stuck.insert(2);
+  REQUIRE(w.change([&](Log& l) { return l.add(w.now, 4); }));
+  REQUIRE(w.run_until([&] { return w.at(3).members().size() == 4; }, kSecond));
+  w.cut[{1, 3}];
+  w.stuck.clear();
+  std::string all;
+  for (int i = 0; i < 100; ++i) {
+    if (w.propose("x")) all += "x";
+    w.run(2 * kMillisecond);
+  }
+  w.cut.clear();
+  w.asleep.clear();
+  REQUIRE(w.run_until([&] { return w.everywhere(all); }, 2 * kSecond));
+  REQUIRE(w.restores == 1);
+  REQUIRE(w.at(1).transfer(w.now, 3));
+  w.collect(*w.nodes[1]);
+  REQUIRE(w.run_until([&] { return w.leader() == 3; }, kSecond));
+  REQUIRE(w.run_until([&] { return w.propose("y"); }, kSecond));
+  CHECK(w.change([&](Log& l) { return l.remove(w.now, 4); }));
+}
+
 TEST_CASE("a failed write stops the member for good") {
   World w(6);
   w.boot();
