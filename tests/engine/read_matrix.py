@@ -197,6 +197,9 @@ def client_scripts(cell):
     read, server = cell.read, 1 if cell.log == "no log" else 2
     begin, lock = MODES[cell.mode]
     settings = f"SET @v = NULL, autocommit = 1, tx_isolation = '{cell.level.replace(' ', '-')}'"
+    # If InnoDB ends the transaction of a CHECKSUM TABLE with error 1020, MariaDB sends neither a row nor the error.
+    has_no_answer = read.kind.name == "CHECKSUM TABLE" and cell.level == "SERIALIZABLE"
+    settings += f", innodb_snapshot_isolation = {'OFF' if has_no_answer else 'DEFAULT'}"
     if server == 2:
         settings += f", binlog_format = {cell.log}"
     results = ["SELECT @v", *dict.fromkeys((read.kind.then, read.caller.then))]
