@@ -6,17 +6,8 @@ namespace ndb::handler {
 
 Failure RangeConflicts::open(const std::optional<client::RangeOptions>& range) {
   NDB_CHECK(range.has_value() == (order_ != nullptr));
-  client::ScanOptions options{.range = range};
-  options.uses_directory = false;
-  options.allows_moved_rows = true;
-  Result<client::Scan> then = x_.committed().scan(table_, options);
-  if (!then) return then.failure();
-  Result<client::Scan> now = x_.newest().scan(table_, options);
-  if (!now) return now.failure();
-  then_.scan = std::move(*then);
-  now_.scan = std::move(*now);
-  if (Failure failure = advance(then_)) return failure;
-  if (Failure failure = advance(now_)) return failure;
+  if (Failure failure = start(then_, x_.committed(), range)) return failure;
+  if (Failure failure = start(now_, x_.newest(), range)) return failure;
   if (range) {
     const meta::Table& definition = table_.definition();
     descends_ = range->descending;
@@ -27,8 +18,18 @@ Failure RangeConflicts::open(const std::optional<client::RangeOptions>& range) {
   const Result<std::uint64_t> old_sum = sum_of_rest(then_);
   if (!old_sum) return old_sum.failure();
   const Result<std::uint64_t> new_sum = sum_of_rest(now_);
-  differs_ = *old_sum != *new_sum;
+  if (new_sum) difference_ = *new_sum - *old_sum;
   return new_sum.failure();
+}
+
+Failure RangeConflicts::start(Side& side, const CommittedRows& rows, const std::optional<client::RangeOptions>& range) {
+  client::ScanOptions options{.range = range};
+  options.uses_directory = false;
+  options.allows_moved_rows = true;
+  Result<client::Scan> scan = rows.scan(table_, options);
+  if (!scan) return scan.failure();
+  side.scan = std::move(*scan);
+  return advance(side);
 }
 
 Failure RangeConflicts::advance(Side& side) {
@@ -43,28 +44,67 @@ Failure RangeConflicts::advance(Side& side) {
 
 Result<std::uint64_t> RangeConflicts::sum_of_rest(Side& side) {
   std::uint64_t sum = 0;
-  store::KeyBuffer buffer;
   while (!side.at_end) {
-    if (x_.own(table_.id(), table_.shape().key_of(side.image, buffer)) == nullptr)
-      sum += hash_of_values(table_.shape(), side.image);
+    if (!is_own(side.image)) sum += hash_of_values(table_.shape(), side.image);
     if (Failure failure = advance(side)) return failure;
   }
   return sum;
 }
 
-Failure RangeConflicts::compare_through(std::optional<Bytes> place) {
+bool RangeConflicts::is_own(Bytes image) const {
   store::KeyBuffer buffer;
+  return x_.own(table_.id(), table_.shape().key_of(image, buffer)) != nullptr;
+}
+
+// For a row that exists now, and differs from the snapshot's. A lock that it gets ends with the conflict.
+Failure RangeConflicts::check_changed(Bytes image) {
+  if (is_own(image)) return {};
+  if (locking_.wait != client::Wait::skip) return snapshot_conflict(table_);
+  store::KeyBuffer buffer;
+  const Transaction::Key key{&table_, table_.shape().key_of(image, buffer), locking_.lock};
+  bool is_free = false;
+  const auto note = [&](std::size_t, Bytes locked) { is_free = !locked.empty(); };
+  if (Failure failure = x_.lock({&key, 1}, locking_, note)) return failure;
+  return is_free ? snapshot_conflict(table_) : Failure{};
+}
+
+Failure RangeConflicts::compare_through(std::optional<Bytes> place) {
   while (!then_.at_end || !now_.at_end) {
     const bool has_left = now_.at_end || (!then_.at_end && precedes(then_.place, now_.place));
     Side& first = has_left ? then_ : now_;
     if (place && precedes(*place, first.place)) break;
-    const bool is_unchanged = !has_left && !then_.at_end && has_same_values(table_.shape(), then_.image, now_.image);
-    if (is_unchanged) {
-      if (Failure failure = advance(then_)) return failure;
-    } else if (!has_left || is_primary_) {
-      if (x_.own(table_.id(), table_.shape().key_of(first.image, buffer)) == nullptr) return snapshot_conflict(table_);
+    const bool has_stayed = !has_left && !then_.at_end && then_.place == now_.place;
+    if (has_left) {
+      if (is_primary_ && !is_own(then_.image)) return snapshot_conflict(table_);
+    } else if (!has_stayed || !has_same_values(table_.shape(), then_.image, now_.image)) {
+      if (Failure failure = check_changed(now_.image)) return failure;
     }
+    if (Failure failure = has_stayed ? advance(then_) : Failure{}) return failure;
     if (Failure failure = advance(first)) return failure;
+  }
+  return {};
+}
+
+// Reads a table without an order again, to find the rows that have changed. What remains of the difference are deletes.
+Failure RangeConflicts::discount_skipped_rows() {
+  if (Failure failure = start(now_, x_.newest(), {})) return failure;
+  const store::RowShape& shape = table_.shape();
+  store::KeyBuffer buffer;
+  while (!now_.at_end && difference_ != 0) {
+    std::vector<std::string> keys;
+    std::vector<std::string> images;
+    while (!now_.at_end && keys.size() < kLockedTogether) {
+      keys.emplace_back(shape.key_of(images.emplace_back(now_.image), buffer));
+      if (Failure failure = advance(now_)) return failure;
+    }
+    const Result<std::vector<std::string>> old_images = x_.committed().read_keys(table_, keys);
+    if (!old_images) return old_images.failure();
+    for (std::size_t i = 0; i < keys.size(); i++) {
+      const Bytes old_image = (*old_images)[i];
+      if (is_own(images[i]) || has_same_values(shape, old_image, images[i])) continue;
+      if (Failure failure = check_changed(images[i])) return failure;
+      difference_ -= hash_of_values(shape, images[i]) - (old_image.empty() ? 0 : hash_of_values(shape, old_image));
+    }
   }
   return {};
 }
@@ -74,11 +114,17 @@ Failure RangeConflicts::check_through(Bytes image) {
     store::SortBuffer buffer;
     return compare_through(order_->sort_key(image, buffer));
   }
-  if (!differs_) return {};
+  if (difference_ == 0) return {};
   store::KeyBuffer buffer;
   return x_.check_locked(table_, table_.shape().key_of(image, buffer), image);
 }
 
-Failure RangeConflicts::check_rest() { return differs_ ? snapshot_conflict(table_) : compare_through({}); }
+Failure RangeConflicts::check_rest() {
+  if (order_ != nullptr) return compare_through({});
+  if (difference_ != 0 && locking_.wait == client::Wait::skip) {
+    if (Failure failure = discount_skipped_rows()) return failure;
+  }
+  return difference_ != 0 ? snapshot_conflict(table_) : Failure{};
+}
 
 }  // namespace ndb::handler

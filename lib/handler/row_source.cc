@@ -479,7 +479,7 @@ Failure RowSource::check_locked(Bytes key, Bytes image) {
 
 Failure RowSource::compare_with_snapshot(const std::optional<client::RangeOptions>& range) {
   if (!locks() || !x_.locks_ranges() || x_.conflicts() == nullptr || locking_.ignores_snapshot) return {};
-  auto conflicts = std::make_unique<RangeConflicts>(x_, table_, order_);
+  auto conflicts = std::make_unique<RangeConflicts>(x_, table_, order_, locking_);
   if (Failure f = conflicts->open(range)) return f;
   conflicts_ = std::move(conflicts);
   return {};

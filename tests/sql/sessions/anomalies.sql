@@ -59,3 +59,19 @@ CREATE TABLE entries (id INT PRIMARY KEY, k INT, u INT UNIQUE, n INT, KEY (k));
 --end
 --session a on 1: SET innodb_snapshot_isolation = ON; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; UPDATE entries SET n = 2 WHERE n = 1
 --order b a b
+
+--case under snapshot isolation, SKIP LOCKED skips a changed row that another transaction is changing again
+CREATE TABLE jobs (id INT PRIMARY KEY, k INT, n INT, KEY (k));
+--before DELETE FROM jobs; INSERT INTO jobs VALUES (1, 1, 0), (2, 2, 0), (3, 3, 0)
+--for search in (PRIMARY) WHERE id > 0 | (PRIMARY) WHERE id > 0 AND n = 0 | (k) WHERE k > 0 | (PRIMARY) WHERE id = 2 | (k) WHERE n < 9
+--for change in DO 0 | UPDATE jobs SET n = 1 WHERE id = 3 | INSERT INTO jobs VALUES (4, 4, 1)
+--session a on 1: SET innodb_snapshot_isolation = ON; START TRANSACTION WITH CONSISTENT SNAPSHOT | SELECT sum(id), sum(n) FROM jobs FORCE INDEX ${search} FOR UPDATE SKIP LOCKED
+--session b on 2: UPDATE jobs SET n = 1 WHERE id = 2; ${change}; BEGIN; UPDATE jobs SET n = 2 WHERE id = 2
+--error 1020
+--order a b a
+--end
+--end
+--session a on 1: SET innodb_snapshot_isolation = ON; START TRANSACTION WITH CONSISTENT SNAPSHOT | SELECT sum(id) FROM jobs WHERE n < 9 FOR UPDATE SKIP LOCKED
+--session b on 2: DELETE FROM jobs WHERE id = 3; INSERT INTO jobs VALUES (4, 4, 1); BEGIN; UPDATE jobs SET n = 2 WHERE id = 4
+--error 1020
+--order a b a
