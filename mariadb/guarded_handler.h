@@ -56,7 +56,7 @@ class GuardedHandler final : public ha_ndb {
     return guarded([&] { return ha_ndb::rnd_init(scan); }, kReported);
   }
   int rnd_next(uchar* record) override {
-    return guarded([&] { return ha_ndb::rnd_next(record); }, kReported);
+    return on_rows([&] { return ha_ndb::rnd_next(record); });
   }
   int rnd_end() override {
     return guarded([&] { return ha_ndb::rnd_end(); }, kReported);
@@ -65,7 +65,7 @@ class GuardedHandler final : public ha_ndb {
     return guarded([&] { return ha_ndb::position(record); });
   }
   int rnd_pos(uchar* record, uchar* place) override {
-    return guarded([&] { return ha_ndb::rnd_pos(record, place); }, kReported);
+    return on_rows([&] { return ha_ndb::rnd_pos(record, place); });
   }
   int cmp_ref(const uchar* first, const uchar* second) override {
     return guarded([&] { return ha_ndb::cmp_ref(first, second); }, 0);
@@ -80,35 +80,35 @@ class GuardedHandler final : public ha_ndb {
     return guarded([&] { return ha_ndb::index_end(); }, kReported);
   }
   int index_read_map(uchar* record, const uchar* key, key_part_map parts, ha_rkey_function how) override {
-    return guarded([&] { return ha_ndb::index_read_map(record, key, parts, how); }, kReported);
+    return on_rows([&] { return ha_ndb::index_read_map(record, key, parts, how); });
   }
   int index_read_idx_map(uchar* record, uint index, const uchar* key, key_part_map parts,
                          ha_rkey_function how) override {
-    return guarded([&] { return ha_ndb::index_read_idx_map(record, index, key, parts, how); }, kReported);
+    return on_rows([&] { return ha_ndb::index_read_idx_map(record, index, key, parts, how); });
   }
   int index_read_last_map(uchar* record, const uchar* key, key_part_map parts) override {
-    return guarded([&] { return ha_ndb::index_read_last_map(record, key, parts); }, kReported);
+    return on_rows([&] { return ha_ndb::index_read_last_map(record, key, parts); });
   }
   int index_first(uchar* record) override {
-    return guarded([&] { return ha_ndb::index_first(record); }, kReported);
+    return on_rows([&] { return ha_ndb::index_first(record); });
   }
   int index_last(uchar* record) override {
-    return guarded([&] { return ha_ndb::index_last(record); }, kReported);
+    return on_rows([&] { return ha_ndb::index_last(record); });
   }
   int index_next(uchar* record) override {
-    return guarded([&] { return ha_ndb::index_next(record); }, kReported);
+    return on_rows([&] { return ha_ndb::index_next(record); });
   }
   int index_prev(uchar* record) override {
-    return guarded([&] { return ha_ndb::index_prev(record); }, kReported);
+    return on_rows([&] { return ha_ndb::index_prev(record); });
   }
   int index_next_same(uchar* record, const uchar* key, uint length) override {
-    return guarded([&] { return ha_ndb::index_next_same(record, key, length); }, kReported);
+    return on_rows([&] { return ha_ndb::index_next_same(record, key, length); });
   }
   int read_range_first(const key_range* first, const key_range* last, bool equal, bool sorted) override {
-    return guarded([&] { return ha_ndb::read_range_first(first, last, equal, sorted); }, kReported);
+    return on_rows([&] { return ha_ndb::read_range_first(first, last, equal, sorted); });
   }
   int read_range_next() override {
-    return guarded([&] { return ha_ndb::read_range_next(); }, kReported);
+    return on_rows([&] { return ha_ndb::read_range_next(); });
   }
   ha_rows records() override {
     return guarded([&] { return ha_ndb::records(); }, HA_POS_ERROR);
@@ -126,7 +126,7 @@ class GuardedHandler final : public ha_ndb {
     return guarded([&] { return ha_ndb::multi_range_read_init(ranges, parameter, count, mode, buffer); }, kReported);
   }
   int multi_range_read_next(range_id_t* range) override {
-    return guarded([&] { return ha_ndb::multi_range_read_next(range); }, kReported);
+    return on_rows([&] { return ha_ndb::multi_range_read_next(range); });
   }
   int prepare_range_scan(const key_range* first, const key_range* last) override {
     return guarded([&] { return ha_ndb::prepare_range_scan(first, last); }, kReported);
@@ -136,20 +136,20 @@ class GuardedHandler final : public ha_ndb {
   }
 
   int write_row(const uchar* record) override {
-    return guarded([&] { return ha_ndb::write_row(record); }, kReported);
+    return on_rows([&] { return ha_ndb::write_row(record); });
   }
   int update_row(const uchar* before, const uchar* after) override {
-    if (const int status = guarded([&] { return ha_ndb::update_row(before, after); }, kReported)) return status;
+    if (const int status = on_rows([&] { return ha_ndb::update_row(before, after); })) return status;
     return guarded([&] { return tell_aliases_of_update(); }, kReported);
   }
   int direct_update_rows_init(List<Item>* fields) override {
     return guarded([&] { return ha_ndb::direct_update_rows_init(fields); }, kReported);
   }
   int direct_update_rows(ha_rows* changed, ha_rows* found) override {
-    return guarded([&] { return ha_ndb::direct_update_rows(changed, found); }, kReported);
+    return on_rows([&] { return ha_ndb::direct_update_rows(changed, found); });
   }
   int delete_row(const uchar* record) override {
-    return guarded([&] { return ha_ndb::delete_row(record); }, kReported);
+    return on_rows([&] { return ha_ndb::delete_row(record); });
   }
   void start_bulk_insert(ha_rows rows, uint flags) override {
     return guarded([&] { return ha_ndb::start_bulk_insert(rows, flags); });
@@ -221,7 +221,7 @@ class GuardedHandler final : public ha_ndb {
     return guarded([&] { return ha_ndb::ft_init(); }, kReported);
   }
   int ft_read(uchar* record) override {
-    return guarded([&] { return ha_ndb::ft_read(record); }, kReported);
+    return on_rows([&] { return ha_ndb::ft_read(record); });
   }
   char* get_foreign_key_create_info() override {
     return guarded([&] { return ha_ndb::get_foreign_key_create_info(); }, nullptr);
@@ -236,6 +236,13 @@ class GuardedHandler final : public ha_ndb {
                           ulonglong* reserved) override {
     *first = ULONGLONG_MAX;  // says that it has failed
     guarded([&] { ha_ndb::get_auto_increment(offset, increment, wanted, first, reserved); });
+  }
+
+ private:
+  // In a trigger or function, DO swallows even an error that ends the transaction. Its caller must not seem to succeed.
+  template <class Call>
+  int on_rows(const Call& call) {
+    return table->in_use->transaction_rollback_request ? HA_ERR_ROLLBACK : guarded(call, kReported);
   }
 };
 

@@ -107,6 +107,7 @@ handler::WriteBuffer& Session::source_buffer() {
     sources_->x.set_options(x_.options());
     sources_->x.set_lock_wait(settings::lock_wait_timeout(thd_));
     sources_->buffer.begin_statement(true);
+    (void)snapshot_isolation::begin_statement(thd_, sources_->x);  // without a snapshot, its locks still suffice
   }
   return sources_->buffer;
 }
@@ -226,8 +227,8 @@ void Session::blame_culprit() {
 
 int Session::fail(const Failure& cause) {
   has_failed_statement_ = true;
-  if (cause.error == handler::kSnapshotConflict && x_.conflicts() != nullptr)
-    return snapshot_isolation::report_conflict(thd_, cause);
+  const bool compares = x_.conflicts() != nullptr || (sources_ != nullptr && sources_->x.conflicts() != nullptr);
+  if (cause.error == handler::kSnapshotConflict && compares) return snapshot_isolation::report_conflict(thd_, cause);
   blame_culprit();
   const Failure failure = explain_fence(buffer_.explain(cause));
   const bool lost = x_.failed();

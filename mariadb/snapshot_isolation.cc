@@ -21,7 +21,9 @@ bool ignores_default() { return follows_default == 0 && !setting.is_configured()
 bool applies(THD* thd) {
   if (!setting.is_on(thd)) return false;
   // A change of definitions may commit its own rows in parts, which would look like the changes of others.
-  if (stmt_causes_implicit_commit(thd, CF_AUTO_COMMIT_TRANS)) return false;
+  // CREATE TABLE .. SELECT never reads the rows that it writes.
+  if (thd->lex->sql_command != SQLCOM_CREATE_TABLE && stmt_causes_implicit_commit(thd, CF_AUTO_COMMIT_TRANS))
+    return false;
   if (!ignores_default()) return true;
   return THDVAR(thd, has_own_snapshot_isolation) != 0 || setting.is_set_for_session(thd->lex->stmt_var_list);
 }

@@ -28,15 +28,18 @@ SNAPSHOT = "SELECT v INTO @snapshot FROM other WHERE id = 1"
 LOCK = "LOCK TABLES src {0}, src s {0}, sink WRITE, fired WRITE, other READ, seq_1_to_1 READ"
 MODES = {  # what comes before the writer, and before the read
     "transaction": (f"BEGIN; {SNAPSHOT}", ""),
+    "snapshot isolation": (f"BEGIN; {SNAPSHOT}", ""),
     "autocommit": ("", ""),
     "LOCK TABLES READ": (f"SET autocommit = 0; {SNAPSHOT}", LOCK.format("READ")),
     "LOCK TABLES WRITE": ("", LOCK.format("WRITE")),
 }
+TRANSACTIONS = ("transaction", "snapshot isolation")
 RESET = ("BEGIN; UPDATE src SET v = 1, pad = 0 WHERE id = 1; DELETE FROM sink; "
          "INSERT INTO sink VALUES (1, 0), (2, 0), (3, 0); COMMIT")
 # The triggers of `fired` read nothing while its rows are put back.
 RESET_FIRED = "SET @resets = 1; DELETE FROM fired; INSERT INTO fired VALUES (1, 0); SET @resets = NULL"
-CHANGED_SINCE_SNAPSHOT = 1020  # with innodb_snapshot_isolation
+# With innodb_snapshot_isolation: a conflict, a write after DO has swallowed one, and the table that CREATE .. SELECT has not made
+CHANGED_SINCE_SNAPSHOT, ROLLED_BACK, NO_SUCH_TABLE = 1020, 4060, 1146
 MAIN_PLACES = ("statement", "procedure", "function in SELECT of a value", "trigger BEFORE INSERT")
 PRIMARY = f"{DATABASE}_primary"
 CELLS_IN_CASE, SAMPLED_ONE_IN = 3000, 1000
@@ -147,6 +150,8 @@ def modes_of(read, log):
         return ["transaction"]
     takes_locked_tables = not read.kind.has("plain") and read.kind.command not in ("ha_read", "create_table")
     modes = ["transaction", "autocommit"]
+    if is_main(read) and log == "no log":
+        modes.append("snapshot isolation")
     if is_main(read) and takes_locked_tables and log != "ROW":
         modes.append("LOCK TABLES WRITE")
         if not re.search(r"\{table\}.* FOR UPDATE|(INTO|UPDATE) src", read.kind.text):
@@ -161,7 +166,7 @@ def cells():
         if log == "ROW" and not is_main(read):  # MariaDB then asks for the same locks as without a log
             continue
         for mode, level, row in itertools.product(modes_of(read, log), LEVELS, ("committed", "held")):
-            if mode == "transaction" or row == "held":  # the others have no older snapshot
+            if mode in TRANSACTIONS or row == "held":  # the others have no older snapshot
                 yield Cell(read, log, mode, level, row)
 
 
@@ -173,6 +178,8 @@ def is_fixed(cell):
             return True
         if cell.level == "REPEATABLE READ" and (read.place == "statement" or not read.kind.command):
             return True
+    if (read.place, cell.mode, cell.row) == ("statement", "snapshot isolation", "held") and cell.level in LEVELS[2:]:
+        return True
     if (read.kind.name, read.form, cell.level) == ("IF EXISTS", "table", "REPEATABLE READ") and (is_main(read) or read.thread):
         return True
     return zlib.crc32(str(cell).encode()) % SAMPLED_ONE_IN == 0
@@ -199,7 +206,8 @@ def client_scripts(cell):
     settings = f"SET @v = NULL, autocommit = 1, tx_isolation = '{cell.level.replace(' ', '-')}'"
     # If InnoDB ends the transaction of a CHECKSUM TABLE with error 1020, MariaDB sends neither a row nor the error.
     has_no_answer = read.kind.name == "CHECKSUM TABLE" and cell.level == "SERIALIZABLE"
-    settings += f", innodb_snapshot_isolation = {'OFF' if has_no_answer else 'DEFAULT'}"
+    conflicts = "ON" if cell.mode == "snapshot isolation" else "DEFAULT"
+    settings += f", innodb_snapshot_isolation = {'OFF' if has_no_answer else conflicts}"
     if server == 2:
         settings += f", binlog_format = {cell.log}"
     results = ["SELECT @v", *dict.fromkeys((read.kind.then, read.caller.then))]
@@ -245,6 +253,16 @@ def uses(read, table):
     return bool(read.thread) or any(table in text for text in (read.text, *read.definitions))
 
 
+def errors_of(read):
+    kinds = read.kind, read.caller
+    errors = [CHANGED_SINCE_SNAPSHOT]
+    if any(kind.command == "do" for kind in kinds):
+        errors.append(ROLLED_BACK)
+    if any("made" in kind.then for kind in kinds):
+        errors.append(NO_SUCH_TABLE)
+    return tuple(errors)
+
+
 def case_of(some_cells):
     """A program is defined once for all its cells."""
     case, definitions, replica_level = Case("the matrix"), (), None
@@ -263,7 +281,7 @@ def case_of(some_cells):
         before = step(RESET if uses(read, "sink") else split(RESET)[1], RESET_FIRED if uses(read, "fired") else "")
         differs = "waits" if read.kind.has("eager") and cell.row == "held" else ""
         case.races.append(Race(str(cell), scripts, order.split(), [Statement("", text) for text in setup], before,
-                               (CHANGED_SINCE_SNAPSHOT,), differs, compares_tables=False))
+                               errors_of(read), differs, compares_tables=False))
     return case
 
 

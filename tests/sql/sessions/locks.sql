@@ -136,3 +136,21 @@ INSERT INTO sales SELECT seq, '2020-01-01' + INTERVAL seq DAY, 0 FROM seq_1_to_2
 --session b on 2: BEGIN; INSERT INTO sales VALUES (5000, '2026-01-01', 0), (5001, '2019-01-01', 0); ROLLBACK
 --order a b a
 --end
+
+--case a statement fails if DO in its trigger or function has swallowed the end of the transaction
+CREATE TABLE wanted (id INT PRIMARY KEY, n INT);
+CREATE TABLE fired (id INT PRIMARY KEY);
+INSERT INTO fired VALUES (1), (2);
+CREATE TRIGGER swallows BEFORE INSERT ON fired FOR EACH ROW DO (SELECT n FROM wanted WHERE id = 2 FOR UPDATE);
+CREATE FUNCTION swallows() RETURNS INT BEGIN DO (SELECT n FROM wanted WHERE id = 2 FOR UPDATE); RETURN 1; END;
+--before DELETE FROM wanted; INSERT INTO wanted SELECT seq, 0 FROM seq_1_to_9
+--for statement in INSERT INTO fired VALUES (3) | SELECT id, swallows() FROM fired
+--session a on 1: SET innodb_snapshot_isolation = ON; START TRANSACTION WITH CONSISTENT SNAPSHOT | ${statement} | SELECT @@in_transaction
+--session b on 2: UPDATE wanted SET n = 1 WHERE id = 2
+--error 1020 4060
+--order a b a a
+--session a on 1: SET innodb_snapshot_isolation = OFF; BEGIN; UPDATE wanted SET n = 1 WHERE id = 1 | ${statement} | SELECT @@in_transaction
+--session b on 2: BEGIN; UPDATE wanted SET n = 1 WHERE id > 1 | UPDATE wanted SET n = 2 WHERE id = 1
+--error 1213 4060
+--order a b b a a
+--end
