@@ -1,6 +1,6 @@
 namespace: ndb
 name: cluster
-version: 1.3.0
+version: 1.4.0
 readme: README.md
 authors:
   - The ndb-tools maintainers

@@ -3,5 +3,5 @@
 #include <string_view>
 
 namespace ndb::cli {
-inline constexpr std::string_view kToolVersion = "1.3.0";
+inline constexpr std::string_view kToolVersion = "1.4.0";
 }  // namespace ndb::cli
