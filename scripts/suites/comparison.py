@@ -13,7 +13,7 @@ from pathlib import Path
 from .lockstep import Difference, Lockstep
 from .places import REPORTS, ROOT, TESTS
 from .script import Interpreter, Script
-from .servers import FOLDER, Lost, Servers
+from .servers import FOLDER, STATEMENT_SECONDS, Lost, Servers
 
 OPEN_ANSWERS = ROOT / "tests/mariadb/open-answers.tsv"
 KINDS = ("wrong", "refused", "warned", "harmless", "unfinished")
@@ -61,7 +61,11 @@ def compare(folder: str, nodes: int, seconds: int, script: Script) -> tuple[Scri
             if time.monotonic() - begin > seconds:
                 both.differences.append(Difference("unfinished", "the file is out of time", statement))
                 break
+            started = time.monotonic()
             both.run(statement)
+            if time.monotonic() - started >= STATEMENT_SECONDS and not both.error:
+                both.differences.append(Difference("unfinished", "a function that is out of time may give NULL", statement))
+                break
             interpreter.variables["mysql_errno"] = str(both.error)
         both.compare_tables()
     except Lost as lost:

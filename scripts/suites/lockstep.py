@@ -37,6 +37,7 @@ LIMITS_OF_INNODB = {1071, 1075, 1118, 1503, 1506, 1709, 1845, 1846}  # of keys, 
 # Its reserved names, its options, and the lengths of its file names.
 REFUSAL_OF_INNODB = re.compile(r"InnoDB|(?i:name '(fts_doc_|db_(row|trx|roll)_|gen_clust_index))|errno: (140|36) |^The path")
 OUT_OF_TIME = {1317, 1969}
+KEY_OF_TWO_ALIASES = 1706
 
 
 @dataclass(frozen=True)
@@ -145,13 +146,14 @@ class Lockstep:
 
     def judge(self, statement: Statement, innodb: Answer, ndb: Answer) -> None:
         sql = statement.sql
+        may_be_warned = DEFINES.match(sql) or innodb.error == KEY_OF_TWO_ALIASES
         if {innodb.error, ndb.error} & OUT_OF_TIME:
             kind, reason = "unfinished", "out of time"
         elif innodb.error and ndb.error:
             kind, reason = "harmless", "another error"
         elif ndb.error:
             kind, reason = "refused", ndb.message
-        elif innodb.error and DEFINES.match(sql) and (warning := self.warning_of_portability()):
+        elif innodb.error and may_be_warned and (warning := self.warning_of_portability()):
             kind, reason = "warned", warning
         elif innodb.error == 1451 and self.is_refusal_of_warned_key(sql, innodb):
             kind, reason = "warned", self.key_warning
