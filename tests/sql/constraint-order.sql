@@ -53,6 +53,30 @@ UPDATE IGNORE p SET s = 'long';
 --error 1761
 UPDATE p SET s = 'b' WHERE id = 1;
 
+--case a cascade does not pad a BINARY value, which would leave an orphan
+CREATE TABLE p (id INT PRIMARY KEY, s VARBINARY(3) NOT NULL UNIQUE);
+CREATE TABLE c (s BINARY(2) NOT NULL, FOREIGN KEY (s) REFERENCES p (s) ON UPDATE CASCADE);
+INSERT INTO p VALUES (1, 0x4100), (2, 0x41); INSERT INTO c VALUES (0x41);
+--error 1451
+UPDATE p SET s = 0x12 WHERE id = 1; UPDATE p SET s = '' WHERE id = 1; UPDATE p SET s = 0x120000 WHERE id = 1;
+UPDATE p SET s = 0x12 WHERE id = 2;
+UPDATE p SET s = 0x1200 WHERE id = 1;
+SELECT hex(s) FROM c;
+
+--case a child's value is not padded to meet a BINARY parent
+--for key in PRIMARY KEY | UNIQUE | KEY
+--for type in BINARY(2) | VARBINARY(4) | VARBINARY(5)
+CREATE TABLE p (s BINARY(4) NOT NULL, ${key} (s));
+CREATE TABLE c (s ${type}, FOREIGN KEY (s) REFERENCES p (s));
+INSERT INTO p VALUES ('aa');
+--error 1452
+INSERT INTO c VALUES ('aa');
+INSERT IGNORE INTO c VALUES ('aa'), ('aa\0\0'), ('aa\0\0\0');
+SELECT hex(s) FROM c;
+DROP TABLE c, p;
+--end
+--end
+
 --case a cascade of 15 levels draws no warning
 CREATE TABLE t (id INT PRIMARY KEY, up INT REFERENCES t (id) ON DELETE CASCADE);
 INSERT INTO t SELECT seq, nullif(seq - 1, 0) FROM seq_1_to_15;

@@ -51,6 +51,18 @@ std::vector<Reference> references_of(const meta::Catalog& c, const meta::Table& 
   return all;
 }
 
+// An empty key if no row can have these values. Zeros that BINARY adds or drops would make them other values.
+RowName row_with(const Reference& ref, std::span<const store::Value> values) {
+  const store::RowShape& shape = ref.keyed_shape;
+  Writer encoded;
+  if (shape.encode_key(values, encoded) != Error::ok) return {};
+  for (std::size_t i = 0; i < values.size(); i++) {
+    const store::ColumnShape& column = shape.column(shape.key_columns()[i]);
+    if (column.column.type == meta::Type::binary && values[i].bytes.size() != column.bytes) return {};
+  }
+  return RowName::of(ref.keyed, shape, encoded.view());
+}
+
 bool same_keys(const meta::Table& a, const meta::Table& b) {
   return std::ranges::equal(a.primary_key, b.primary_key, [&](std::uint16_t i, std::uint16_t j) {
     const meta::Column &x = a.columns[i], &y = b.columns[j];
@@ -84,18 +96,14 @@ std::optional<RowName> Reference::target(const store::RowShape& shape, Bytes ima
   for (const std::uint16_t c : columns) {
     if (values.emplace_back(shape.get(image, c)).is_null()) return {};
   }
-  Writer encoded;
-  if (keyed_shape.encode_key(values, encoded) != Error::ok) return RowName{};
-  return RowName::of(keyed, keyed_shape, encoded.view());
+  return row_with(*this, values);
 }
 
 std::optional<RowName> Reference::parent_of(const store::RowShape& shape, Bytes child_image) const {
   if (numbered.empty() || child_image.empty()) return target(shape, child_image, key->columns);
   const KeyValues named(*this, KeyValues::Of::child, shape, child_image);
   if (std::ranges::any_of(named.values(), &store::Value::is_null)) return {};
-  Writer encoded;
-  if (!named.exist() || keyed_shape.encode_key(named.values(), encoded) != Error::ok) return RowName{};
-  return RowName::of(keyed, keyed_shape, encoded.view());
+  return named.exist() ? row_with(*this, named.values()) : RowName{};
 }
 
 TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)

@@ -74,6 +74,9 @@ Result<std::string> WritePlan::cascaded_image(const Reference& ref, Bytes child,
     }
     Writer image;
     if (const Error e = t.shape.encode(values, image); e != Error::ok) return t.shape.explain(values, e);
+    // A column of a fixed length adds or drops padding, and may then name another row.
+    if (key && ref.parent_of(t.shape, image.view()) != ref.target(parents.shape, parent, ref.parent_columns))
+      return Error::value_out_of_range;
     return std::string(image.view());
   };
   Result<std::string> image = with_new_key(child);
