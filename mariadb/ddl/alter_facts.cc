@@ -250,6 +250,8 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   if (has(ALTER_ADD_PERIOD) || (tests_checks && (adds_check || has(ALTER_ADD_CHECK_CONSTRAINT))))
     doubt(rows, "only a copy can test the rows against a new CHECK");
   if (!keeps_all_rows(statement, altered.part_info)) doubt(rows, "only a copy can test the rows against new bounds");
+  if (sets_invalid_function(statement, altered.part_info))
+    doubt(obstacle, "only a copy judges the partitions' function");
   if (info.error_if_not_empty || !alteration.takes_rows()) doubt(rows, "a new column has no value for the old rows");
   if (!alteration.obstacle().empty()) doubt(obstacle, alteration.obstacle());
   if (altered.s->primary_key == MAX_KEY && orders_rows(*old.in_use->lex)) doubt(obstacle, "only a copy can sort rows");

@@ -83,6 +83,14 @@ bool keeps_all_rows(const Alter_info& statement, const partition_info* after) {
   return (statement.partition_flags & ~harmless) == 0;
 }
 
+bool sets_invalid_function(const Alter_info& statement, const partition_info* after) {
+  if (after == nullptr || (statement.partition_flags & ALTER_PARTITION_INFO) == 0) return false;
+  const auto is_invalid = [](Item* function) {
+    return function != nullptr && function->walk(&Item::check_valid_arguments_processor, false, nullptr);
+  };
+  return is_invalid(after->part_expr) || is_invalid(after->subpart_expr);
+}
+
 void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table) {
   if ((statement.partition_flags & ALTER_PARTITION_ADD) == 0 || table.part_info == nullptr) return;
   if (!table.part_info->has_default_partititon()) return;

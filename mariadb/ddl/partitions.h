@@ -14,6 +14,8 @@ std::optional<std::size_t> partition_of(TABLE& table);              // the same;
 std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, const TABLE& table);
 // Whether the partitions after this ALTER TABLE take every row that those before it take.
 bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
+// MariaDB refuses such a function only when it creates a table, for example one that depends on the time zone.
+bool sets_invalid_function(const Alter_info& statement, const partition_info* after);
 // After ADD PARTITION, MariaDB's partition engine leaves such rows where they are, and no longer finds them by value.
 void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table);
 

@@ -43,3 +43,13 @@ INSERT INTO t VALUES (20), (30), (40);
 SELECT table_name, partition_name, table_rows FROM information_schema.partitions WHERE table_schema = database() ORDER BY 1, 2;
 SELECT table_name, row_format, auto_increment, create_time BETWEEN sysdate() - INTERVAL 1 HOUR AND sysdate() + INTERVAL 1 MINUTE
   FROM information_schema.tables WHERE table_schema = database() ORDER BY 1;
+
+--case ALTER TABLE refuses a function that depends on the time zone or on a conversion
+CREATE TABLE zoned (at TIMESTAMP NOT NULL, n INT NOT NULL, PRIMARY KEY (at, n));
+--error 1486
+ALTER TABLE zoned PARTITION BY RANGE (to_days(at)) (PARTITION a VALUES LESS THAN (9), PARTITION b VALUES LESS THAN MAXVALUE);
+--error 1486
+ALTER TABLE zoned PARTITION BY HASH (month(n)) PARTITIONS 2;
+--error 1486
+ALTER TABLE zoned PARTITION BY RANGE (n) SUBPARTITION BY HASH (to_days(at)) (PARTITION a VALUES LESS THAN MAXVALUE);
+SHOW CREATE TABLE zoned;
