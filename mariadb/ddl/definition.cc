@@ -503,6 +503,7 @@ Result<meta::Table> definition_of(THD* thd, TABLE& form, const TableName& name, 
   if (partitions != nullptr) apply_partitions(*partitions, &t);
   if (t.columns.empty()) return unsupported("a table that has only virtual columns");
   if (t.primary_key.empty()) add_hidden_key(&t);
+  for (const std::uint16_t c : t.primary_key) t.columns[c].now_on_update = false;  // only MariaDB moves a row for that
   note_server_rules(form, &t);
   if (Failure f = apply_comment(thd, &t)) return f;
   return t;

@@ -53,3 +53,16 @@ ALTER TABLE zoned PARTITION BY HASH (month(n)) PARTITIONS 2;
 --error 1486
 ALTER TABLE zoned PARTITION BY RANGE (n) SUBPARTITION BY HASH (to_days(at)) (PARTITION a VALUES LESS THAN MAXVALUE);
 SHOW CREATE TABLE zoned;
+
+--case a column of the primary key takes the time of each update
+CREATE TABLE log (id INT, at TIMESTAMP NOT NULL DEFAULT now() ON UPDATE now(), n INT, u INT UNIQUE, PRIMARY KEY (id, at));
+CREATE TABLE later (id INT NOT NULL, at TIMESTAMP NOT NULL DEFAULT now() ON UPDATE now(), n INT, u INT UNIQUE);
+ALTER TABLE later ADD PRIMARY KEY (id, at);
+--for table in log | later
+INSERT INTO ${table} SELECT seq, '2020-01-01', 0, seq FROM seq_1_to_6;
+UPDATE ${table} SET n = n + 1 WHERE id = 1 AND at = '2020-01-01'; UPDATE ${table} SET n = 2 WHERE u = 2;
+UPDATE ${table} SET n = n WHERE id = 3; UPDATE ${table} SET n = n + 1 WHERE id > 4;
+INSERT INTO ${table} VALUES (4, '2020-01-01', 0, 4) ON DUPLICATE KEY UPDATE n = 4;
+SELECT * FROM ${table} ORDER BY id; SHOW CREATE TABLE ${table};
+--end
+ALTER TABLE later DROP PRIMARY KEY, ADD PRIMARY KEY (id); UPDATE later SET n = 7 WHERE id = 3;
