@@ -35,6 +35,7 @@ GroupCounts group_quotas(const GroupCounts& least, const Weights& weights) {
   };
   std::uint64_t all = 0, so_far = 0;
   for (const auto& [group, fragments] : least) all += weight_of(group);
+  if (all == 0) return {};
   GroupCounts quotas;
   std::uint32_t given = 0, owed = 0;
   for (const auto& [group, fragments] : least) {

@@ -38,7 +38,7 @@ RESET = ("BEGIN; UPDATE src SET v = 1, pad = 0 WHERE id = 1; DELETE FROM sink; "
          "INSERT INTO sink VALUES (1, 0), (2, 0), (3, 0); COMMIT")
 # The triggers of `fired` read nothing while its rows are put back.
 RESET_FIRED = "SET @resets = 1; DELETE FROM fired; INSERT INTO fired VALUES (1, 0); SET @resets = NULL"
-# With innodb_snapshot_isolation: a conflict, a write after DO has swallowed one, and the table that CREATE .. SELECT has not made
+# With innodb_snapshot_isolation: a conflict, a write after DO has swallowed one, and a CREATE .. SELECT that had one
 CHANGED_SINCE_SNAPSHOT, ROLLED_BACK, NO_SUCH_TABLE = 1020, 4060, 1146
 MAIN_PLACES = ("statement", "procedure", "function in SELECT of a value", "trigger BEFORE INSERT")
 PRIMARY = f"{DATABASE}_primary"

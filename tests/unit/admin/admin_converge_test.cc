@@ -231,7 +231,7 @@ class Cluster {
     for (const auto& [id, bytes] : bytes_) rows += bytes;
     bytes_.clear();
     for (const auto& [id, share] : spread_over_) total_mib += bytes_[id] = capacity_mib(id);
-    for (auto& [id, size] : bytes_) size = rows * size / total_mib;
+    for (auto& [id, size] : bytes_) size = rows * size / std::max<std::uint64_t>(total_mib, 1);
     for (const GroupId id : drained) {
       if (whole) must(meta::DropGroup{id});
     }

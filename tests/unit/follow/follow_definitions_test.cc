@@ -45,9 +45,13 @@ struct Follower {
     orders++;
     meta::Command command;
     const meta::Table* t = order.keys.empty() ? nullptr : story.c.table(order.keys[0].second);
+    const auto table = [&]() -> const meta::Table& {
+      NDB_CHECK(t != nullptr);
+      return *t;
+    };
     if (order.command == "ndb create table") command.body = *text::parse_table(order.bulk, true);
-    if (order.command == "ndb alter table") command.body = *text::parse_change(order.bulk, *t);
-    if (order.command == "ndb drop table") command.body = meta::DropTable{t->name};
+    if (order.command == "ndb alter table") command.body = *text::parse_change(order.bulk, table());
+    if (order.command == "ndb drop table") command.body = meta::DropTable{table().name};
     const auto database = [&] {
       return meta::Database{order.keys[0].second, meta::collation_named(order.keys[1].second)->collation};
     };
