@@ -51,6 +51,7 @@ class Kind:
     plain     it takes only the plain form of its read; most of these define a table in each cell
     open      its result is the engine's own, such as a plan; only @v and the waits count
     eager     NDB does not wait for the writer, as the manual says
+    eager10   the same, but only in MariaDB 10
     logged    a replica executes it
     """
     name: str
@@ -133,7 +134,7 @@ STATEMENTS = [
     Kind("ANALYZE TABLE", "analyze", "ANALYZE TABLE src PERSISTENT FOR COLUMNS (v) INDEXES ()", "rows open plain",
          then="SELECT max_value FROM mysql.column_stats WHERE db_name = database() AND column_name = 'v'"),
     Kind("OPTIMIZE TABLE", "optimize", "OPTIMIZE TABLE src", "rows top open plain eager", then="SELECT v FROM src"),
-    Kind("REPAIR TABLE", "repair", "REPAIR TABLE src", "rows top open plain eager", then="SELECT v FROM src"),
+    Kind("REPAIR TABLE", "repair", "REPAIR TABLE src", "rows top open plain eager10", then="SELECT v FROM src"),
     Kind("ALTER TABLE", "alter_table", "ALTER TABLE src FORCE, ALGORITHM = COPY", "top plain", then="SELECT v FROM src"),
     Kind("CREATE INDEX", "create_index", "CREATE INDEX v ON src (v)", "top plain",
          then="SELECT v FROM src FORCE INDEX (v) WHERE v > 0; DROP INDEX v ON src"),

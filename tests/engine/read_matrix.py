@@ -263,7 +263,7 @@ def errors_of(read):
     return tuple(errors)
 
 
-def case_of(some_cells):
+def case_of(some_cells, version):
     """A program is defined once for all its cells."""
     case, definitions, replica_level = Case("the matrix"), (), None
     for cell in some_cells:
@@ -279,7 +279,7 @@ def case_of(some_cells):
             replica_level = cell.level
         scripts, order = thread_scripts(cell) if read.thread else client_scripts(cell)
         before = step(RESET if uses(read, "sink") else split(RESET)[1], RESET_FIRED if uses(read, "fired") else "")
-        differs = "waits" if read.kind.has("eager") and cell.row == "held" else ""
+        differs = "waits" if read.kind.has("eager", f"eager{version}") and cell.row == "held" else ""
         case.races.append(Race(str(cell), scripts, order.split(), [Statement("", text) for text in setup], before,
                                errors_of(read), differs, compares_tables=False))
     return case
@@ -323,13 +323,15 @@ def unknown_commands(socket):
 
 def compare(chosen, sockets, options):
     """Yields a report for each case. The cells of a case have their readers on one server."""
+    version = int(Session(sockets[0]).run("SELECT version()")[0][0].partition(b".")[0])
     groups = defaultdict(list)
     for cell in chosen:
         groups[cell.read.thread, cell.log == "no log"].append(cell)
     for (thread, _), group in groups.items():
         with {"event": scheduler, "replica": replication, "": contextlib.nullcontext}[thread](sockets):
             for first in range(0, len(group), CELLS_IN_CASE):
-                yield sql_orders.compare(case_of(group[first:first + CELLS_IN_CASE]), sockets, options, spreads=(True,))
+                case = case_of(group[first:first + CELLS_IN_CASE], version)
+                yield sql_orders.compare(case, sockets, options, spreads=(True,))
 
 
 def main():
