@@ -88,7 +88,8 @@ Failure drop_database_first(THD* thd, const std::string& name) {
   if (lock_db_routines(thd, database_to_lock(name))) return {Error::cancelled, {}};
   if (Failure failure = claim_contents(thd, contents)) return failure;
   if (is_built_in) return protect_triggers(thd, contents);  // it stays, and loses its tables one by one
-  Statement::of(thd).finally([spared = std::make_shared<SparedFolder>(name)] {});
+  // The new folder of CREATE OR REPLACE is not in the catalog until then.
+  Statement::of(thd).after_publication([spared = std::make_shared<SparedFolder>(name)] {});
   if (Failure failure = schema.drop_database(name)) return failure;
   notes_of(thd).before_drop = *catalog;
   thd->reset_kill_query();  // it comes too late

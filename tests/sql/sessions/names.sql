@@ -23,6 +23,15 @@
 --session b on 2: CREATE TABLE x (id INT PRIMARY KEY)
 --pause a at change.before_commit
 
+--case a database that replaces another keeps its options while the catalog changes
+--session a on 1: ALTER DATABASE ${db} COMMENT 'both sessions connect here'
+--session b on 2: CREATE OR REPLACE DATABASE ${db}_2 COMMENT 'other'
+--pause a at statement.executed
+--before CREATE TABLE x (id INT PRIMARY KEY, n INT); CREATE TRIGGER g BEFORE INSERT ON x FOR EACH ROW SET NEW.n = 9
+--session a on 1: CREATE OR REPLACE DATABASE ${db} CHARACTER SET latin2 COMMENT 'new'
+--session b on 2: CREATE OR REPLACE DATABASE ${db}_2 COMMENT 'other'
+--pause a at statement.executed
+
 --case nothing half made is seen
 --session a on 1: CREATE SEQUENCE x
 --session b on 2: SELECT nextval(x)
