@@ -22,8 +22,7 @@ is_even() { percents | jq -e 'max - min <= 5'; }
   ndb-reorg plan --all | grep -E '^3 +1 +8.0 MiB .*\(3[4-9] %\)$'
   ndb-reorg plan --all --format=html | grep -q 'node 3 in group 1'
   ndb-mgm why | grep "'ndb-reorg start --all' takes it from"
-  # A job may count a row twice. The metric below counts the rows that have arrived.
-  ndb-reorg start --all --wait --format=json | jq -e ".jobs[0] | .rows_to_move == $planned and .rows_moved >= $planned"
+  [ "$(ndb-reorg start --all --wait --format=json | jq '.jobs[0].rows_moved')" = "$planned" ]
   until_true is_even
   ndb-reorg start --all | grep 'nothing to do'
   ndb-reorg report --format=html | grep -q 'node 3 in group 1'
