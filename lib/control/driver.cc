@@ -84,6 +84,7 @@ void Driver::step(Time now, Member& member, const Leader& leader, Drains& drains
     case Phase::deciding:
     case Phase::cleaning:
       done = reported(*catalog, *job);
+      if (done.all && phase == Phase::deciding) rows_copied_ = done.rows;  // without those that were sent again
       if (!done.all || done.epoch <= catalog->durable_epoch) break;
       durable_wanted_ = done.epoch;
       done.all = false;

@@ -280,6 +280,12 @@ static work::StepTime longest_step_of(const Workers& workers, work::StepTime lon
   return longest;
 }
 
+static std::uint64_t memory_used_by(const Workers& workers) {
+  std::uint64_t used = 0;
+  for (const WorkerProxy& w : workers) used += w.details.memory_used;
+  return used;
+}
+
 void Node::heartbeat() {
   const View open = context_.oldest_open();
   const Version shown = context_.version();
@@ -289,7 +295,10 @@ void Node::heartbeat() {
   const bool news = start_ == StartStage::joined && (told_version_ < std::min(shown, last_change_) ||
                                                      told_open_ != open || waits || told_indexing_ != indexing);
   told_wanted_ = wanted;
-  if (context_.now < next_heartbeat_ && !news) return;
+  // A server that plans with the sizes in a report takes the free memory from the heartbeat, so that goes first.
+  const bool precedes_report = reports_.has_answer() && told_used_ != memory_used_by(workers_);
+  if (context_.now < next_heartbeat_ && !news && !precedes_report) return;
+  told_used_ = memory_used_by(workers_);
   next_heartbeat_ = limits::next_beat(context_.now);
   disk_watch_.look(epoch_orders_.closing(), context_.now < serve_until_);
   told_version_ = shown;
@@ -312,11 +321,10 @@ void Node::heartbeat() {
       if (n != nullptr && n->incarnation == incarnation && n->state == NodeState::joining && !told)
         h.awaited.push_back(node);
     }
-    h.memory_used += w.details.memory_used;
     h.memory_total += w.details.memory_total;
     h.rows += w.details.rows;
   }
-  h.memory_used = std::min(h.memory_used, h.memory_total);
+  h.memory_used = std::min(told_used_, h.memory_total);
   h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
   const bool tells_more = context_.catalog->feature_level >= meta::kLevelWithPeerRounds;

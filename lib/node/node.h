@@ -157,6 +157,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   Version last_change_ = 0;  // the last entry that did more than to end an epoch
   View told_open_ = 0;
   Epoch told_wanted_ = 0;
+  std::uint64_t told_used_ = 0;  // of DataMemory
   std::vector<TableId> told_indexing_;
   Time serve_until_ = 0;
 

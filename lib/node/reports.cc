@@ -132,12 +132,16 @@ void Reports::send_statistics(const ServerDesk& desk) {
   for (const env::LinkId link : servers) context_.plane.send(link, wire::Type::statistics, body.view());
 }
 
-// Answers the servers that asked for a report, once every worker has reported.
+bool Reports::has_answer() const {
+  if (asked_.empty()) return false;
+  for (const WorkerProxy& w : context_.workers) {
+    if (w.reports < asked_.front().number) return false;
+  }
+  return true;
+}
+
 void Reports::send_answers() {
-  if (asked_.empty()) return;
-  std::uint64_t answered = UINT64_MAX;
-  for (const WorkerProxy& w : context_.workers) answered = std::min(answered, w.reports);
-  while (!asked_.empty() && asked_.front().number <= answered) {
+  while (has_answer()) {
     const Asked a = asked_.front();
     asked_.erase(asked_.begin());
     if (peers_.known(a.link)) answer(a, report_text(a.tables));

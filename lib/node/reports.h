@@ -16,6 +16,7 @@ class Reports {
 
   void on_order(const wire::NodeOrder& o, env::LinkId link, WorkerId from);
   void send_due(const ServerDesk& desk);  // in every step
+  bool has_answer() const;                // every worker has reported for the oldest question
   void clients_changed() { api_nodes_stale_ = true; }
   const std::vector<NodeId>& api_nodes();  // that are connected here
 

@@ -123,13 +123,11 @@ void Mover::on_sums_reply(Time now, const wire::Message& m) {
   }
   const meta::Distribution& d = catalog_->table(s.table)->distribution;
   bool equal = true, still = true;
-  std::uint64_t compared = 0;
   for (std::uint16_t b = t->lo; b < t->hi; b++) {
     if (d.map[b] != s.from || d.next[b] != s.to || s.from == s.to) continue;
     const store::BucketSum& ours = t->sums[b - t->lo];
     equal = equal && ours == theirs[b - t->lo];
     still = still && ours == rows_.sum(t->from, b);
-    compared += ours.rows;
   }
   if (!equal && still && ++t->differences >= kLooks) {
     t->error = Error::verify_failed;
@@ -142,8 +140,10 @@ void Mover::on_sums_reply(Time now, const wire::Message& m) {
     verify_later(now, *t);
     return;
   }
-  t->rows += compared;
   if (!t->asked.empty()) return;
+  for (std::uint16_t b = t->lo; b < t->hi; b++) {
+    if (d.map[b] == s.from && d.moves(b)) t->rows += t->sums[b - t->lo].rows;
+  }
   t->differences = 0;
   t->lo = t->hi;
   t->frozen = false;
