@@ -30,6 +30,7 @@ class ObjectSharer {
                StartupFiles startup);
 
   void pull(Pull what);
+  void settle_debts();                      // once a statement has its locks; expect() includes it
   void expect(const ObjectReport& report);  // before the statement changes anything; push() must follow
   PushResult push(ObjectReport report);
   void tend();       // periodically
@@ -91,6 +92,8 @@ class ObjectSharer {
   Failure store(Family& family, const ObjectReport& report, ObjectStore::Entries entries);
   PushResult::Fate give_up(Family& family, const ObjectReport& report, const ObjectChanges& changes, Error error);
   Failure undo(Family& family);
+  bool may_push() const;
+  void push_debts(ObjectNames others);
 
   Member& member_;
   Home& home_;

@@ -88,8 +88,8 @@ void ObjectSharer::expect(const Family& family, const ObjectReport& report, cons
 }
 
 void ObjectSharer::expect(const ObjectReport& report) {
+  settle_debts();
   if (!report.shares_new || !report.ties.empty()) return;
-  prepare();
   for (const Family& family : families_) expect(family, report, report.named);
 }
 
@@ -234,17 +234,31 @@ PushResult ObjectSharer::push(ObjectReport report) {
   return result;
 }
 
+bool ObjectSharer::may_push() const { return !member_.check_contact() && member_.is_current() && !objects_.is_owed; }
+
+void ObjectSharer::push_debts(ObjectNames others) {
+  ObjectNames names = ledger_.owing(Debt::push);
+  names.merge(others);
+  ObjectReport report{.may_name = [&](const ObjectName& name) { return names.contains(name); }};
+  for (const ObjectName& name : names) report.families |= name.family();
+  if (!names.empty() && !push(report).written.empty()) announce_later();
+}
+
+// Another server may have sent the same change already. Nobody waits for the others to read such a one.
+void ObjectSharer::settle_debts() {
+  prepare();
+  if (ledger_.owing(Debt::push).empty() || !may_push()) return;
+  pull(Pull::look);
+  if (may_push()) push_debts({});
+}
+
 void ObjectSharer::tend() {
   constexpr Time kPushEvery = 200 * kMillisecond;
   look();
   scheduler_.run_due_events();
-  if (member_.now() < next_push_ || member_.check_contact() || !member_.is_current() || objects_.is_owed) return;
+  if (member_.now() < next_push_ || !may_push()) return;
   next_push_ = member_.now() + kPushEvery;
-  ObjectNames names = scheduler_.ending();
-  names.merge(ledger_.owing(Debt::push));
-  ObjectReport report{.may_name = [&](const ObjectName& name) { return names.contains(name); }};
-  for (const ObjectName& name : names) report.families |= name.family();
-  if (!names.empty() && !push(report).written.empty()) announce_later();
+  push_debts(scheduler_.ending());
   if (owes_marks_ && catalog_->feature_level >= meta::kLevelWithSqlServers) {
     const Failure failure = marks_.add(objects_.store.entries(), *catalog_);
     owes_marks_ = failure && !is_lack_of_right(failure.error);

@@ -218,6 +218,7 @@ void await_objects_of(THD* thd, const std::vector<TableName>& names) {
     subjects.insert(
         {ObjectName{"VIEW", name.database, name.table}, ObjectName::triggers_of(name.database, name.table)});
   standing().await_pull(thd);
+  (void)object_thread().run(thd, [](ObjectSharer& sharer) { sharer.settle_debts(); });
   (void)standing().await(thd, subjects);  // the commit refuses a change of an outdated object
   note_statement_begins(thd);
 }

@@ -72,15 +72,15 @@ Result<TableTriggers> read_triggers(THD* thd, const TableName& table) {
   return triggers;
 }
 
-Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& before, const TableTriggers& now) {
+Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& dropped, const TableTriggers& now) {
   const std::string path = path_of(table.database, table.table, TRG_EXT);
   if (Failure f = now.empty() ? os::remove_file(path) : os::write_file_atomically(path, trigger_file(now), 0660))
     return f;
   forget_share(thd, table);
   sp_cache_invalidate();  // a stored program remembers the tables of its statements' triggers
   standing().touch(ObjectName::triggers_of(table.database, table.table), Standing::Touch::Cause::pulled, 0);
-  for (const auto& [name, parts] : before) {
-    const bool is_stale = !now.contains(name) && table_of_trigger(table.database, name) == table.table;
+  for (const auto& [name, parts] : dropped) {
+    const bool is_stale = table_of_trigger(table.database, name) == table.table;
     if (Failure f = is_stale ? os::remove_file(path_of(table.database, name, TRN_EXT)) : Failure{}) return f;
   }
   for (const auto& [name, parts] : now) {

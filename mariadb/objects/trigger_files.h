@@ -13,8 +13,8 @@ using TriggerParts = SystemRow;
 using TableTriggers = std::map<std::string, TriggerParts>;  // by name
 
 Result<TableTriggers> read_triggers(THD* thd, const TableName& table);
-// Replaces `before`. MariaDB then opens the table anew.
-Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& before, const TableTriggers& now);
+// MariaDB then opens the table anew. The names of `dropped` become free.
+Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& dropped, const TableTriggers& now);
 std::optional<std::string> table_of_trigger(const std::string& database, const std::string& trigger);
 // After a KILL, MariaDB drops a table's TABLE.TRG but not its TRIGGER.TRN files, which would keep those names taken.
 void remove_orphaned_trigger_names(const TableName& table);

@@ -97,9 +97,13 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catal
     const auto before = read_triggers(thd_, {table.first, table.second});
     if (!before) return before.failure();
     TableTriggers now = *before;
-    for (const auto& [trigger, state] : own)
-      state ? void(now[trigger.name] = parts_in(*state)) : void(now.erase(trigger.name));
-    if (Failure f = now != *before ? write_triggers(thd_, {table.first, table.second}, *before, now) : Failure{})
+    TableTriggers dropped;  // one that moves keeps the file of its name, which DROP TRIGGER reads without a lock
+    for (const auto& [trigger, state] : own) {
+      auto old = now.extract(trigger.name);
+      if (state) now[trigger.name] = parts_in(*state);
+      if (!changes.at(trigger)) dropped.insert(std::move(old));
+    }
+    if (Failure f = now != *before ? write_triggers(thd_, {table.first, table.second}, dropped, now) : Failure{})
       return f;
   }
   for (const auto& [trigger, state] : changes)

@@ -92,6 +92,17 @@ shown() {
   gives 1 "SELECT count(*) FROM information_schema.ndb_objects WHERE object_schema = '$DB'; SHOW TABLES" 0
 }
 
+# DROP TRIGGER looks there before it has any lock.
+@test "the file of a trigger's name is always there while the trigger follows a rename" {
+  on 1 'CREATE TABLE t (n INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO 1'
+  file=$(on 2 'SELECT @@datadir')$DB/g.TRN
+  begin 1 "$(printf 'RENAME TABLE t TO u; RENAME TABLE u TO t; %.0s' {1..10}) SELECT 'done'"
+  # shellcheck disable=SC2016 # a shell of its own is faster than that of bats
+  bash -c 'while [[ ! -s $2 && $SECONDS -lt 100 ]]; do [ -e "$1" ] || exit 1; done' - "$file" "$DIR/beside"
+  outcome
+  [ "$OUTCOME" = 'done' ]
+}
+
 @test "a DROP TABLE that is killed too late frees the names of its triggers" {
   trigger='CREATE TABLE t (n INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO 1'
   on 1 "$trigger"

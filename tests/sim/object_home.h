@@ -1,18 +1,38 @@
-// The data directory of a simulated SQL server, and what its sessions know of the shared objects.
+// The data directory of a simulated SQL server, what its sessions know of the shared objects, and their tables.
 #pragma once
 #include "base/prng.h"
+#include "cluster_run.h"
 #include "objects/local.h"
+#include "objects/store.h"
 #include "objects/surroundings.h"
+#include "text/table.h"
 
 namespace ndb::simtest {
+
+inline void create_object_tables(ClusterRun& run) {
+  using Store = objects::ObjectStore;
+  run.ask("ndb create database", {{"database", "mysql"}});
+  for (const Store::Of what : {Store::Of::objects, Store::Of::accounts}) {
+    const meta::Table table = Store::definition(what);
+    text::Json json;
+    text::write_definition(json.object().member("name", table.name), table);
+    const text::Answer answer = run.ask("ndb create table", {}, json.end_object().text());
+    if (!answer.ok()) run.world.fail(answer.value("result"));
+  }
+}
 
 // A write can fail halfway, as when a statement holds one of the objects.
 struct MemoryFamily final : objects::LocalFamily {
   objects::Objects states;
+  objects::ObjectChanges follows;  // from the next change of the cluster's tables
   std::function<bool()> fails;
 
   Result<objects::Objects> read(const meta::Catalog&) override { return states; }
   bool has_place(const objects::ObjectName&, Bytes, const meta::Catalog&) const override { return true; }
+
+  objects::ObjectChanges following(const objects::Objects&, const meta::Catalog&) override {
+    return std::exchange(follows, {});
+  }
 
   Failure write(const objects::ObjectChanges& changes, const meta::Catalog&) override {
     for (const auto& [name, state] : changes) {
@@ -41,6 +61,12 @@ struct MemoryHome final : objects::Home {
   std::map<unsigned, MemoryFamily> families;
   std::map<std::string_view, std::string> files;
   MemoryBulletin sessions;
+
+  objects::LocalFamilies local(objects::Scheduler& scheduler) {
+    using namespace objects;
+    return {families[kTriggers], families[kViews],    families[kRoutines],
+            families[kEvents],   families[kAccounts], scheduler};
+  }
 
   objects::Bulletin& bulletin() override { return sessions; }
   bool has_started() const override { return true; }

@@ -71,10 +71,7 @@ void ObjectServer::share() {
   objects::Ledger ledger(home_);
   ObjectStore store(ObjectStore::Of::objects, *this);
   objects::Scheduler scheduler;
-  auto& own = home_.families;
-  const LocalFamilies local{own[objects::kTriggers], own[objects::kViews],    own[objects::kRoutines],
-                            own[objects::kEvents],   own[objects::kAccounts], scheduler};
-  ObjectSharer sharer(*this, home_, local, ledger, store, {});
+  ObjectSharer sharer(*this, home_, home_.local(scheduler), ledger, store, {});
   for (Time next_beat = 0;; thread_.yield()) {
     if (pulls_.has_work()) {
       const auto [ticket, began] = std::pair(pulls_.newest(), now());

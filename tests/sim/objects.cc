@@ -2,22 +2,9 @@
 // uses a state that object_history.h forbids, and in the end all have the same objects.
 #include "object_server.h"
 #include "server_faults.h"
-#include "text/table.h"
 
 namespace ndb::simtest {
 namespace {
-
-void create_object_tables(ClusterRun& run) {
-  using Store = objects::ObjectStore;
-  run.ask("ndb create database", {{"database", "mysql"}});
-  for (const Store::Of what : {Store::Of::objects, Store::Of::accounts}) {
-    const meta::Table table = Store::definition(what);
-    text::Json json;
-    text::write_definition(json.object().member("name", table.name), table);
-    const text::Answer answer = run.ask("ndb create table", {}, json.end_object().text());
-    if (!answer.ok()) run.world.fail(answer.value("result"));
-  }
-}
 
 std::string object_that_differs(const ObjectModel& model, const std::deque<ObjectServer>& all) {
   for (const objects::ObjectName& name : model.names) {
