@@ -417,6 +417,7 @@ Verdict run_restart(std::uint64_t seed) {
   // Some clusters start at the level of a release from 1.0 on, and are upgraded under faults.
   if (seed % 5 == 0) settings.first_level = meta::kNewestLevel - 1;
   if (seed % 5 == 1) settings.first_level = static_cast<std::uint8_t>(meta::kLevelWithSeals + seed / 5 % 3);
+  if (settings.first_level != 0 && settings.first_level < meta::kLevelWithDiskData) settings.disk_tables = false;
   ClusterRun run(seed, settings);
   Restarts all(run);
   if (run.begin()) {
