@@ -400,3 +400,10 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
     'commented;PUBLIC'
   on 1 "DROP USER commented; REVOKE SELECT ON $DB.* FROM PUBLIC"
 }
+
+@test "rows of mysql.global_priv share no account, and draw a warning once the cluster has shared ones" {
+  on 1 'CREATE USER marked; GRANT NDB_STORED_USER ON *.* TO marked'
+  on 1 "INSERT INTO mysql.global_priv VALUES ('%', 'loaded', '{}'); SHOW WARNINGS; FLUSH PRIVILEGES" | grep 'shares no new account'
+  gives 2 "SELECT user FROM mysql.global_priv WHERE user IN ('marked', 'loaded')" marked
+  on 1 'DROP USER marked, loaded'
+}
