@@ -286,6 +286,9 @@ static std::uint64_t memory_used_by(const Workers& workers) {
   return used;
 }
 
+// A server that plans with the sizes in a report takes the free memory from the last heartbeat.
+bool Node::must_precede_report() const { return reports_.has_answer() && told_used_ != memory_used_by(workers_); }
+
 void Node::heartbeat() {
   const View open = context_.oldest_open();
   const Version shown = context_.version();
@@ -295,9 +298,7 @@ void Node::heartbeat() {
   const bool news = start_ == StartStage::joined && (told_version_ < std::min(shown, last_change_) ||
                                                      told_open_ != open || waits || told_indexing_ != indexing);
   told_wanted_ = wanted;
-  // A server that plans with the sizes in a report takes the free memory from the heartbeat, so that goes first.
-  const bool precedes_report = reports_.has_answer() && told_used_ != memory_used_by(workers_);
-  if (context_.now < next_heartbeat_ && !news && !precedes_report) return;
+  if (context_.now < next_heartbeat_ && !news && !must_precede_report()) return;
   told_used_ = memory_used_by(workers_);
   next_heartbeat_ = limits::next_beat(context_.now);
   disk_watch_.look(epoch_orders_.closing(), context_.now < serve_until_);

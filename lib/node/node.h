@@ -95,6 +95,7 @@ class Node : public env::Machine, private control::Plane::Owner {
 
   void apply_config();
   void apply_memory();
+  bool must_precede_report() const;
   void heartbeat();
   void extend_lease(Time until);
   void disk_progress();
