@@ -122,7 +122,8 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
   import_beyond_rings
   until_true grep -E "WARNING.*cannot write '$DIR/ndb_1_fs/w0/checkpoint.[0-9]+.new': No space left on device; this checkpoint is given up" "$DIR/node1.log"
   wait "$IMPORT"
-  [[ $(ndb-mgm check) == 'WARNING: node 1 is down because its disk is full'* ]]
+  names_full_disk() { [[ $(ndb-mgm check) == 'WARNING: node 1 is down because its disk is full'* ]]; }
+  until_true names_full_disk # once its new process has reported
   rm "$DIR/shim/full"
   ndb-mgm wait 1 --timeout=120
   prove
