@@ -67,7 +67,7 @@ Failure Loader::open_table(const std::string& name) {
   // A row may refer to the one before it.
   if (std::ranges::count(table_->children, table_->name) > 0 && !machine_.options().replays && !o_.unchecked &&
       !o_.without_foreign_keys)
-    o_.batch_rows = o_.inflight = 1;
+    o_.batch_rows = o_.inflight = window_ = 1;
   if (table_->side == 0 && table_->hidden_key() < 0) return {};
   client::ClientOptions options = machine_.options();
   options.session = os::random_seed() | 1;
@@ -193,7 +193,7 @@ Failure Loader::add(Origin origin, Bytes image) {
 }
 
 Failure Loader::send_new(GroupPtr g) {
-  while (in_flight_ + again_.size() >= o_.inflight) {
+  while (in_flight_ + again_.size() >= window_) {
     if (Failure f = pump(true)) return f;
   }
   if (idle()) progress_ = os::Loop::now();
@@ -201,7 +201,7 @@ Failure Loader::send_new(GroupPtr g) {
   return {};
 }
 
-// REQUIRES: fewer than `inflight` transactions are in flight.
+// REQUIRES: the window has room.
 void Loader::send(GroupPtr g) {
   const client::Intent intent = o_.restores               ? client::Intent::restore
                                 : o_.unchecked            ? client::Intent::unchecked
@@ -217,6 +217,7 @@ void Loader::send(GroupPtr g) {
   }
   machine_.send(h, static_cast<std::uint8_t>(wire::kCommit | wire::kKeepGoing | (o_.durable ? wire::kDurable : 0)));
   if (h >= flying_.size()) flying_.resize(h + std::size_t{1});
+  g->window = window_;
   flying_[h] = std::move(g);
   in_flight_++;
 }
@@ -224,7 +225,7 @@ void Loader::send(GroupPtr g) {
 void Loader::send_again() {
   if (again_.empty()) return;
   const Time now = os::Loop::now();
-  for (std::size_t n = again_.size(); n > 0 && in_flight_ < o_.inflight; n--) {
+  for (std::size_t n = again_.size(); n > 0 && in_flight_ < window_; n--) {
     GroupPtr g = std::move(again_.front());
     again_.pop_front();
     if (g->not_before > now)
@@ -292,7 +293,9 @@ Failure Loader::take_results(bool wait) {
     if (failure) return failure;
     const Time now = os::Loop::now();
     if (again.size() < g->rows.size()) progress_ = now;
+    if (g->obstacle == Error::memory_full) window_ = std::min(window_, g->window / 2);
     if (again.empty()) {
+      window_ = std::min(window_ + 1, o_.inflight);
       spares_.push_back(std::move(g));
       continue;
     }
@@ -372,7 +375,8 @@ bool same_values(const store::RowShape& shape, Bytes a, Bytes b) {
 bool Loader::decide(Group& g, Row& row, Error* e, Bytes image, LoadResult* load_result) {
   const Error compared = std::exchange(row.compare, Error::ok);
   const bool unanswered = *e == Error::outcome_unknown;  // the transaction was committed
-  if (is_temporary(*e) || *e == Error::txn_aborted || (unanswered && compared != Error::ok)) {
+  const bool is_crowded = *e == Error::memory_full && g.window > 1;
+  if (is_temporary(*e) || is_crowded || *e == Error::txn_aborted || (unanswered && compared != Error::ok)) {
     row.compare = compared;
     if (!unanswered) g.obstacle = *e;
     return false;

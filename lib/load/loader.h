@@ -9,6 +9,9 @@
 // temporary error are sent again until there has been no progress for `patience`. A row that is refused because of an
 // existing row, or whose transaction was committed while the connection broke, is compared with the row that now has
 // its key. So an interrupted import continues when it is repeated.
+//
+// Open transactions take more DataMemory than their rows will. So a lack of it narrows the window of transactions in
+// flight, and ends the import only if the transaction was alone.
 #pragma once
 #include <deque>
 #include <functional>
@@ -91,6 +94,7 @@ class Loader {
     std::string bytes;
     std::vector<std::uint64_t> keys;
     std::uint32_t attempts = 0;
+    std::uint64_t window = 0;    // when it was sent last
     Error obstacle = Error::ok;  // the temporary error that it met last
     Time not_before = 0;         // to be sent again
     void clear() {
@@ -148,6 +152,7 @@ class Loader {
   Turns::Row next_held_ = 0;
   std::vector<Turns::Row> freed_;  // of them: it has come
   std::size_t in_flight_ = 0;
+  std::uint64_t window_ = o_.inflight;  // the most that may be in flight now
   std::uint64_t added_ = 0;
   std::optional<View> restart_;  // last_restart() at the first commit
   Time progress_ = 0;            // when the outcome of a row was last learnt, or the first was sent

@@ -99,3 +99,24 @@ counts() { ndb-import --quiet --format=json "$@" | json '[j[k] for k in ("change
   [ "$status" -eq 0 ]
   [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM big WHERE id <= 36000' | tail -1)" = 36000 ]
 }
+
+# One node holds all rows as their primary. While its backup is frozen, it keeps twice their size for them.
+@test "rows that fit are imported, although their open transactions leave no room for a moment" {
+  MEMORY=8M start_cluster 1 2
+  rows() { seq "$@" | awk '{ printf "7,%d,%0900d\n", $1, $1 }' >"$DIR/mail.csv"; }
+  for node in 1 2; do
+    ndb-sql -e 'DROP TABLE IF EXISTS mail;
+      CREATE TABLE mail (owner INT, id INT, body VARCHAR(4000), PRIMARY KEY (owner, id)) PARTITION BY KEY (owner)'
+    rows 5500 && ndb-import --table=mail --quiet "$DIR/mail.csv"
+    rows 5501 7300
+    freeze "$(cat "$DIR/node$node.started")"
+    ndb-import --table=mail --quiet "$DIR/mail.csv" 3>&- &
+    sleep 1
+    kill -CONT "$(cat "$DIR/node$node.started")"
+    wait $!
+    [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM mail' | tail -n 1)" = 7300 ]
+  done
+  rows 7301 10000
+  run ndb-import --table=mail --quiet "$DIR/mail.csv"
+  [[ $status == 1 && $output == *'error 827'* ]]
+}
