@@ -135,6 +135,16 @@ void Replays::on_view_news(Time now, View view) {
   ask_for_review();
 }
 
+// The new fragment of its anchor row learns the outcome only after the job's barriers, which wait for orphans.
+bool Replays::outcome_awaits_barrier(const Slot& s) const {
+  using State = Transactions::SlotState;
+  if (s.state != State::must_ask && s.state != State::asking) return false;
+  const meta::Table* anchor = context_.catalog ? context_.catalog->table(s.table) : nullptr;
+  if (anchor == nullptr) return false;
+  const meta::Distribution& d = anchor->distribution;
+  return d.moves(meta::bucket_of(s.hash)) && (d.phase == meta::Phase::switched || d.phase == meta::Phase::settling);
+}
+
 void Replays::on_lost_notice(Time now, const Peer& peer, const wire::Message& m, env::Outbox& out) {
   if (m.body.size() < sizeof(wire::LostTransaction)) return;
   const auto lost = load<wire::LostTransaction>(m.body.data());
@@ -152,7 +162,7 @@ void Replays::on_lost_notice(Time now, const Peer& peer, const wire::Message& m,
     return;
   }
   if (s != nullptr && s->is_replaying) return;
-  if (s != nullptr && s->number == lost.number) {
+  if (s != nullptr && s->number == lost.number && !outcome_awaits_barrier(*s)) {
     if (!s->begun || s->commit_sent) return;  // its answer decides, and the notice will come again
     if (begin(*s, h, now, lost.why)) return;
   }

@@ -82,6 +82,7 @@ class Replays {
 
   void ask_for_review() { needs_review_ = transactions_.replays_have_work_ = true; }
   void review(Time now);
+  bool outcome_awaits_barrier(const Slot& s) const;
   void supersede(Slot& s);
   void advance(Slot& s, Handle h, Time now, env::Outbox& out);
   bool begin_attempt(Slot& s, Handle h, Time now, env::Outbox& out);
