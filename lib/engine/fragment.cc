@@ -368,6 +368,7 @@ template <bool kCold>
 bool Fragment::remove(Bytes key, std::uint64_t hash) {
   RowRef ref = find(key, hash);
   if (ref == 0) return false;
+  NDB_CHECK(slab_.at(ref)->lock == 0);  // its holder would be left with a free slot
   remove_ref(ref, hash);
   return true;
 }

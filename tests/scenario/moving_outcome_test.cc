@@ -72,7 +72,7 @@ TEST_CASE("a commit learns its outcome when a node dies after the commit point o
   run.world.run_for(50 * kMillisecond);
   run.quiet = true;
   const auto are_idle = [&] { return std::ranges::all_of(writers, &TwoStepWriter::is_idle); };
-  REQUIRE(run.world.run_until(are_idle, 5 * kSecond));
+  REQUIRE(run.world.run_until(are_idle, limits::kClientDeadline / 3));
 
   run.world.start(victim);
   run.calm([&] { return run.cluster.newest()->current_job() == nullptr; });

@@ -276,6 +276,12 @@ RangeLocks::Grant RangeLocks::await_writers(std::uint32_t id, Range& range, Slic
   return Grant::granted;
 }
 
+// Its removal may be in the stream already, and waits for no lock. Writers lock the row where it is now.
+static bool is_left_behind(const Replica& r, std::uint64_t hash) {
+  const meta::Distribution& d = r.table.table->distribution;
+  return d.phase == meta::Phase::cleaning && d.next[meta::bucket_of(hash)] != r.ref.fragment;
+}
+
 RangeLocks::Grant RangeLocks::lock_rows(std::uint32_t id, Range& range, Slice& slice) {
   Branch& branch = branches_[id];
   const store::Fragment& rows = branch.replica->rows;
@@ -291,10 +297,15 @@ RangeLocks::Grant RangeLocks::lock_rows(std::uint32_t id, Range& range, Slice& s
     for (const store::RowRef row : rows_) {
       if (slice.over()) return Grant::unfinished;
       work::add(2);
+      const std::uint64_t hash = rows.hash_of(row);
+      if (is_left_behind(*branch.replica, hash)) {
+        range.walked = range.order->sort_key(rows.in_memory(row), buffer);
+        continue;
+      }
       std::size_t touched = 0;
       const LockTable::Grant grant = locks_.acquire(id, row, range.mode, &touched);
       if (grant != LockTable::Grant::granted) return grant == LockTable::Grant::wait ? Grant::parked : Grant::full;
-      branch.touched[touched].hash = rows.hash_of(row);
+      branch.touched[touched].hash = hash;
       range.walked = range.order->sort_key(rows.in_memory(row), buffer);
       range.sum += store::Fragment::sum_of(*rows.row(row));
     }
