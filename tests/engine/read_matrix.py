@@ -38,8 +38,12 @@ RESET = ("BEGIN; UPDATE src SET v = 1, pad = 0 WHERE id = 1; DELETE FROM sink; "
          "INSERT INTO sink VALUES (1, 0), (2, 0), (3, 0); COMMIT")
 # The triggers of `fired` read nothing while its rows are put back.
 RESET_FIRED = "SET @resets = 1; DELETE FROM fired; INSERT INTO fired VALUES (1, 0); SET @resets = NULL"
-# With innodb_snapshot_isolation: a conflict, a write after DO has swallowed one, and a CREATE .. SELECT that had one
-CHANGED_SINCE_SNAPSHOT, ROLLED_BACK, NO_SUCH_TABLE = 1020, 4060, 1146
+# With innodb_snapshot_isolation: a conflict, a write or a log's entry after DO has swallowed one, and a CREATE .. SELECT
+# that had one
+CHANGED_SINCE_SNAPSHOT, ROLLED_BACK, ENGINE_FAILED, NO_SUCH_TABLE = 1020, 4060, 1030, 1146
+# InnoDB lets these statements succeed, although a conflict has rolled their transaction back.
+HIDDEN_CONFLICTS = {("DO", "trigger AFTER UPDATE"), ("DO", "trigger AFTER DELETE"),
+                    ("condition handler", "function in SHOW TABLES")}
 MAIN_PLACES = ("statement", "procedure", "function in SELECT of a value", "trigger BEFORE INSERT")
 PRIMARY = f"{DATABASE}_primary"
 CELLS_IN_CASE, SAMPLED_ONE_IN = 3000, 1000
@@ -257,15 +261,35 @@ def errors_of(read):
     kinds = read.kind, read.caller
     errors = [CHANGED_SINCE_SNAPSHOT]
     if any(kind.command == "do" for kind in kinds):
-        errors.append(ROLLED_BACK)
+        errors += [ROLLED_BACK, ENGINE_FAILED]
     if any("made" in kind.then for kind in kinds):
         errors.append(NO_SUCH_TABLE)
     return tuple(errors)
 
 
+def listed_difference(cell, version):
+    """As the manual has them. From MariaDB 11 on, innodb_snapshot_isolation is on in every mode."""
+    read = cell.read
+    if read.kind.has("eager", f"eager{version}") and cell.row == "held":
+        return "waits"
+    has_snapshot = cell.level == "SERIALIZABLE" or (cell.level, cell.mode) == ("REPEATABLE READ", "transaction")
+    if version < 11 or read.form != "subquery":
+        return ""
+    if has_snapshot and (read.kind.name, read.place) in HIDDEN_CONFLICTS:
+        return "answers"
+    locks_apart = (read.kind.name, read.caller.name) == ("IF after a SELECT", "CREATE SELECT in another engine")
+    return "answers" if locks_apart and (cell.log, cell.level, cell.row) == ("no log", "REPEATABLE READ", "held") else ""
+
+
+def replica_settings(cell):
+    """InnoDB's replica stops for good if DO swallows a conflict, so it would give no answer to compare."""
+    conflicts = "OFF" if cell.read.kind.command == "do" else "DEFAULT"
+    return f"tx_isolation = '{cell.level.replace(' ', '-')}', GLOBAL innodb_snapshot_isolation = {conflicts}"
+
+
 def case_of(some_cells, version):
     """A program is defined once for all its cells."""
-    case, definitions, replica_level = Case("the matrix"), (), None
+    case, definitions, replica_has = Case("the matrix"), (), None
     for cell in some_cells:
         read, setup = cell.read, []
         if not case.races:
@@ -273,15 +297,13 @@ def case_of(some_cells, version):
         if read.definitions != definitions:
             setup += ["DROP TRIGGER t" for text in definitions if " TRIGGER " in text] + list(read.definitions)
             definitions = read.definitions
-        if read.thread == "replica" and cell.level != replica_level:
-            setup += ["STOP SLAVE SQL_THREAD", f"SET GLOBAL TRANSACTION ISOLATION LEVEL {cell.level}", "START SLAVE",
-                      "SET GLOBAL tx_isolation = DEFAULT"]
-            replica_level = cell.level
+        if read.thread == "replica" and replica_settings(cell) != replica_has:
+            replica_has = replica_settings(cell)
+            setup += ["STOP SLAVE SQL_THREAD", f"SET GLOBAL {replica_has}", "START SLAVE", "SET GLOBAL tx_isolation = DEFAULT"]
         scripts, order = thread_scripts(cell) if read.thread else client_scripts(cell)
         before = step(RESET if uses(read, "sink") else split(RESET)[1], RESET_FIRED if uses(read, "fired") else "")
-        differs = "waits" if read.kind.has("eager", f"eager{version}") and cell.row == "held" else ""
         case.races.append(Race(str(cell), scripts, order.split(), [Statement("", text) for text in setup], before,
-                               errors_of(read), differs, compares_tables=False))
+                               errors_of(read), listed_difference(cell, version), compares_tables=False))
     return case
 
 
@@ -311,7 +333,8 @@ def replication(sockets):
     try:
         yield
     finally:
-        for text in "STOP SLAVE", "SET GLOBAL replicate_rewrite_db = ''", "RESET SLAVE ALL":
+        for text in ("STOP SLAVE", "SET GLOBAL replicate_rewrite_db = '', GLOBAL innodb_snapshot_isolation = DEFAULT",
+                     "RESET SLAVE ALL"):
             replica.run(text)
         primary.run(f"DROP DATABASE {PRIMARY}")
 
