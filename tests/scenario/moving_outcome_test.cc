@@ -2,7 +2,6 @@
 // after the job's barriers, and those wait for the orphans of the very transactions that ask.
 #include <catch2/catch.hpp>
 #include <deque>
-#include <ranges>
 
 #include "sim/cluster_run.h"
 
@@ -20,8 +19,10 @@ class TwoStepWriter final : public sim::Actor {
   void lost() override {}
 
   bool has_its_rows_in(const std::map<std::uint64_t, std::string>& rows) const {
-    const auto is_right = [&](std::uint64_t id) { return run_.table.value_of(rows.at(id)) == committed_; };
-    return std::ranges::all_of(std::views::iota(first_, first_ + kRows), is_right);
+    for (std::uint64_t id = first_; id < first_ + kRows; id++) {
+      if (run_.table.value_of(rows.at(id)) != committed_) return false;
+    }
+    return true;
   }
 
   Time act(Time now, client::ClientMachine& m) override {
