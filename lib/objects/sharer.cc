@@ -128,7 +128,9 @@ void ObjectSharer::refresh(Source& source) {
   source.is_owed = false;
   if (!changed) return;
   for (const ObjectName& name : *changed) {
-    if (source.is_read || source.store.entries().at(name).written_s > ledger_.unsent_at_s()) ledger_.cancel_push(name);
+    const bool is_newer = source.is_read || source.store.entries().at(name).written_s > ledger_.unsent_at_s();
+    const bool concerns_it = is_shared(name) || source.store.state_of(name);  // a new object outlasts an old one's drop
+    if (is_newer && concerns_it) ledger_.cancel_push(name);
     ledger_.owe_pull(name);
     ledger_.edit(name).is_misspelt = false;
     if (name.family() == kTriggers && member_.polls()) owes_marks_ = true;  // a plugin of release 1.2 sets none
