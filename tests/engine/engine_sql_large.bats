@@ -73,3 +73,17 @@ SQL
 @test "the long files give InnoDB's answers, and so do the large cases without shortcuts" {
   compare_sql "$SQL_FILES"/{,long/}*.sql
 }
+
+# With a binary log, MariaDB forgets such an error.
+@test "an INSERT fails if the subquery of its RETURNING ends the transaction" {
+  new_database
+  on 2 'CREATE TABLE src (id INT PRIMARY KEY, v INT); CREATE TABLE sink (id INT PRIMARY KEY); INSERT INTO src VALUES (1, 1)'
+  open_session 2
+  for verb in INSERT REPLACE; do
+    say 'SET binlog_format = MIXED, innodb_snapshot_isolation = ON; BEGIN; SELECT * FROM sink'
+    on 1 'UPDATE src SET v = v + 1'
+    [[ $(say "$verb INTO sink VALUES (9) RETURNING (SELECT max(v) FROM src)") == 'ERROR 1020 '* ]]
+    [ "$(say 'SELECT @@in_transaction, count(*) FROM sink')" = '0 0' ]
+  done
+  close_session
+}
