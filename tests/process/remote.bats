@@ -136,10 +136,11 @@ teardown() { finish_with_remote; }
   rm "$DIR"/BACKUP/BACKUP-1/part.2.*
   page=$(free_port)
   mgmd_again --metrics-address="127.0.0.1:$page"
+  page_says() { [[ $(printf 'GET / HTTP/1.0\r\n\r\n' | nc 127.0.0.1 "$page") == *"$1"* ]]; }
   for sentence in 'has not reported for' 'backup 1 lacks parts; check the files of node 2'; do
     until_true check_says "$sentence"
     [[ $(ndb-mgm why) == *"$sentence"* ]]
-    [[ $(printf 'GET / HTTP/1.0\r\n\r\n' | nc 127.0.0.1 "$page") == *"$sentence"* ]]
+    until_true page_says "$sentence" # the server keeps a page for a moment
   done
   [[ $(ndb-mgm metrics) == *'ndb_backup_last_missing_nodes 1'*"ndb_archiver_up{directory=\"$SPOOL\"} 0"* ]]
   ndb-mgm backup archive stop --to="$SPOOL/"
