@@ -241,7 +241,8 @@ if(TARGET ndb-sim)
                 restart:40000010 restart:40000278 restart:50000404 restart:60001135 restart:60001307 restart:92000045 second_cluster:842021
                 locks:270102019 locks:270103037 move:1798275477 log:123002 ddl:189067 two_way:5030 two_way:5034 two_way:5038 two_way:80175 second_cluster:46
                 log:88123004 isolation:127000024 move:126000058 two_way:126000016 workers:127000002 second_cluster:270103080 log:270103163
-                zones:270103268 ddl:270103295 two_way:270104036 skew:270104017 unique_reads:280104008 planted:310104061 objects:320104113)
+                zones:270103268 ddl:270103295 two_way:270104036 skew:270104017 unique_reads:280104008 planted:310104061 objects:320104113
+                workers:310104033)
     string(REPLACE ":" ";" known ${known})
     list(GET known 0 workload)
     list(GET known 1 seed)

@@ -349,6 +349,7 @@ Result<Distribution> over_workers(const Catalog& c, const Table& t, const std::v
   const auto to = spread_over_workers(c, homes, t.balance, &d.groups);
   if (!to) return to.failure();
   d.next = balanced_map(d.map, from, *to);
+  if (c.feature_level >= kLevelWithPlacement) d.next = evened_within_groups(d.groups, d.map, d.next);
   return d;
 }
 

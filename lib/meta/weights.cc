@@ -58,6 +58,39 @@ GroupCounts fragments_by_group(const std::vector<GroupId>& groups, const std::ve
   return fragments;
 }
 
+GroupCounts buckets_by_group(const std::vector<GroupId>& groups, const std::vector<std::uint32_t>& buckets) {
+  GroupCounts owned;
+  for (std::size_t f = 0; f < groups.size(); f++) owned[groups[f]] += buckets[f];
+  return owned;
+}
+
+// Divides each group's share among its fragments that own `buckets`.
+std::vector<std::uint32_t> even_quotas(const std::vector<GroupId>& groups, const std::vector<std::uint32_t>& buckets,
+                                       GroupCounts shares) {
+  GroupCounts fragments = fragments_by_group(groups, buckets);
+  std::vector<std::uint32_t> quotas(groups.size());
+  for (std::size_t f = 0; f < groups.size(); f++) {
+    if (buckets[f] == 0) continue;
+    quotas[f] = shares[groups[f]] / fragments[groups[f]]--;
+    shares[groups[f]] -= quotas[f];
+  }
+  return quotas;
+}
+
+std::vector<FragmentId> map_with(const std::vector<std::uint32_t>& quotas, const std::vector<FragmentId>& old) {
+  std::vector<std::uint32_t> owned = buckets_of_fragments(old, quotas.size());
+  std::vector<FragmentId> map = old;
+  FragmentId taker = 0;
+  for (FragmentId& f : map) {
+    if (owned[f] <= quotas[f]) continue;
+    while (owned[taker] >= quotas[taker]) taker++;
+    owned[f]--;
+    owned[taker]++;
+    f = taker;
+  }
+  return map;
+}
+
 // It is at rest, and has as many fragments on each group as a new table gets.
 bool can_be_model(const Catalog& c, const Table& model, const Table& t, const Distribution& fresh) {
   const Distribution& d = model.distribution;
@@ -124,8 +157,7 @@ std::vector<std::uint32_t> buckets_of_fragments(const std::vector<FragmentId>& m
 bool follows_weights(const std::vector<GroupId>& groups, const std::vector<FragmentId>& map, const Weights& weights) {
   if (weights.size() < 2) return true;
   const std::vector<std::uint32_t> buckets = buckets_of_fragments(map, groups.size());
-  GroupCounts owned;
-  for (std::size_t f = 0; f < groups.size(); f++) owned[groups[f]] += buckets[f];
+  GroupCounts owned = buckets_by_group(groups, buckets);
   return std::ranges::all_of(group_quotas(fragments_by_group(groups, buckets), weights), [&](const auto& quota) {
     const std::uint32_t has = owned[quota.first], slack = std::min(limits::kBuckets / 50, quota.second / 10 + 2);
     return has <= quota.second + slack && quota.second <= has + slack;
@@ -136,24 +168,16 @@ std::vector<FragmentId> weighted_map(const std::vector<GroupId>& groups, const s
                                      const std::vector<FragmentId>& usual, const Weights& weights) {
   NDB_CHECK(old.size() == limits::kBuckets);
   if (follows_weights(groups, usual, weights)) return usual;
-  std::vector<std::uint32_t> quotas = buckets_of_fragments(usual, groups.size());
-  GroupCounts fragments = fragments_by_group(groups, quotas), left = group_quotas(fragments, weights);
-  for (std::size_t f = 0; f < groups.size(); f++) {
-    if (quotas[f] == 0) continue;
-    quotas[f] = left[groups[f]] / fragments[groups[f]]--;
-    left[groups[f]] -= quotas[f];
-  }
-  std::vector<std::uint32_t> owned = buckets_of_fragments(old, groups.size());
-  std::vector<FragmentId> map = old;
-  FragmentId taker = 0;
-  for (FragmentId& f : map) {
-    if (owned[f] <= quotas[f]) continue;
-    while (owned[taker] >= quotas[taker]) taker++;
-    owned[f]--;
-    owned[taker]++;
-    f = taker;
-  }
-  return map;
+  const std::vector<std::uint32_t> buckets = buckets_of_fragments(usual, groups.size());
+  return map_with(even_quotas(groups, buckets, group_quotas(fragments_by_group(groups, buckets), weights)), old);
+}
+
+std::vector<FragmentId> evened_within_groups(const std::vector<GroupId>& groups, const std::vector<FragmentId>& old,
+                                             const std::vector<FragmentId>& usual) {
+  const std::vector<std::uint32_t> buckets = buckets_of_fragments(usual, groups.size());
+  const std::vector<std::uint32_t> quotas = even_quotas(groups, buckets, buckets_by_group(groups, buckets));
+  const auto is_close = [](std::uint32_t a, std::uint32_t b) { return a <= b + 1 && b <= a + 1; };
+  return std::ranges::equal(buckets, quotas, is_close) ? usual : map_with(quotas, old);
 }
 
 bool is_partitioned(const Table& t) {

@@ -18,6 +18,9 @@ bool follows_weights(const std::vector<GroupId>& groups, const std::vector<Fragm
 // Returns `usual` if that follows the weights.
 std::vector<FragmentId> weighted_map(const std::vector<GroupId>& groups, const std::vector<FragmentId>& old,
                                      const std::vector<FragmentId>& usual, const Weights& weights);
+// Leaves each group as many buckets as it has in `usual`, but gives its fragments equal parts of them.
+std::vector<FragmentId> evened_within_groups(const std::vector<GroupId>& groups, const std::vector<FragmentId>& old,
+                                             const std::vector<FragmentId>& usual);
 std::vector<std::uint32_t> buckets_of_fragments(const std::vector<FragmentId>& map, std::size_t fragments);
 
 // Rows that share a part of their key lie together, so its buckets may differ in size without bound.
