@@ -8,7 +8,6 @@
 #include "guard.h"
 #include "ha_ndb.h"
 #include "lateral_tables.h"
-#include "shortcuts.h"
 
 namespace ndb::mariadb {
 
@@ -240,18 +239,10 @@ class GuardedHandler final : public ha_ndb {
   }
 
  private:
-  // INSERT and REPLACE ignore the result of their RETURNING clause.
-  static void keep_error_of_returning(THD* thd) {
-    if (returns_rows(*thd->lex)) Session::of(thd).keep_late_error();
-  }
-
   // In a trigger or function, DO swallows even an error that ends the transaction. Its caller must not seem to succeed.
   template <class Call>
   int on_rows(const Call& call) {
-    if (table->in_use->transaction_rollback_request) return HA_ERR_ROLLBACK;
-    const int status = guarded(call, kReported);
-    if (status == kReported) contain([this] { keep_error_of_returning(table->in_use); });
-    return status;
+    return table->in_use->transaction_rollback_request ? HA_ERR_ROLLBACK : guarded(call, kReported);
   }
 };
 

@@ -199,7 +199,7 @@ Failure Session::will_write() {
   if (may_commit_implicitly(*thd_->lex) || statement_.change().is_open) return {};
   const bool only_locks = thd_->lex->sql_command == SQLCOM_SELECT && !thd_->lex->uses_stored_routines();
   if (only_locks && in_transaction()) return {};
-  writes_ = true;
+  writes_ = statement_writes_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
 }
 
@@ -260,7 +260,7 @@ int Session::fail(const Failure& cause) {
 void Session::end_statement() {
   if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
   if (x_.active()) listed_.set_changed_rows(x_.changed_rows());
-  in_statement_ = false;
+  in_statement_ = statement_writes_ = false;
 }
 
 void Session::end_transaction() {
@@ -304,8 +304,17 @@ int Session::prepare_xa() {
   return commit(true);
 }
 
-int Session::prepare(bool all) {
+// MariaDB forgets the errors of DO and of RETURNING, even one that is about to roll the transaction back. It would
+// first tell the client that the statement's rows are written.
+bool Session::refuses_commit() {
   NDB_CHECK(!statement_.late_error().is_pending());
+  if (!thd_->transaction_rollback_request || !statement_writes_) return false;
+  if (!thd_->is_error()) my_error(ER_ROLLBACK_ONLY, MYF(0));
+  return true;
+}
+
+int Session::prepare(bool all) {
+  if (refuses_commit()) return HA_ERR_ROLLBACK;
   if (thd_->lex->sql_command == SQLCOM_XA_PREPARE) return all ? prepare_xa() : 0;
   Failure failure = buffer_.prepare();
   if (!failure && all) failure = begin_commit();
@@ -313,7 +322,10 @@ int Session::prepare(bool all) {
 }
 
 int Session::commit(bool all) {
-  NDB_CHECK(!statement_.late_error().is_pending());
+  if (refuses_commit()) {
+    roll_back(all);
+    return HA_ERR_ROLLBACK;
+  }
   const bool ends = all || !in_transaction();
   if (const Failure failure = commit_writes(ends)) {
     const bool is_refused_row = !all && buffer_.culprit() && StatementTraits::of(thd_).commits_one_row;

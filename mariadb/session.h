@@ -84,6 +84,7 @@ class Session {
   void choose_isolation();
   void blame_culprit();
   Failure explain_fence(const Failure& failure);
+  bool refuses_commit();
   Failure begin_commit();
   int prepare_xa();
   Failure commit_writes(bool ends_transaction);
@@ -114,6 +115,7 @@ class Session {
   Failure snapshot_failure_;     // the next statement gets it
   ha_rows affected_before_ = 0;  // by the earlier statements of a stored program
   bool in_statement_ = false;
+  bool statement_writes_ = false;  // it may have
   bool shares_batch_with_triggers_ = false;
   bool has_failed_statement_ = false;
   bool had_moment_ = false;  // before the statement

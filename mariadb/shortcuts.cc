@@ -46,6 +46,8 @@ bool locks_beside_subqueries(LEX& statement) {
   return false;
 }
 
+bool returns_rows(LEX& statement) { return !has_trait(statement, kLacksReturning) && statement.has_returning(); }
+
 bool has_many_new_rows(const LEX& statement) {
   if (has_trait(statement, kInsertsValues)) return statement.many_values.elements > 1;
   return has_trait(statement, kInsertsSelected) || statement.sql_command == SQLCOM_LOAD;
@@ -113,8 +115,6 @@ bool permits(THD* thd, const StatementTraits& traits, Shortcut shortcut) {
 }
 
 }  // namespace
-
-bool returns_rows(LEX& statement) { return !has_trait(statement, kLacksReturning) && statement.has_returning(); }
 
 StatementTraits StatementTraits::compute(THD* thd) {
   LEX& statement = *thd->lex;

@@ -52,6 +52,4 @@ bool has_only_plain_triggers(THD* thd);
 
 bool takes_pushed_groups(JOIN& join);  // whatever receives the rows of this SELECT
 
-bool returns_rows(LEX& statement);  // by a RETURNING clause
-
 }  // namespace ndb::mariadb

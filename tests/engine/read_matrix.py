@@ -38,12 +38,14 @@ RESET = ("BEGIN; UPDATE src SET v = 1, pad = 0 WHERE id = 1; DELETE FROM sink; "
          "INSERT INTO sink VALUES (1, 0), (2, 0), (3, 0); COMMIT")
 # The triggers of `fired` read nothing while its rows are put back.
 RESET_FIRED = "SET @resets = 1; DELETE FROM fired; INSERT INTO fired VALUES (1, 0); SET @resets = NULL"
-# With innodb_snapshot_isolation: a conflict, a write or a log's entry after DO has swallowed one, and a CREATE .. SELECT
-# that had one
+# With innodb_snapshot_isolation: a conflict, a write or a log's entry after DO or RETURNING has swallowed one, and a
+# CREATE .. SELECT that had one
 CHANGED_SINCE_SNAPSHOT, ROLLED_BACK, ENGINE_FAILED, NO_SUCH_TABLE = 1020, 4060, 1030, 1146
 # InnoDB lets these statements succeed, although a conflict has rolled their transaction back.
-HIDDEN_CONFLICTS = {("DO", "trigger AFTER UPDATE"), ("DO", "trigger AFTER DELETE"),
+HIDDEN_CONFLICTS = {("DO", "trigger AFTER INSERT"), ("DO", "trigger AFTER UPDATE"), ("DO", "trigger AFTER DELETE"),
                     ("condition handler", "function in SHOW TABLES")}
+# MariaDB reads the one row of the other forms while it plans the statement.
+LATE_FORMS = ("derived table", "aggregate", "index", "IN", "UNION", "WITH")
 MAIN_PLACES = ("statement", "procedure", "function in SELECT of a value", "trigger BEFORE INSERT")
 PRIMARY = f"{DATABASE}_primary"
 CELLS_IN_CASE, SAMPLED_ONE_IN = 3000, 1000
@@ -257,11 +259,18 @@ def uses(read, table):
     return bool(read.thread) or any(table in text for text in (read.text, *read.definitions))
 
 
+def reads_in_returning(read):
+    """INSERT has written its row by then. With a binary log, it forgets the read's error."""
+    return read.place == "function in INSERT RETURNING" or (read.kind.name == "INSERT RETURNING" and read.form in LATE_FORMS)
+
+
 def errors_of(read):
     kinds = read.kind, read.caller
     errors = [CHANGED_SINCE_SNAPSHOT]
     if any(kind.command == "do" for kind in kinds):
         errors += [ROLLED_BACK, ENGINE_FAILED]
+    if reads_in_returning(read):
+        errors.append(ENGINE_FAILED)
     if any("made" in kind.then for kind in kinds):
         errors.append(NO_SUCH_TABLE)
     return tuple(errors)
@@ -273,9 +282,11 @@ def listed_difference(cell, version):
     if read.kind.has("eager", f"eager{version}") and cell.row == "held":
         return "waits"
     has_snapshot = cell.level == "SERIALIZABLE" or (cell.level, cell.mode) == ("REPEATABLE READ", "transaction")
-    if version < 11 or read.form != "subquery":
+    if version < 11:
         return ""
     if has_snapshot and (read.kind.name, read.place) in HIDDEN_CONFLICTS:
+        return "answers"
+    if has_snapshot and cell.log == "MIXED" and reads_in_returning(read):
         return "answers"
     locks_apart = (read.kind.name, read.caller.name) == ("IF after a SELECT", "CREATE SELECT in another engine")
     return "answers" if locks_apart and (cell.log, cell.level, cell.row) == ("no log", "REPEATABLE READ", "held") else ""
