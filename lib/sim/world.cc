@@ -101,6 +101,7 @@ void World::resume(ProcessId id) {
   if (!p.paused) return;
   remark(p.spec.name + " goes on");
   p.paused = false;
+  p.resumed = now_;
   std::uint32_t start_number = p.start_number;
   while (!p.inbox.empty() && p.machine && p.start_number == start_number && !p.paused) {
     env::Event e = p.inbox.front();

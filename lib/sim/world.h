@@ -75,6 +75,7 @@ class World {
   ProcessId find_host(const std::string& host, std::uint16_t port) const;  // kNobody
   bool running(ProcessId p) const { return processes_[p]->machine != nullptr; }
   bool paused(ProcessId p) const { return processes_[p]->paused; }
+  Time resumed(ProcessId p) const { return processes_[p]->resumed; }  // from its last pause
   bool powered(ProcessId p) const { return !processes_[p]->no_power; }
   std::uint32_t start_number(ProcessId p) const { return processes_[p]->start_number; }
   env::Machine* machine(ProcessId p) const { return processes_[p]->machine.get(); }
@@ -139,6 +140,7 @@ class World {
     env::Outbox outbox;
     std::uint32_t start_number = 0;
     bool paused = false;
+    Time resumed = 0;
     bool no_power = false;
     bool stepping = false;
     bool kill_wanted = false;  // by an observer of this step

@@ -36,6 +36,7 @@ struct Txn {
   Epoch from = 0, upto = 0;    // decided in one of these
   std::uint64_t restarts = 0;  // of the cluster, when it was answered
   Time answered = 0;
+  Time resumed = 0;  // its client had last been paused until then, and could read no answer
 };
 
 // What one row may be, and what was done to it since that was known.
@@ -55,12 +56,13 @@ class Model {
     txns_.push_back(std::move(t));
     return static_cast<std::uint32_t>(txns_.size() - 1);
   }
-  void end(std::uint32_t number, Outcome outcome, Epoch upto) {
+  void end(std::uint32_t number, Outcome outcome, Epoch upto, sim::ProcessId client) {
     Txn& t = txns_[number];
     t.outcome = outcome;
     t.upto = upto;
     t.restarts = run_.cluster.restarts();
     t.answered = run_.world.now();
+    t.resumed = run_.world.resumed(client);
     (outcome == Outcome::acknowledged ? acked : refused)++;
     durable += outcome == Outcome::acknowledged && t.durable;
   }
@@ -138,7 +140,7 @@ Model::Verdict Model::judge(const Txn& t) const {
     const Restart& r = restarts_[i];
     if (t.upto <= r.epoch) continue;
     if (t.restarts > i) {  // answered after it
-      if (t.answered < r.when + kLateAnswer) v = Verdict::either;
+      if (t.answered < std::max(r.when, t.resumed) + kLateAnswer) v = Verdict::either;
     } else if (t.from > r.epoch) {
       return Verdict::out;
     } else {
@@ -221,6 +223,7 @@ class Writer : public sim::Actor {
          std::size_t tasks, Time pause)
       : run_(run), model_(model), prng_(seed), first_(first_id), ids_(ids), tasks_(tasks), pause_(pause) {}
 
+  void start() { run_.world.start(process_ = run_.cluster.add_client(*this, kClientLimit)); }
   Time act(Time now, client::ClientMachine& m) override {
     if (!m.catalog() || !m.catalog()->table(run_.table.id())) return now + 10 * kMillisecond;
     model_.note_restart();
@@ -250,7 +253,7 @@ class Writer : public sim::Actor {
     } else {
       const bool refused = r.state == wire::TxnState::aborted;
       if (refused && undisturbed && !l.in_doubt) check_refusal(l, r);
-      model_.end(l.txn, refused ? Outcome::refused : Outcome::acknowledged, m.epoch());
+      model_.end(l.txn, refused ? Outcome::refused : Outcome::acknowledged, m.epoch(), process_);
     }
     m.release(r.handle);
     l.busy = l.in_doubt = false;
@@ -343,6 +346,7 @@ class Writer : public sim::Actor {
 
   ClusterRun& run_;
   Model& model_;
+  sim::ProcessId process_ = 0;
   Prng prng_;
   std::uint64_t first_, ids_;
   std::vector<Task> tasks_;
@@ -426,7 +430,7 @@ Verdict run_restart(std::uint64_t seed) {
     for (std::uint64_t i = 0; i < n; i++) {
       all.writers.push_back(
           std::make_unique<Writer>(run, all.model, run.prng.next(), 1 + i * 1000, ids, run.prng.between(1, 5), pause));
-      run.world.start(run.cluster.add_client(*all.writers.back(), kClientLimit));
+      all.writers.back()->start();
     }
     all.watch();
     run.world.run_for(static_cast<Time>(run.prng.below(1000)) * kMillisecond);
