@@ -242,7 +242,7 @@ if(TARGET ndb-sim)
                 locks:270102019 locks:270103037 move:1798275477 log:123002 ddl:189067 two_way:5030 two_way:5034 two_way:5038 two_way:80175 second_cluster:46
                 log:88123004 isolation:127000024 move:126000058 two_way:126000016 workers:127000002 second_cluster:270103080 log:270103163
                 zones:270103268 ddl:270103295 two_way:270104036 skew:270104017 unique_reads:280104008 planted:310104061 objects:320104113
-                workers:310104033)
+                workers:310104033 restart:198 scan:129)
     string(REPLACE ":" ";" known ${known})
     list(GET known 0 workload)
     list(GET known 1 seed)

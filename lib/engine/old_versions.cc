@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/work.h"
 
 namespace ndb::store {
@@ -142,10 +143,13 @@ void OldVersions::replace(const Replacement& change, Sequence highest, const Ord
   if (cold->lacks_indexed_columns()) unsorted_before_ = std::max(unsorted_before_, epoch);
 }
 
+// An inherited version is in a new order before sort_some() reaches it.
 void OldVersions::add_entry(Index& index, std::string key, Version& version) {
   work::add(kVersionUnits);
-  used_bytes_ += kEntryOverhead + key.size();
-  const auto entry = index.entries.insert({std::move(key), version.number, version.epoch, &version}).first;
+  const auto [entry, is_new] = index.entries.insert({std::move(key), version.number, version.epoch, &version});
+  NDB_CHECK(entry->version == &version);
+  if (!is_new) return;
+  used_bytes_ += kEntryOverhead + entry->key.size();
   version.entries.emplace_back(&index, entry);
 }
 

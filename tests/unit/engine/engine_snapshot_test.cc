@@ -169,4 +169,35 @@ TEST_CASE("a fragment that is dropped under a snapshot frees its versions") {
   CHECK_FALSE(snapshot.evicted);
 }
 
+TEST_CASE("a version that is inherited while a second order is being built enters that order once") {
+  Rows source, heir;
+  std::optional<Held> kept(std::in_place, source, 1), inherited(std::in_place, heir, 1);
+  for (std::uint64_t id = 0; id < 10; id++) source.change(id, 3, 1);
+  kept->fix(1);
+  inherited->fix(1);
+  for (std::uint64_t id = 0; id < 10; id++) {
+    source.change(id, 4, 2);
+    heir.put(id, 4);
+  }
+  heir.history = source.history;
+  heir.fragment.serve_snapshots(heir.pool, 2);
+
+  meta::OrderedIndex by_key{"by_v", {{1, false}}};
+  by_key.id = heir.order->id() ^ meta::OrderedIndex::kByKey;
+  std::vector<std::unique_ptr<Tree>> dropped;
+  heir.fragment.define_ordered({heir.order, std::make_shared<SortOrder>(by_key, heir.shape)}, &dropped);
+  source.fragment.old_versions()->each_from({}, [&](const OldVersions::Portable& version, const OldImage& old) {
+    heir.fragment.inherit_version(heir.pool, version, old.image);
+    return true;
+  });
+  const std::uint64_t used = heir.pool.used_bytes();
+  while (heir.fragment.build_some(3)) {
+  }
+  REQUIRE(heir.pool.used_bytes() == used);
+  heir.check(1);
+  inherited.reset();
+  heir.free_all();
+  CHECK(heir.pool.used_bytes() == 0);
+}
+
 }  // namespace ndb::store::snapshot_test
