@@ -34,7 +34,7 @@ Verdict verdict_of(sim::World& world, std::string note) {
 }
 
 Verdict expect_flaw(std::uint64_t seed, std::string_view words, const std::function<Verdict(std::uint64_t)>& flawed) {
-  constexpr std::uint64_t kRunsMax = 80, kSeedsApart = 40;
+  constexpr std::uint64_t kRunsMax = 400, kSeedsApart = 40;  // the rarest flaws show in a few runs of a hundred
   Verdict verdict;
   for (std::uint64_t run = 0; run < kRunsMax; run++) {
     verdict = flawed(seed * kSeedsApart + run);
