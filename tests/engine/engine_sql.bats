@@ -123,3 +123,11 @@ SQL
   gives 1 "SET foreign_key_checks = 0; DROP TABLE p; SELECT DISTINCT unique_constraint_name
            FROM information_schema.referential_constraints WHERE constraint_schema = '$DB'" NULL
 }
+
+@test "a foreign key is shown with the quotes in its names doubled" {
+  new_database
+  # shellcheck disable=SC2016 # these are SQL's quotes
+  local key='CONSTRAINT `f``g` FOREIGN KEY (`a``b`) REFERENCES `p` (`id`)'
+  on 1 "CREATE TABLE p (id INT KEY); CREATE TABLE c (\`a\`\`b\` INT KEY, $key)"
+  [[ $(on 2 'SHOW CREATE TABLE c') == *"$key"* ]]
+}

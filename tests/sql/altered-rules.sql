@@ -54,7 +54,9 @@ INSERT INTO t (a) VALUES (2);
 
 --case foreign keys are shown with the session's quotes
 CREATE TABLE parents (id INT PRIMARY KEY);
-CREATE TABLE c (id INT PRIMARY KEY, `a``b` INT, CONSTRAINT f FOREIGN KEY (`a``b`) REFERENCES parents (id));
+CREATE TABLE c (id INT PRIMARY KEY, `a b` INT, `a``b` INT, CONSTRAINT f FOREIGN KEY (`a b`) REFERENCES parents (id));
+-- Before 10.11.19, InnoDB does not double the quote in this name, and shows invalid SQL. engine_sql.bats covers every version.
+ALTER TABLE c COMMENT '' /*M!101119 , ADD CONSTRAINT g FOREIGN KEY (`a``b`) REFERENCES parents (id) */;
 SET sql_mode = ANSI_QUOTES; SHOW CREATE TABLE c;
 SET sql_mode = DEFAULT, sql_quote_show_create = 0; SHOW CREATE TABLE c;
 SET sql_quote_show_create = DEFAULT;
