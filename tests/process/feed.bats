@@ -289,6 +289,20 @@ sys.stdout.buffer.write(os.fdopen(kept, "rb").read() + rest)' >"$DIR/piped"
   equal t
 }
 
+@test "--position names the way past a lost source, and that way works" {
+  load_rows 10
+  copy
+  position=$(ndb-apply -c "$TARGET" --position)
+  ndb-sql -c "$TARGET" -e "INSERT INTO ndb_apply_status VALUES ('lost', '', 7, 0, 0, 0)"
+  run ndb-apply -c "$TARGET" --position
+  [[ $status -eq 1 && $output == *"several sources"*"rows from ndb_apply_status"* ]]
+  ndb-sql -c "$TARGET" -e "DELETE FROM ndb_apply_status WHERE source = 'lost'"
+  [ "$(ndb-apply -c "$TARGET" --position)" = "$position" ]
+  ndb-sql -e 'DELETE FROM t WHERE id = 1'
+  copy
+  equal t
+}
+
 @test "ndb-apply stops when its position is changed behind its back" {
   load_rows 10
   follow "$SOURCE" "$TARGET" apply
