@@ -9,9 +9,12 @@ namespace {
 
 bool is_wrong_passphrase(const Failure& failure) { return failure.text.ends_with("the passphrase is wrong"); }
 
+// A passphrase that opens neither the end of the archive nor the oldest backup is probably mistyped.
 Failure has_other_passphrase(const std::string& place) {
   return {Error::bad_definition,
-          fmt::format("the archive in '{}' has another passphrase than this backup; nothing was pruned", place)};
+          fmt::format("the archive in '{}' has another passphrase than this backup, so nothing was pruned; "
+                      "if you have changed it, keep the old one in the second line of --password-file",
+                      place)};
 }
 
 class NightlyJob {
@@ -121,9 +124,9 @@ class NightlyJob {
         if (Failure failure = mend_archive(remote)) return failure;
         reach = remote.verify_archive(from, options_.passphrases);
       }
-      if (is_wrong_passphrase(reach.failure()) && options_.encrypts) {
-        if (std::exchange(from.epoch, backup.epoch) != backup.epoch) continue;  // it may have been changed since
-        return has_other_passphrase(options_.remote);
+      if (is_wrong_passphrase(reach.failure()) && from.epoch != backup.epoch) {
+        from.epoch = backup.epoch;  // it may have been changed since
+        continue;
       }
       if (!reach) tool_.note("warning: cannot verify the archive: " + reach.failure().sentence());
       if (!reach || !reach->has_hole()) return {};
@@ -156,11 +159,34 @@ class NightlyJob {
     }
   }
 
+  Failure check_passphrase(RemoteStore& remote, const std::vector<archive::Manifest>& backups) {
+    if (!options_.encrypts || backups.empty()) return {};
+    const archive::Manifest oldest = std::ranges::min(backups, {}, &archive::Manifest::epoch);
+    if (!is_wrong_passphrase(remote.open_config(oldest, options_.passphrases))) return {};
+    const auto is_locked = remote.last_segment_is_locked(oldest.cluster, options_.passphrases);
+    if (!is_locked) return is_locked.failure();
+    return *is_locked ? has_other_passphrase(options_.remote) : Failure{};
+  }
+
+  Failure check_own_passphrase() {
+    const auto locked = std::ranges::find_if(spools_, [&](const std::string& spool) {
+      return options_.encrypts && archive::ArchiveFiles(spool).last_segment_is_locked(options_.passphrases);
+    });
+    if (locked == spools_.end()) return {};
+    auto backups = read_backups(tool_);
+    if (!backups) return backups.failure();
+    std::erase_if(*backups, [](const BackupRow& backup) { return !backup.kept() || backup.tables; });
+    if (backups->empty()) return {};
+    const BackupRow oldest = std::ranges::min(*backups, {}, &BackupRow::epoch);
+    return is_wrong_passphrase(own_.verify(oldest, options_.passphrases)) ? has_other_passphrase(*locked) : Failure{};
+  }
+
   Failure prune_remote(RemoteStore& remote) {
     const auto cluster = own_.cluster();
     if (!cluster) return cluster.failure();
     const auto backups = remote.list(hex((*cluster)->catalog()->cluster_id), false);
     if (!backups) return backups.failure();
+    if (Failure failure = check_passphrase(remote, backups->usable)) return failure;
     const auto pruned = remote.prune(*backups, options_.keep, false);
     if (!pruned) return pruned.failure();
     for (const archive::Manifest& backup : pruned->backups) result_.removed.backups.push_back(backup.id);
@@ -169,7 +195,7 @@ class NightlyJob {
   }
 
   Failure prune() {
-    if (Failure failure = remote_ ? prune_remote(*remote_) : Failure{}) return failure;
+    if (Failure failure = remote_ ? prune_remote(*remote_) : check_own_passphrase()) return failure;
     std::set<std::string> directories = spools_;
     directories.erase(notebook_.known().expectation.directory);  // its own runs prune it, by its own number
     if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));

@@ -372,7 +372,7 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   gives 1 "SELECT e + 0, hex(s), nextval(s) FROM odd WHERE MATCH (body) AGAINST ('word');
            SELECT * FROM texts WHERE MATCH (body) AGAINST ('tea')" '0 EDA080 3;tea'
   # A new start from a backup brings back the objects that this cluster remembers as dropped.
-  DB='' on 1 "DROP DATABASE $DB"
+  on 1 "DROP DATABASE $DB"
   ndb-mgm -c "$first" backup start --wait
   ndb-mgm -c "$first" backup fetch --to=- | ndb-restore --restore-epoch -
   until_true gives 1 'SELECT * FROM later' 5

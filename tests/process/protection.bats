@@ -335,6 +335,24 @@ END
   backup expect --archive="$REMOTE" --keep=1
   ndb-mgm backup run --encrypt
   uploaded_second
-  NDB_BACKUP_PASSPHRASE=secert ends_with 1 'has another passphrase' ndb-mgm backup run --encrypt
+  archive stop # so the archive does not reach the next backups
+  for _ in tonight tomorrow; do
+    NDB_BACKUP_PASSPHRASE=secert ends_with 1 'has another passphrase' ndb-mgm backup run --encrypt
+  done
   restore --backupid=2 --dry-run
+  printf '%s\n' new secret >"$DIR/changed"
+  ndb-mgm backup run --encrypt --password-file="$DIR/changed"
+  NDB_BACKUP_PASSPHRASE=new ndb-mgm backup run --encrypt # backups may have a passphrase of their own
+  [ "$(backup list --format=json | jq -c '[.backups[].id]')" = '[6]' ]
+}
+
+@test "the nightly job prunes nothing if an archive on this host has another passphrase" {
+  start_with_remote
+  export NDB_BACKUP_PASSPHRASE=secret
+  ndb-mgm backup archive start --to="$SPOOL" --encrypt --lag=1 3>&-
+  ndb-mgm backup run --encrypt --keep=1
+  ndb-sql -e 'DELETE FROM t WHERE id > 900'
+  until_true compgen -G "$SPOOL/ARCHIVE/after.*"
+  NDB_BACKUP_PASSPHRASE=secert ends_with 1 'has another passphrase' ndb-mgm backup run --encrypt --keep=1
+  ndb-mgm backup verify 1
 }
