@@ -132,16 +132,19 @@ is_equal() { diff -a <(dump "$(socket_of 1)" "$@") <(dump "$MARIADB_DIR/socket" 
 @test "a pipeline that is cut off anywhere resumes exactly once, and refuses another position" {
   on 1 'CREATE TABLE log (n INT)'
   entries() { echo 'INSERT INTO log SELECT seq FROM seq_1_to_3; SELECT 1//'; }
+  end_traffic() { [ ! -e "$DIR/$DB.running" ] || close_bank; }
   open_bank
   traffic entries 1 entries
   start=$(position)
   RANDOM=1
   for _ in {1..8}; do
     ndb-changes --format=sql --from="$(position)" >"$DIR/script.sql"
-    head -c $(((RANDOM << 15 | RANDOM) % $(wc -c <"$DIR/script.sql"))) "$DIR/script.sql" | target 2>/dev/null || true
+    bytes=$(wc -c <"$DIR/script.sql")
+    [ "$bytes" -lt $((4 << 20)) ] || end_traffic # or a slow target would fall ever further behind
+    head -c $(((RANDOM << 15 | RANDOM) % bytes)) "$DIR/script.sql" | target 2>/dev/null || true
     [[ $(maria -e "SELECT ifnull(sum(balance), 20100) FROM $DB.account" 2>&1) =~ ^20100$|exist ]]
   done
-  close_bank
+  end_traffic
   catch_up
   is_equal
   run target < <(ndb-changes --format=sql --from="$start")
