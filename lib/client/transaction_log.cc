@@ -270,7 +270,7 @@ std::vector<TransactionLog::Fate> TransactionLog::fates(const meta::Catalog& now
   const std::vector<bool> undone = find_undone();
   std::vector<Fate> fates(entries_.size(), Fate::compared);
   std::set<std::pair<TableId, std::uint64_t>> undone_rows;
-  std::map<std::tuple<TableId, std::uint64_t, wire::Op>, std::vector<std::size_t>> locking_reads;
+  std::map<std::tuple<TableId, std::uint64_t, wire::Op>, std::vector<std::size_t>> held_reads;
   for (std::size_t i = 0; i < entries_.size(); i++) {
     const wire::Operation op = head_of(entries_[i]);
     const std::pair<TableId, std::uint64_t> row{+op.table, +op.hash};
@@ -282,13 +282,15 @@ std::vector<TransactionLog::Fate> TransactionLog::fates(const meta::Catalog& now
       fates[i] = op.kind == wire::Op::insert ? Fate::dropped : Fate::only_locked;
     } else if (has_read_flag(op, wire::kRange)) {
       if (!has_same_rows(row.first, now)) fates[i] = Fate::only_locked;
-    } else if (auto& reads = locking_reads[{row.first, row.second, op.kind}]; has_read_flag(op, wire::kUnlock)) {
+    } else if (has_read_flag(op, wire::kUnlock)) {
       fates[i] = Fate::dropped;
-      if (reads.empty()) continue;
-      fates[reads.back()] = Fate::dropped;
-      reads.pop_back();
+      const auto reads = held_reads.find({row.first, row.second, op.kind});
+      if (reads == held_reads.end()) continue;
+      fates[reads->second.back()] = Fate::dropped;
+      reads->second.pop_back();
+      if (reads->second.empty()) held_reads.erase(reads);  // a scan may release nearly all that it has locked
     } else {
-      reads.push_back(i);
+      held_reads[{row.first, row.second, op.kind}].push_back(i);
       if (undone[i] && undone_rows.contains(row)) fates[i] = Fate::only_locked;
     }
   }

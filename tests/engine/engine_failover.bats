@@ -72,9 +72,13 @@ crash_and_return() {
 @test "a transaction that has nearly filled its log outlives a crash, and so does its server's lease" {
   on 1 'INSERT INTO t SELECT seq, 0 FROM seq_101_to_80000'
   [ "$(say "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE t SET n = -1 WHERE md5(id) = md5(77)")" = "" ]
+  # The server answers for row 77 itself. A further row makes it wait for the replay, which must end before the next change.
   for node in 1 2; do
-    crash_and_return $node
-    diff <(say "SELECT n FROM t WHERE id = 77 FOR UPDATE; SHOW WARNINGS") - <<<-1
+    crash $node
+    diff <(say "SELECT sum(n) FROM t WHERE id IN (77, ${node}0) FOR UPDATE; SHOW WARNINGS") - <<<$((node * 10 - 1))
+    ndb-sandbox start --dir="$DIR/box" >/dev/null 3>&-
+    ndb-mgm wait --timeout=120
+    diff <(say "SELECT sum(n) FROM t WHERE id IN (77, ${node}1) FOR UPDATE; SHOW WARNINGS") - <<<$((node * 10))
   done
   diff <(say "COMMIT; SHOW WARNINGS; SELECT id FROM t WHERE n = -1") - <<<77
 }
