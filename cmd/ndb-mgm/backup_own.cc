@@ -106,6 +106,12 @@ Failure OwnBackups::check(const BackupRow& backup) {
   return checked_.at(backup.id);
 }
 
+Failure OwnBackups::open(const BackupRow& backup, Bytes passphrases) {
+  RemoteParts parts;
+  if (Failure failure = find(backup, &parts)) return failure;
+  return parts.empty() ? Failure{Error::no_such_backup, {}} : feed::PartReader(parts.front()).open(passphrases);
+}
+
 Failure OwnBackups::verify(const BackupRow& backup, Bytes passphrases) {
   const auto test = [&](RemoteParts& parts) { return verify_parts(parts, passphrases); };
   Failure failure = read(backup, test, meta::CopyState::verified);

@@ -51,6 +51,7 @@ class OwnBackups {
   Failure find(const BackupRow& backup, RemoteParts* parts);
   Failure look_for(const BackupRow& backup);  // whether all files are there; it reads none
   Failure check(const BackupRow& backup);     // tests the checksums, which needs no passphrase; only once
+  Failure open(const BackupRow& backup, Bytes passphrases);  // a cheap test of its passphrase
   Failure verify(const BackupRow& backup, Bytes passphrases);
   // Reads the archives on this host from the backup on. Returns a sentence for each that has a hole.
   std::vector<std::string> verify_archives(const BackupRow& backup, Bytes passphrases);

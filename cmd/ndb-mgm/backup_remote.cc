@@ -165,16 +165,6 @@ Failure RemoteStore::open_config(const archive::Manifest& backup, Bytes passphra
   return archive::Download(remote_).get_config(backup, passphrases).failure();
 }
 
-Result<bool> RemoteStore::last_segment_is_locked(const std::string& cluster, const std::string& passphrases) const {
-  const auto segments = archive::list_segments(remote_, cluster);
-  if (!segments) return segments.failure();
-  if (segments->empty()) return false;
-  archive::Download download(remote_);
-  const archive::RemoteSegment last = std::ranges::max(*segments, {}, &archive::RemoteSegment::epoch);
-  if (Failure failure = download.get_segments(cluster, {last})) return failure;
-  return archive::ArchiveFiles(download.file_of("")).last_segment_is_locked(passphrases);
-}
-
 std::uint64_t RemoteStore::verify_earlier(const std::vector<archive::Manifest>& all, Bytes passphrases) {
   for (const archive::Manifest& backup : all) {
     const bool is_own = backup.cluster == (notebook_.cluster().empty() ? all.front().cluster : notebook_.cluster());

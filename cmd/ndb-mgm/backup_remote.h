@@ -31,7 +31,6 @@ class RemoteStore {
   };
   Result<Reach> verify_archive(const archive::Manifest& backup, Bytes passphrases);
   Failure open_config(const archive::Manifest& backup, Bytes passphrases) const;  // a cheap test of its passphrase
-  Result<bool> last_segment_is_locked(const std::string& cluster, const std::string& passphrases) const;
   // After a damaged one, finds the backup of all tables that a restore would use instead; 0: there is none.
   std::uint64_t verify_earlier(const std::vector<archive::Manifest>& all, Bytes passphrases);
   Failure mend_archive(const std::string& spool, Bytes passphrases);

@@ -3,18 +3,29 @@
 #include "admin/status.h"
 #include "archive/archive_files.h"
 #include "backup_remote.h"
+#include "feed/seal.h"
 
 namespace ndb::cli {
 namespace {
 
-bool is_wrong_passphrase(const Failure& failure) { return failure.text.ends_with("the passphrase is wrong"); }
+using feed::is_wrong_passphrase;
 
-// A passphrase that opens neither the end of the archive nor the oldest backup is probably mistyped.
-Failure has_other_passphrase(const std::string& place) {
-  return {Error::bad_definition,
-          fmt::format("the archive in '{}' has another passphrase than this backup, so nothing was pruned; "
-                      "if you have changed it, keep the old one in the second line of --password-file",
-                      place)};
+// A mistyped passphrase must not push out the backups that have the right one. The oldest one that can be read decides,
+// because the newer ones may have the same mistake.
+template <class Backup, class Open>
+Failure check_passphrase(std::vector<Backup> backups, const Open& open) {
+  std::ranges::sort(backups, {}, &Backup::epoch);
+  for (const Backup& backup : backups) {
+    if (!backup.encrypted) continue;
+    const Failure failure = open(backup);
+    if (!failure) break;
+    if (!is_wrong_passphrase(failure)) continue;
+    return {Error::bad_definition,
+            fmt::format("backup {} has another passphrase than the new one, so nothing was pruned; if you have changed "
+                        "it, keep the old one in the second line of --password-file, or run 'backup prune'",
+                        backup.id)};
+  }
+  return {};
 }
 
 class NightlyJob {
@@ -159,26 +170,24 @@ class NightlyJob {
     }
   }
 
-  Failure check_passphrase(RemoteStore& remote, const std::vector<archive::Manifest>& backups) {
-    if (!options_.encrypts || backups.empty()) return {};
-    const archive::Manifest oldest = std::ranges::min(backups, {}, &archive::Manifest::epoch);
-    if (!is_wrong_passphrase(remote.open_config(oldest, options_.passphrases))) return {};
-    const auto is_locked = remote.last_segment_is_locked(oldest.cluster, options_.passphrases);
-    if (!is_locked) return is_locked.failure();
-    return *is_locked ? has_other_passphrase(options_.remote) : Failure{};
+  Failure check_remote_passphrase(const RemoteStore& remote, std::vector<archive::Manifest> backups) const {
+    if (!options_.encrypts) return {};
+    std::erase_if(backups, [](const archive::Manifest& backup) { return backup.partial; });
+    return check_passphrase(std::move(backups), [&](const archive::Manifest& backup) {
+      return remote.open_config(backup, options_.passphrases);
+    });
   }
 
   Failure check_own_passphrase() {
-    const auto locked = std::ranges::find_if(spools_, [&](const std::string& spool) {
-      return options_.encrypts && archive::ArchiveFiles(spool).last_segment_is_locked(options_.passphrases);
-    });
-    if (locked == spools_.end()) return {};
+    if (!options_.encrypts) return {};
     auto backups = read_backups(tool_);
     if (!backups) return backups.failure();
-    std::erase_if(*backups, [](const BackupRow& backup) { return !backup.kept() || backup.tables; });
-    if (backups->empty()) return {};
-    const BackupRow oldest = std::ranges::min(*backups, {}, &BackupRow::epoch);
-    return is_wrong_passphrase(own_.verify(oldest, options_.passphrases)) ? has_other_passphrase(*locked) : Failure{};
+    const std::string place = place_of_directory(result_.backup.directory);
+    std::erase_if(*backups, [&](const BackupRow& backup) {
+      return !backup.kept() || backup.tables || place_of_directory(backup.directory) != place;
+    });
+    return check_passphrase(std::move(*backups),
+                            [&](const BackupRow& backup) { return own_.open(backup, options_.passphrases); });
   }
 
   Failure prune_remote(RemoteStore& remote) {
@@ -186,7 +195,7 @@ class NightlyJob {
     if (!cluster) return cluster.failure();
     const auto backups = remote.list(hex((*cluster)->catalog()->cluster_id), false);
     if (!backups) return backups.failure();
-    if (Failure failure = check_passphrase(remote, backups->usable)) return failure;
+    if (Failure failure = check_remote_passphrase(remote, backups->usable)) return failure;
     const auto pruned = remote.prune(*backups, options_.keep, false);
     if (!pruned) return pruned.failure();
     for (const archive::Manifest& backup : pruned->backups) result_.removed.backups.push_back(backup.id);
@@ -195,7 +204,8 @@ class NightlyJob {
   }
 
   Failure prune() {
-    if (Failure failure = remote_ ? prune_remote(*remote_) : check_own_passphrase()) return failure;
+    if (Failure failure = check_own_passphrase()) return failure;
+    if (Failure failure = remote_ ? prune_remote(*remote_) : Failure{}) return failure;
     std::set<std::string> directories = spools_;
     directories.erase(notebook_.known().expectation.directory);  // its own runs prune it, by its own number
     if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));

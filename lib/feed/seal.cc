@@ -19,6 +19,8 @@ namespace ndb::feed {
 
 namespace {
 
+constexpr const char* kWrongPassphrase = "the passphrase is wrong";
+
 constexpr std::size_t kTagBytes = 16;
 constexpr std::size_t kNonceBytes = 12;
 constexpr std::uint64_t kScryptN = 1u << 15, kScryptR = 8, kScryptP = 1;  // 32 MiB, about 0.1 s
@@ -173,8 +175,10 @@ Failure Opener::open(Bytes envelope, Bytes passphrase) {
     key_ = shared_key(own, once, recipient, once);
     return key_.empty() ? Failure{Error::bad_message, "its key is damaged"} : Failure{};
   }
-  return {Error::bad_definition, "the passphrase is wrong"};
+  return {Error::bad_definition, kWrongPassphrase};
 }
+
+bool is_wrong_passphrase(const Failure& failure) { return failure.text.ends_with(kWrongPassphrase); }
 
 Result<Bytes> Opener::unseal(std::uint32_t number, Bytes about, std::uint8_t flags, std::size_t plain_bytes,
                              Bytes sealed) {

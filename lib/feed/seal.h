@@ -58,4 +58,7 @@ class Opener {
   Writer packed_, plain_;
 };
 
+// Of Opener::open(), even if callers have put a file's name before its sentence.
+bool is_wrong_passphrase(const Failure& failure);
+
 }  // namespace ndb::feed

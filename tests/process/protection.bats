@@ -346,6 +346,18 @@ END
   [ "$(backup list --format=json | jq -c '[.backups[].id]')" = '[6]' ]
 }
 
+@test "without an archive, and behind a clear backup, a mistyped passphrase prunes nothing" {
+  start_with_remote
+  ndb-mgm backup run --keep=3
+  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup run --encrypt --keep=3
+  for _ in tonight tomorrow; do
+    NDB_BACKUP_PASSPHRASE=secert ends_with 1 'backup 2 has another passphrase' ndb-mgm backup run --encrypt --keep=1
+  done
+  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup verify 2
+  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup run --encrypt --keep=1
+  [ "$(ndb-mgm backup list --format=json | jq -c '[.backups[] | select(.state == "done").id]')" = '[5]' ]
+}
+
 @test "the nightly job prunes nothing if an archive on this host has another passphrase" {
   start_with_remote
   export NDB_BACKUP_PASSPHRASE=secret
