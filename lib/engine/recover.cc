@@ -229,8 +229,10 @@ Recovery::State Recovery::judge_scan() {
   }
   if (report_.cut_bytes != 0) {
     NDB_PROBE("store.torn_tail");
-    report_.notes.push_back(fmt::format("{}: cut {} bytes that were never made durable ({})",
-                                        disk_.redo_place(report_.end), report_.cut_bytes, redo_->reason()));
+    report_.notes.push_back(
+        fmt::format("{}: cut {} bytes that were never made durable ({}); if the disk has damaged "
+                    "them instead, only other members have their commits",
+                    disk_.redo_place(report_.end), report_.cut_bytes, redo_->reason()));
   }
   work_all_ = (checkpoint_ ? checkpoint_->size() : 0) + 2 * (report_.end - from_.position);
   redo_ = std::make_unique<RedoReader>(disk_, inventory_, from_);
