@@ -54,6 +54,7 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase, NodeId share)
   }
   for (Part& p : parts_) {
     if (Failure f = read_counts(p)) return f;
+    if (Failure f = read_rewrites(p)) return f;
   }
   return {};
 }
@@ -235,6 +236,27 @@ Failure BackupReader::read_counts(Part& part) {
     }
   }
   return {};
+}
+
+// Each worker learns of a statement's end by itself, so one part's word is enough.
+Failure BackupReader::read_rewrites(Part& part) {
+  for (const BlockPlace& place : part.reader->blocks()) {
+    if (place.kind != BlockKind::rewrites) continue;
+    auto block = part.reader->read(place);
+    if (!block) return block.failure();
+    for (Reader r(*block); r.left() > 0;) {
+      const TableId table = r.u32();
+      const auto kind = r.get<Rewrite>();
+      if (r.bad() || kind > Rewrite::deleting) return {Error::bad_message, part.path + " is damaged: its rewrites"};
+      rewrites_[table] = std::max(rewrite(table), kind);
+    }
+  }
+  return {};
+}
+
+Rewrite BackupReader::rewrite(TableId table) const {
+  const auto found = rewrites_.find(table);
+  return found == rewrites_.end() ? Rewrite::none : found->second;
 }
 
 Failure BackupReader::check() {

@@ -43,6 +43,7 @@ class BackupReader {
   const meta::Databases& databases() const { return databases_; }
   const meta::DiskObjects& disk_objects() const { return disk_objects_; }
   meta::TableIdentity identity(TableId table) const;
+  Rewrite rewrite(TableId table) const;  // that was under way in the backup's epoch
   std::uint64_t last_event() const {
     return last_event_;
   }                                             // of the journal, that these definitions include; 0 = unknown
@@ -84,6 +85,7 @@ class BackupReader {
   Failure read_identities(Bytes block);
   Failure replay_event(Bytes encoded);
   Failure read_counts(Part& part);
+  Failure read_rewrites(Part& part);
   Failure each_stored_row(TableId table, const TakeRow& take);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
   Failure offer(const Part& part, const Content& c, Bytes image, const TakeRow& take);
@@ -94,6 +96,7 @@ class BackupReader {
   PartEnd end_;
   std::map<TableId, meta::Table> tables_;
   std::map<TableId, meta::TableIdentity> identities_;
+  std::map<TableId, Rewrite> rewrites_;
   meta::Databases databases_;
   meta::DiskObjects disk_objects_;
   std::map<TableId, Content> content_;

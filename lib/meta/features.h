@@ -94,6 +94,8 @@ inline constexpr std::uint8_t kLevelWithPeerRounds = 12;   // node/peer_rounds.h
 inline constexpr std::uint8_t kLevelWithBackupReads = 12;  // txn/reads/settled_epochs.h
 inline constexpr std::uint8_t kLevelWithLockedReads = 12;  // the last three flags of wire::RangeLock
 
+inline constexpr std::uint8_t kLevelWithMarkedRewrites = 12;  // feed::BlockKind::rewrites
+
 inline constexpr std::uint8_t kLevelWithAwaitedAborts = 12;  // txn::kBranchAwaited
 
 inline constexpr std::uint8_t kNewestLevel = 12;

@@ -44,8 +44,10 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
+  const bool is_continued = options_.restore_epoch || epoch_ > reader_.epoch();  // by the feed or the archive
   for (const auto& [id, t] : reader_.tables()) {
-    if (t.owner == 0 && !t.name.empty()) tables.push_back({id, t.name, full_name(t), &t});
+    if (t.owner != 0 || t.name.empty()) continue;
+    tables.push_back({id, t.name, full_name(t), &t, is_continued ? feed::Rewrite::none : reader_.rewrite(id)});
   }
   disk_objects_ = reader_.disk_objects();
   rows_ = reader_.rows();

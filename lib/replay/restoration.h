@@ -11,6 +11,7 @@
 #include "admin/client.h"
 #include "load/tsv.h"
 #include "feed/archive.h"
+#include "feed/part.h"
 #include "replay/qualifiers.h"
 #include "replay/room_watch.h"
 #include "replay/table_names.h"
@@ -112,6 +113,7 @@ class Restoration {
     std::uint32_t id = 0;
     std::string name, full_name;          // of a native backup: without its database, and with it
     const meta::Table* stored = nullptr;  // in a backup of this product; `name` is its name
+    feed::Rewrite rewrite = feed::Rewrite::none;
     std::string database() const;
     Destination destination(const std::string* new_database, const std::string* new_name) const;
   };

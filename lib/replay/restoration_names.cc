@@ -34,6 +34,15 @@ class BackupNames {
   std::set<std::string> names_;
 };
 
+std::string note_on_rewrite(feed::Rewrite rewrite, const std::string& table, bool is_named) {
+  if (rewrite == feed::Rewrite::none) return {};
+  if (rewrite == feed::Rewrite::deleting)
+    return fmt::format("warning: table '{}' may keep some rows of a partition that was being dropped or truncated",
+                       table);
+  return fmt::format("warning: table '{}' {}, because its CREATE TABLE .. SELECT had not ended", table,
+                     is_named ? "has only a part of its rows" : "is left out");
+}
+
 Failure check_given_names(const Options& o, const BackupNames& tables, const BackupNames& databases) {
   for (const auto* names : {&o.include, &o.exclude}) {
     for (const std::string& name : *names) {
@@ -128,6 +137,9 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
     if (!(takes_whole(options_, database_names, t.database()) || named(options_.include)) || named(options_.exclude))
       continue;
     if (options_.exclude_intermediate && t.name.starts_with("#sql")) continue;
+    if (const std::string note = note_on_rewrite(t.rewrite, t.name, named(options_.include)); !note.empty())
+      tool_.note(note);
+    if (t.rewrite == feed::Rewrite::filling && !named(options_.include)) continue;
     const std::string* new_name = table_names.replacement(options_.renamed, t.full_name);
     if (new_name == nullptr) new_name = table_names.replacement(options_.renamed, t.name);
     const Destination& to = destinations_[t.id] =

@@ -36,7 +36,7 @@ Worker::Worker(const WorkerOptions& options)
       requests_(context_, replicas_, clients_, participant_, coordinator_, numbers_, dropped_),
       snapshots_(context_, replicas_, replication_, clients_, participant_, coordinator_),
       scans_(context_, replicas_, clients_, index_builder_, participant_, snapshots_),
-      backup_(context_, replicas_, recorder_),
+      backup_(context_, replicas_, snapshots_.complete_tables(), recorder_),
       files_(context_, clients_, persistence_, backup_, dropped_),
       inspector_(context_, options.process, replicas_, clients_, participant_.locks(), deadlocks_, persistence_,
                  compactor_, numbers_),

@@ -2,6 +2,7 @@
 # Restores of some tables or databases, with their triggers, foreign keys, views, routines and events.
 load ../cli/cluster
 load engine
+load engine_beside
 
 setup_file() { start_sql --sql-servers=1 --set=TimeBetweenGlobalCheckpoints=200; }
 teardown_file() {
@@ -22,6 +23,34 @@ back_up() { ndb-mgm backup start --wait --to="$DIR/$DB" "$@"; }
 restore() { ndb-restore --quiet "$DIR/$DB" "$@" 2>&1; }
 triggered() { gives 1 "SELECT event_object_table FROM information_schema.triggers WHERE trigger_schema = '$1'" "$2"; }
 event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_schema = '$1'" "$2"; }
+
+@test "a restore leaves out the table of an unfinished CREATE .. SELECT, unless it is named" {
+  on 1 'CREATE TABLE earlier (PRIMARY KEY (seq)) SELECT seq FROM seq_1_to_3'
+  open_session 1
+  say "DO GET_LOCK('pause', 600)"
+  begin 1 "CREATE TABLE t (PRIMARY KEY (seq)) SELECT seq FROM seq_1_to_9 WHERE seq < 9 OR GET_LOCK('pause', 600)"
+  until_true gives 1 "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" 1
+  back_up
+  close_session
+  outcome
+  restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep "table '.*t' is left out"
+  gives 1 "SELECT count(*) FROM ${DB}_copy.earlier" 3
+  fails 1 "SELECT * FROM ${DB}_copy.t" 1146
+  on 1 'DROP TABLE t'
+  restore --table="$DB.t" | grep 'has only a part of its rows'
+  gives 1 'SELECT count(*) < 9 FROM t' 1
+}
+
+@test "a restore names a table that was losing a partition" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id % 2) (PARTITION a VALUES IN (0), PARTITION b VALUES IN (1));
+    INSERT INTO t VALUES (1), (2)"
+  begin_until deletion.before_commit 1 'SET ndb_allow_copying_alter_table = OFF; ALTER TABLE t DROP PARTITION a'
+  back_up
+  resume 1
+  outcome
+  restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep 'may keep some rows'
+  gives 1 "SELECT count(*) FROM ${DB}_copy.t" 2
+}
 
 @test "the defaults of a renamed database draw from its own sequence" {
   on 1 "CREATE SEQUENCE s NOCACHE; CREATE TABLE t (id INT PRIMARY KEY DEFAULT nextval(s), n INT AS (id + 1), CHECK (id > 0))"

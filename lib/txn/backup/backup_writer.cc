@@ -275,7 +275,7 @@ bool BackupWriter::write_definitions() {
   if (!defining_) defining_ = context_.catalog;
   const meta::Catalog& c = *defining_;
   const meta::Backup* b = c.running_backup();
-  Writer w, identities;
+  Writer w, identities, rewrites;
   identities.u64(c.journal.next - 1);
   for (std::size_t n = 0; n < kTablesTogether && next_definition_ < c.next_table; next_definition_++) {
     const meta::Table* t = b->holds(next_definition_) ? c.table(next_definition_) : nullptr;
@@ -287,10 +287,14 @@ bool BackupWriter::write_definitions() {
     if (t->owner != 0) continue;
     identities.u32(t->id);
     meta::encode(identities, c.journal.identity_of(*t));
+    if (!complete_.is_rewritten_after(t->id, epoch_)) continue;
+    rewrites.u32(t->id);
+    rewrites.put(complete_.was_created_by_rewrite(t->id) ? feed::Rewrite::filling : feed::Rewrite::deleting);
   }
   work::add(w.size() / 64);
   flush(BlockKind::tables, &w);
   if (c.feature_level >= meta::kLevelWithJournal) flush(BlockKind::identities, &identities);
+  if (c.feature_level >= meta::kLevelWithMarkedRewrites) flush(BlockKind::rewrites, &rewrites);
   return next_definition_ >= c.next_table;
 }
 

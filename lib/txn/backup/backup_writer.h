@@ -14,6 +14,7 @@
 #include "feed/backup_files.h"
 #include "txn/backup/change_recorder.h"
 #include "txn/context.h"
+#include "txn/reads/complete_tables.h"
 #include "txn/replicas.h"
 #include "wire/messages.h"
 
@@ -21,8 +22,8 @@ namespace ndb::txn {
 
 class BackupWriter {
  public:
-  BackupWriter(Context& context, const Replicas& replicas, ChangeRecorder& recorder)
-      : context_(context), replicas_(replicas), recorder_(recorder) {}
+  BackupWriter(Context& context, const Replicas& replicas, const CompleteTables& complete, ChangeRecorder& recorder)
+      : context_(context), replicas_(replicas), complete_(complete), recorder_(recorder) {}
 
   void attach(feed::BackupFiles& files) { files_ = &files; }
   feed::BackupFiles* files() const { return files_; }
@@ -60,6 +61,7 @@ class BackupWriter {
 
   Context& context_;
   const Replicas& replicas_;
+  const CompleteTables& complete_;
   ChangeRecorder& recorder_;
   feed::BackupFiles* files_ = nullptr;  // null: this process writes no files
   wire::BackupProgress progress_;

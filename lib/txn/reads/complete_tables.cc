@@ -13,27 +13,25 @@ constexpr std::string_view kArrivalPrefix = "#mysql50##sql-alter-";
 
 bool has_interim_name(const meta::Table& t) { return is_copy(t) || own_name(t).starts_with(kArrivalPrefix); }
 
-std::set<TableId> tables_in_rewrite(const meta::Catalog& c) {
-  std::set<TableId> tables;
-  for (const auto& [id, lock] : c.locks) {
-    const meta::LockedTable* altered = lock.altered();
-    if (lock.ended || altered == nullptr) continue;
-    if (std::ranges::count(lock.tables, meta::LockedTable{altered->name, meta::TableLockMode::write}) == 0) continue;
-    if (const meta::Table* t = c.table(altered->name)) tables.insert(t->id);
-  }
-  return tables;
-}
-
 }  // namespace
 
 void CompleteTables::catalog_changed() {
   const meta::Catalog& c = *context_.catalog;
-  for (const TableId id : std::exchange(in_rewrite_, tables_in_rewrite(c))) {
+  const std::set<TableId> before = std::exchange(in_rewrite_, {});
+  for (const auto& [id, lock] : c.locks) {
+    const meta::Table* t = lock.ended || lock.rewritten() == nullptr ? nullptr : c.table(lock.rewritten()->name);
+    if (t == nullptr) continue;
+    in_rewrite_.insert(t->id);
+    created_.erase(t->id);
+    if (t->created > lock.since) created_.insert(t->id);
+  }
+  for (const TableId id : before) {
     if (in_rewrite_.contains(id)) continue;
     // The snapshots that exist are of earlier epochs, and no new one is below the top (keeper.h).
     context_.top = std::max(context_.top, context_.epoch);
     complete_since_[id] = context_.top;
     std::erase_if(complete_since_, [&](const auto& table) { return c.table(table.first) == nullptr; });
+    std::erase_if(created_, [&](TableId table) { return c.table(table) == nullptr; });
   }
 }
 
@@ -52,9 +50,12 @@ bool CompleteTables::includes(const meta::Table& table, const meta::Catalog& the
     owner = then.table(table.owner);
     if (owner == nullptr || std::ranges::count(owner->hidden(), table.id) == 0) return false;
   }
-  if (has_interim_name(*owner) || in_rewrite_.contains(owner->id)) return false;
-  const auto since = complete_since_.find(owner->id);
-  return since == complete_since_.end() || epoch >= since->second;
+  return !has_interim_name(*owner) && !is_rewritten_after(owner->id, epoch);
+}
+
+bool CompleteTables::is_rewritten_after(TableId table, Epoch epoch) const {
+  const auto since = complete_since_.find(table);
+  return in_rewrite_.contains(table) || (since != complete_since_.end() && epoch < since->second);
 }
 
 }  // namespace ndb::txn

@@ -75,6 +75,7 @@ class Snapshots {
   Time wake() const { return std::min(std::min(keeper_.wake(), inheritance_.wake()), settled_.wake()); }
   Inheritance& inheritance() { return inheritance_; }
   const Inheritance& inheritance() const { return inheritance_; }
+  const CompleteTables& complete_tables() const { return complete_; }
   bool reads_departed_replicas() const { return replicas_.has_departed(); }  // no heir gets these
   void link_changed() { keeper_.disturb(); }                                 // between nodes
   void catalog_changed() { complete_.catalog_changed(); }
