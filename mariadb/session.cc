@@ -200,8 +200,11 @@ Failure Session::will_write() {
   const bool only_locks = thd_->lex->sql_command == SQLCOM_SELECT && !thd_->lex->uses_stored_routines();
   if (only_locks && in_transaction()) return {};
   writes_ = statement_writes_ = true;
+  if (has_trait(*thd_->lex, kInsertsValues | kInsertsSelected | kLoads)) has_target_rows_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
 }
+
+void Session::note_target_row() { has_target_rows_ = has_target_rows_ || has_trait(*thd_->lex, kChangesRows); }
 
 Failure Session::begin_commit() {
   if (!writes_) return {};
@@ -277,7 +280,7 @@ void Session::end_transaction() {
   log_position_.end_transaction();
   has_level_ = false;
   used_.clear();
-  writes_ = false;
+  writes_ = has_target_rows_ = false;
   statement_pass_.leave();
   commit_pass_.leave();
   locks_.end_transaction();
@@ -290,7 +293,11 @@ Failure Session::commit_writes(bool ends_transaction) {
     if (Failure failure = sources_->buffer.commit(false)) return failure;  // it has lost its locks
   }
   if (Failure failure = begin_commit()) return failure;
-  return buffer_.commit(settings::durable(thd_));
+  const bool is_durable = settings::durable(thd_);
+  if (Failure failure = buffer_.commit(is_durable)) return failure;
+  // The rows already had the wanted values, perhaps from a commit that is not durable yet.
+  const bool relies_on_others = is_durable && has_target_rows_ && !x_.has_changes();
+  return relies_on_others ? cluster_->wait_for_seen_commits() : Failure{};
 }
 
 // The cluster cannot keep a transaction beyond its session. One that has only read needs no second phase.
@@ -305,10 +312,12 @@ int Session::prepare_xa() {
 }
 
 // MariaDB forgets the errors of DO and of RETURNING, even one that is about to roll the transaction back. It would
-// first tell the client that the statement's rows are written.
+// first tell the client that the statement's rows are written, whichever engine has them.
 bool Session::refuses_commit() {
   NDB_CHECK(!statement_.late_error().is_pending());
-  if (!thd_->transaction_rollback_request || !statement_writes_) return false;
+  if (!thd_->transaction_rollback_request) return false;
+  const bool loses_inserts = in_transaction() && has_trait(*thd_->lex, kInsertsValues | kInsertsSelected);
+  if (!statement_writes_ && !loses_inserts) return false;
   if (!thd_->is_error()) my_error(ER_ROLLBACK_ONLY, MYF(0));
   return true;
 }

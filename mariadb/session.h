@@ -61,6 +61,7 @@ class Session {
   wire::Fence fence() const;
   Failure check_locks() const;  // it has lost none
   Failure will_write();         // the statement may change rows
+  void note_target_row();       // it has read a row of a table that it has locked for writing
 
   std::uint64_t count_row() { return ++rows_read_; }
   template <class Request>
@@ -110,7 +111,8 @@ class Session {
   SessionLocks locks_;
   Statement statement_{thd_};
   WriteGate::Pass statement_pass_{servers::Space::statements}, commit_pass_{servers::Space::commits};
-  bool writes_ = false;  // a statement of the transaction may have
+  bool writes_ = false;           // a statement of the transaction may have
+  bool has_target_rows_ = false;  // one had rows to write, even if none changed
   query_id_t locking_query_ = 0;
   Failure snapshot_failure_;     // the next statement gets it
   ha_rows affected_before_ = 0;  // by the earlier statements of a stored program

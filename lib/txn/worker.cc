@@ -140,6 +140,7 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
   if (type == Type::fence_state) return fences_.on_call(m, link);
   if (type == Type::snapshot) return snapshots_.on_call(m, link);
   if (type == Type::row_lease) return row_leases_.on_call(m, link);
+  if (type == Type::store_epoch) return clients_.on_store_epoch(link, m.body);
   if (type == wire::kInspect.type) return inspector_.on_call(m, link);
   if (from == 0) return on_client_message(m, link);  // the rest is sent by data nodes only
   if (type == kHeirAsks) return snapshots_.inheritance().on_question(m, link, from);

@@ -144,8 +144,9 @@ enum class Type : std::uint16_t {
   // --- between the workers of a node group: txn/reads/settled_epochs.h
   settled_wanted,
   settled,
-  // --- client -> worker; a call
+  // --- client -> worker; calls
   row_lease = 200,  // wire/row_lease.h
+  store_epoch,      // u64 the client's view: empty, when no restart can undo the present epoch
 };
 
 // All that a client may send after its hello, and the right that it needs. Other messages from clients are dropped.
@@ -181,6 +182,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::caught_up, "caught_up", env::Right::read, ""},
     {Type::lost_release, "lost_release", env::Right::read, ""},
     {Type::row_lease, "row_lease", env::Right::read, "on the table"},
+    {Type::store_epoch, "store_epoch", env::Right::write, ""},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);

@@ -121,7 +121,10 @@ int TableReader::take(Bytes image, uchar* record) {
   list_.rows++;
   if (lock_.mode != client::Lock::none) session_.row_waits().count_locked_rows(1);
   const bool changes = lock_.is_for_writes();
-  if (changes) owner_.writer().will_change(position_.image);
+  if (changes) {
+    owner_.writer().will_change(position_.image);
+    session_.note_target_row();
+  }
   const Failure failure = binding_.decode(
       position_.image, {record, changes, owner_.active_index, lock_.mode != client::Lock::none, ahead_.get()},
       buffer_.transaction());

@@ -58,6 +58,20 @@ restart_with() {
   gives 1 'SELECT count(*) FROM t' 0
 }
 
+@test "a write that finds its values in place makes them durable" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT)'
+  n=0
+  for statements in 'UPDATE t SET n = @n' 'BEGIN; UPDATE t SET n = @n WHERE id = 1; COMMIT' 'UPDATE t SET n = @n WHERE id = 1' \
+    'UPDATE t a JOIN t b USING (id) SET a.n = @n' 'INSERT IGNORE INTO t VALUES (1, @n)' 'REPLACE INTO t VALUES (1, @n)' \
+    'INSERT INTO t VALUES (1, @n) ON DUPLICATE KEY UPDATE n = @n' 'DO f(@n)'; do
+    on 1 'CREATE OR REPLACE FUNCTION f(v INT) RETURNS INT BEGIN UPDATE t SET n = v; RETURN 0; END' --delimiter=//
+    on 1 "SET ndb_durable = OFF; REPLACE INTO t VALUES (1, $((++n)))"
+    on 1 "${statements//@n/$n}"
+    crash
+    gives 1 'SELECT n FROM t' $n
+  done
+}
+
 @test "a transaction that has changed nothing ends no epoch" {
   version() { ndb-mgm status --format=json | json 'j["version"]'; }
   on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)'

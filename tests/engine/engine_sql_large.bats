@@ -80,11 +80,12 @@ SQL
   on 2 'CREATE TABLE src (id INT PRIMARY KEY, v INT); CREATE TABLE sink (id INT PRIMARY KEY); INSERT INTO src VALUES (1, 1)'
   on 2 'CREATE FUNCTION f() RETURNS INT READS SQL DATA RETURN (SELECT max(v) FROM src)'
   open_session 2
-  for statement in {INSERT,REPLACE}' INTO sink '{'VALUES (9)','SELECT 9'}' RETURNING '{'(SELECT max(v) FROM src)','f()'}; do
+  on 2 'CREATE TABLE own (id INT PRIMARY KEY) ENGINE=InnoDB'
+  for statement in {INSERT,REPLACE}' INTO '{sink,own}' '{'VALUES (9)','SELECT 9'}' RETURNING '{'(SELECT max(v) FROM src)','f()'}; do
     say 'SET binlog_format = MIXED, innodb_snapshot_isolation = ON; BEGIN; INSERT INTO sink VALUES (1); SELECT * FROM sink'
     on 1 'UPDATE src SET v = v + 1'
     [[ $(say "$statement") =~ ^ERROR\ (1020|4060)\  ]]
-    [ "$(say 'SELECT @@in_transaction, count(*) FROM sink')" = '0 0' ]
+    [ "$(say 'SELECT @@in_transaction, count(*), (SELECT count(*) FROM own) FROM sink')" = '0 0 0' ]
   done
   close_session
 }

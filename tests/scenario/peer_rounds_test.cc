@@ -51,6 +51,71 @@ struct PeerTraffic {
   Keeper keeper;
 };
 
+// Writes or reads row 1 without waiting for a disk. Then it may ask a node to store what it has seen.
+class Errand : public sim::Actor {
+ public:
+  static constexpr std::uint64_t kValue = 7;
+  Errand(ClusterRun& run, wire::Op op, NodeId asked = 0, View view = 0)
+      : run_(run), op_(op), asked_(asked), view_(view) {}
+
+  Error run() {
+    run_.world.start(run_.cluster.add_client(*this, kClientLimit));
+    REQUIRE(run_.world.run_until([this] { return answer_.has_value(); }, kRecoveryLimit));
+    return *answer_;
+  }
+  View view() const { return view_; }
+
+  Time act(Time now, client::ClientMachine& m) override {
+    if (answer_) return kNever;
+    if (call_ != 0 && m.calls().answered(call_)) answer_ = m.calls().take(call_).error();
+    if (m.catalog() && m.catalog()->table(run_.table.id()) != nullptr && !std::exchange(has_begun_, true)) {
+      const client::Handle h = m.open(1);
+      op_ == wire::Op::read ? run_.table.add(m, h, op_, 1) : run_.table.put(m, h, op_, 1, kValue);
+      m.send(h, wire::kCommit);
+    }
+    return now + kMillisecond;
+  }
+  void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
+    if (asked_ == 0 || r.error != Error::ok) answer_ = r.error;
+    m.release(r.handle);
+    if (answer_) return;
+    if (view_ == 0) view_ = m.catalog()->view;
+    Writer body;
+    body.u64(view_);
+    call_ = m.calls().start({asked_, 0, wire::Type::store_epoch, std::string(body.view())});
+  }
+  void lost() override {}
+
+ private:
+  ClusterRun& run_;
+  wire::Op op_;
+  NodeId asked_;
+  View view_;
+  client::CallId call_ = 0;
+  bool has_begun_ = false;
+  std::optional<Error> answer_;
+};
+
+TEST_CASE("peer rounds: any node stores the commits that a client has seen, but not across a restart") {
+  const std::uint64_t seed = GENERATE(range<std::uint64_t>(0, 8));
+  CAPTURE(seed);
+  ClusterRun run(seed + 1, {.groups = 2, .workers = static_cast<std::uint8_t>(1 + seed / 4), .epoch_ms = 32000});
+  REQUIRE(run.begin());
+  const auto asked = static_cast<NodeId>(1 + seed % 4);
+  Errand writer(run, wire::Op::write), witness(run, wire::Op::read, asked);
+  REQUIRE(writer.run() == Error::ok);
+  REQUIRE(witness.run() == Error::ok);
+  for (const sim::ProcessId p : run.cluster.data()) run.world.kill(p, true);
+  for (const sim::ProcessId p : run.cluster.data()) run.world.start(p);
+  run.calm([] { return true; });
+  Errand latecomer(run, wire::Op::read, asked, witness.view());
+  CHECK(latecomer.run() == Error::outcome_unknown);
+  Rows rows{run};
+  rows.may_be[1] = {Errand::kValue};
+  check_rows(run, rows);
+  CHECK(run.world.failure() == "");
+}
+
 TEST_CASE("peer rounds: a restart finds the commits that the metadata log has never heard of") {
   const std::uint64_t seed = GENERATE(range<std::uint64_t>(1, 7));
   CAPTURE(seed);

@@ -128,6 +128,28 @@ void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
   plan_asking();
 }
 
+Error Clients::check_store_epoch(const Client& client, View view) const {
+  if (client.restricted && !client.restricted->has(right_for(wire::Type::store_epoch))) return Error::no_write_right;
+  const auto has_restarted = [&](const auto& group) { return group.second.restarted > view; };
+  if (std::ranges::any_of(context_.catalog->groups, has_restarted)) return Error::outcome_unknown;
+  return context_.serving() && context_.catalog->view >= view ? Error::ok : Error::not_ready;
+}
+
+// The frame of the call has raised this worker's epoch to that of all that the client has seen.
+void Clients::on_store_epoch(env::LinkId link, Bytes call) {
+  Reader in(call);
+  const std::uint32_t request = in.u32();
+  const View view = in.u64();
+  if (in.bad() || find(link) == nullptr) return;
+  const Error error = check_store_epoch(*find(link), view);
+  Writer reply;
+  const std::size_t at = wire::begin_message(reply, wire::Type::call_reply, 0, context_.worker);
+  reply.u32(request);
+  reply.put(error);
+  wire::end_message(reply, at);
+  reply_when_durable(link, error == Error::ok ? context_.epoch : 0, reply.view());
+}
+
 void Clients::release_replies() {
   const std::size_t waiting = held_.size();
   while (!held_.empty() && held_.front().epoch <= stored()) {

@@ -63,6 +63,7 @@ class Clients {
   void on_stored(Epoch epoch);
   // Sends the message now, or when the epoch is stored.
   void reply_when_durable(env::LinkId link, Epoch epoch, Bytes message);
+  void on_store_epoch(env::LinkId link, Bytes call);
   void release_replies();  // the catalog is new
   void want_durable(Epoch epoch) { wanted_ = std::max(wanted_, epoch); }
   Epoch durable_wanted() const { return wanted_; }                        // for clients; 0 = none
@@ -79,6 +80,7 @@ class Clients {
     std::string message;
   };
 
+  Error check_store_epoch(const Client& client, View view) const;
   void plan_asking();
   const wire::SqlUser* find_user(env::LinkId link, std::uint64_t transaction) const;
 
