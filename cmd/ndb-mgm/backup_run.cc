@@ -10,24 +10,6 @@ namespace {
 
 using feed::is_wrong_passphrase;
 
-// A mistyped passphrase must not push out the backups that have the right one. The oldest one that can be read decides,
-// because the newer ones may have the same mistake.
-template <class Backup, class Open>
-Failure check_passphrase(std::vector<Backup> backups, const Open& open) {
-  std::ranges::sort(backups, {}, &Backup::epoch);
-  for (const Backup& backup : backups) {
-    if (!backup.encrypted) continue;
-    const Failure failure = open(backup);
-    if (!failure) break;
-    if (!is_wrong_passphrase(failure)) continue;
-    return {Error::bad_definition,
-            fmt::format("backup {} has another passphrase than the new one, so nothing was pruned; if you have changed "
-                        "it, keep the old one in the second line of --password-file, or run 'backup prune'",
-                        backup.id)};
-  }
-  return {};
-}
-
 class NightlyJob {
  public:
   NightlyJob(Tool& tool, Notebook& notebook, const RunOptions& options)
@@ -170,24 +152,32 @@ class NightlyJob {
     }
   }
 
-  Failure check_remote_passphrase(const RemoteStore& remote, std::vector<archive::Manifest> backups) const {
-    if (!options_.encrypts) return {};
-    std::erase_if(backups, [](const archive::Manifest& backup) { return backup.partial; });
-    return check_passphrase(std::move(backups), [&](const archive::Manifest& backup) {
-      return remote.open_config(backup, options_.passphrases);
-    });
+  // The passphrase may be mistyped, so the job removes no backup that it cannot open. Such a one does not count either.
+  bool spares(std::uint64_t id, bool is_encrypted, const std::function<Failure()>& open) {
+    if (!options_.encrypts) return false;
+    if (!is_encrypted) return spares_clear_backup(id);
+    const Failure failure = open();
+    if (is_wrong_passphrase(failure)) with_other_passphrase_.insert(id);
+    return is_wrong_passphrase(failure) || (failure && !archive::is_damage(failure));
   }
 
-  Failure check_own_passphrase() {
-    if (!options_.encrypts) return {};
-    auto backups = read_backups(tool_);
-    if (!backups) return backups.failure();
-    const std::string place = place_of_directory(result_.backup.directory);
-    std::erase_if(*backups, [&](const BackupRow& backup) {
-      return !backup.kept() || backup.tables || place_of_directory(backup.directory) != place;
+  bool spares_clear_backup(std::uint64_t id) {
+    const bool is_in_doubt = std::ranges::any_of(spools_, [&](const std::string& spool) {
+      return archive::ArchiveFiles(spool).last_segment_is_locked(options_.passphrases);
     });
-    return check_passphrase(std::move(*backups),
-                            [&](const BackupRow& backup) { return own_.open(backup, options_.passphrases); });
+    if (is_in_doubt)
+      tool_.note(fmt::format("warning: backup {} stays, because the archive has another passphrase", id));
+    return is_in_doubt;
+  }
+
+  Failure complain_of_other_passphrase() const {
+    if (with_other_passphrase_.empty()) return {};
+    return {
+        Error::bad_definition,
+        fmt::format("backup {} has another passphrase than the new one, so it stays; if you have changed yours, keep "
+                    "the old one in the second line of --password-file, and if that backup's was mistyped, run 'backup "
+                    "prune' once it is surplus",
+                    *with_other_passphrase_.begin())};
   }
 
   Failure prune_remote(RemoteStore& remote) {
@@ -195,8 +185,12 @@ class NightlyJob {
     if (!cluster) return cluster.failure();
     const auto backups = remote.list(hex((*cluster)->catalog()->cluster_id), false);
     if (!backups) return backups.failure();
-    if (Failure failure = check_remote_passphrase(remote, backups->usable)) return failure;
-    const auto pruned = remote.prune(*backups, options_.keep, false);
+    std::set<std::string> spared;
+    for (const archive::Manifest& backup : backups->usable) {
+      const auto open = [&] { return remote.open_config(backup, options_.passphrases); };
+      if (spares(backup.id, backup.encrypted, open)) spared.insert(backup.path(""));
+    }
+    const auto pruned = remote.prune(*backups, options_.keep, false, spared);
     if (!pruned) return pruned.failure();
     for (const archive::Manifest& backup : pruned->backups) result_.removed.backups.push_back(backup.id);
     result_.removed.archive_files += pruned->archive_files;
@@ -204,15 +198,17 @@ class NightlyJob {
   }
 
   Failure prune() {
-    if (Failure failure = check_own_passphrase()) return failure;
     if (Failure failure = remote_ ? prune_remote(*remote_) : Failure{}) return failure;
     std::set<std::string> directories = spools_;
     directories.erase(notebook_.known().expectation.directory);  // its own runs prune it, by its own number
     if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));
+    const auto spares_own = [&](const BackupRow& backup) {
+      return spares(backup.id, backup.encrypted, [&] { return own_.open(backup, options_.passphrases); });
+    };
     Removed& all = result_.removed;
     for (const std::string& directory : directories) {
       const std::uint64_t keep = std::min<std::uint64_t>(options_.keep, limits::kBackupsKept - 1);
-      const auto removed = prune_cluster(tool_, own_, {keep, directory, true, {}});
+      const auto removed = prune_cluster(tool_, own_, {keep, directory, true, {}, spares_own});
       if (!removed) return removed.failure();
       for (const std::uint64_t id : removed->backups) {
         if (std::ranges::count(all.backups, id) == 0) all.backups.push_back(id);
@@ -220,7 +216,7 @@ class NightlyJob {
       all.archive_files += removed->archive_files;
       all.is_held_up = all.is_held_up || removed->is_held_up;
     }
-    return {};
+    return complain_of_other_passphrase();
   }
 
   Tool& tool_;
@@ -230,6 +226,7 @@ class NightlyJob {
   std::optional<RemoteStore> remote_;
   std::optional<archive::Manifest> uploaded_;  // of result_.backup
   std::set<std::string> spools_;
+  std::set<std::uint64_t> with_other_passphrase_;
   bool has_backup_ = false;
   RunResult result_;
 };

@@ -340,22 +340,41 @@ END
     NDB_BACKUP_PASSPHRASE=secert ends_with 1 'has another passphrase' ndb-mgm backup run --encrypt
   done
   restore --backupid=2 --dry-run
-  printf '%s\n' new secret >"$DIR/changed"
+  printf '%s\n' new secret secert >"$DIR/changed"
   ndb-mgm backup run --encrypt --password-file="$DIR/changed"
   NDB_BACKUP_PASSPHRASE=new ndb-mgm backup run --encrypt # backups may have a passphrase of their own
   [ "$(backup list --format=json | jq -c '[.backups[].id]')" = '[6]' ]
 }
 
-@test "without an archive, and behind a clear backup, a mistyped passphrase prunes nothing" {
+kept_are() { [ "$(ndb-mgm backup list --format=json | jq -r '[.backups[] | select(.state == "done").id] | sort | join(" ")')" = "$1" ]; }
+nightly() { NDB_BACKUP_PASSPHRASE=$1 ndb-mgm backup run --encrypt --keep=1 "${@:2}"; }
+
+@test "without an archive, the nightly job prunes only the backups that its passphrase opens" {
   start_with_remote
-  ndb-mgm backup run --keep=3
-  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup run --encrypt --keep=3
-  for _ in tonight tomorrow; do
-    NDB_BACKUP_PASSPHRASE=secert ends_with 1 'backup 2 has another passphrase' ndb-mgm backup run --encrypt --keep=1
-  done
-  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup verify 2
-  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup run --encrypt --keep=1
-  [ "$(ndb-mgm backup list --format=json | jq -c '[.backups[] | select(.state == "done").id]')" = '[5]' ]
+  mkdir "$DIR/elsewhere"
+  nightly secret
+  for _ in tonight tomorrow; do ends_with 1 'backup 1 has another passphrase' nightly secert; done
+  kept_are '1 3'
+  ends_with 1 'backup 3 has another passphrase' nightly secret
+  kept_are '3 4'
+  ndb-mgm backup prune --keep=1
+  nightly secret
+  ends_with 1 'backup 5 has another passphrase' nightly secert --to="$DIR/elsewhere"
+  kept_are '5 6'
+  ndb-mgm -e '2 stop'
+  nightly secert || true
+  nightly secert || true
+  [[ $(ndb-mgm backup list --format=json | jq -r '.backups[] | select(.id == 5).state') == 'done' ]]
+}
+
+@test "a passphrase that does not open the archive prunes no clear backup" {
+  start_with_remote
+  NDB_BACKUP_PASSPHRASE=secret ndb-mgm backup archive start --to="$SPOOL" --encrypt --lag=1 3>&-
+  ndb-mgm backup run --keep=1
+  ndb-sql -e 'DELETE FROM t WHERE id > 900'
+  until_true compgen -G "$SPOOL/ARCHIVE/after.*"
+  ends_with 0 'backup 1 stays' nightly secert
+  kept_are '1 2'
 }
 
 @test "the nightly job prunes nothing if an archive on this host has another passphrase" {
