@@ -246,8 +246,11 @@ Failure BackupReader::read_rewrites(Part& part) {
     if (!block) return block.failure();
     for (Reader r(*block); r.left() > 0;) {
       const TableId table = r.u32();
-      const auto kind = r.get<Rewrite>();
+      auto kind = r.get<Rewrite>();
+      const Bytes name = r.bytes32();
       if (r.bad() || kind > Rewrite::deleting) return {Error::bad_message, part.path + " is damaged: its rewrites"};
+      if (kind == Rewrite::filling && tables_.contains(table) && tables_.at(table).name != name)
+        kind = Rewrite::renamed;
       rewrites_[table] = std::max(rewrite(table), kind);
     }
   }

@@ -38,7 +38,7 @@ enum class BlockKind : std::uint8_t {
   index = 7,       // u64 offset · u8 kind · u32 table (of `rows`, else 0), each
   databases = 8,   // meta::encode(Databases), then that of DiskObjects if used; only if there are any
   identities = 9,  // u64 number of the last event of the journal, then for each table: u32 id, meta::TableIdentity
-  rewrites = 10,   // u32 table · u8 Rewrite, each; only if there are any
+  rewrites = 10,  // u32 table · u8 Rewrite · u32 bytes, the name that it was filled under; each; only if there are any
 };
 
 // A statement that had not ended in the backup's epoch, and that commits its rows in parts.
@@ -46,6 +46,7 @@ enum class Rewrite : std::uint8_t {
   none = 0,
   filling,   // CREATE TABLE .. SELECT
   deleting,  // DROP PARTITION or TRUNCATE PARTITION
+  renamed,   // only in readers: it was being filled, and has got another name by the backup's end
 };
 
 #pragma pack(push, 1)

@@ -126,4 +126,9 @@ void decode(Reader& r, ChangeSqlServers* change) {
   *change = {codec::number(r, Step::release, Step::join), r.u64(), r.u64(), take_server(r)};
 }
 
+bool SqlServers::holds_table(TableId table) const {
+  return std::ranges::any_of(holds,
+                             [&](const auto& hold) { return hold.second.job == 0 && hold.second.table == table; });
+}
+
 }  // namespace ndb::meta

@@ -62,6 +62,7 @@ struct SqlServers {
   std::map<Version, Hold> holds{};    // by the entry that began each
 
   bool is_valid(LeaseId lease) const { return lease > restarted && members.contains(lease); }
+  bool holds_table(TableId table) const;  // that its statement is still creating, or has abandoned
   friend bool operator==(const SqlServers&, const SqlServers&) = default;
 };
 

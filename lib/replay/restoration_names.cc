@@ -39,8 +39,9 @@ std::string note_on_rewrite(feed::Rewrite rewrite, const std::string& table, boo
   if (rewrite == feed::Rewrite::deleting)
     return fmt::format("warning: table '{}' may keep some rows of a partition that was being dropped or truncated",
                        table);
-  return fmt::format("warning: table '{}' {}, because its CREATE TABLE .. SELECT had not ended", table,
-                     is_named ? "has only a part of its rows" : "is left out");
+  const bool is_restored = is_named || rewrite == feed::Rewrite::renamed;
+  return fmt::format("warning: table '{}' {}, because the statement that creates it had not ended", table,
+                     is_restored ? "may have only a part of its rows" : "is left out");
 }
 
 Failure check_given_names(const Options& o, const BackupNames& tables, const BackupNames& databases) {

@@ -37,8 +37,16 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   gives 1 "SELECT count(*) FROM ${DB}_copy.earlier" 3
   fails 1 "SELECT * FROM ${DB}_copy.t" 1146
   on 1 'DROP TABLE t'
-  restore --table="$DB.t" | grep 'has only a part of its rows'
+  restore --table="$DB.t" | grep 'may have only a part of its rows'
   gives 1 'SELECT count(*) < 9 FROM t' 1
+}
+
+@test "a restore leaves out a new table that its statement has not released" {
+  begin_until create.filled 1 'CREATE SEQUENCE s'
+  back_up
+  resume 1
+  outcome
+  restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep "table '.*s' is left out"
 }
 
 @test "a restore names a table that was losing a partition" {

@@ -148,3 +148,21 @@ listed_table() {
     gives 2 "REPLACE INTO t VALUES (1); SELECT count(*) FROM t" 4
   done
 }
+
+@test "a write that has waited for a failed CREATE .. SELECT finds no table" {
+  begin_until create.filled 1 'CREATE TABLE t SELECT seq FROM seq_1_to_9'
+  local writers=()
+  for server in 1 2; do
+    on $server "INSERT INTO t VALUES (100); SELECT 'written'" >"$DIR/insert$server" 2>&1 3>&- &
+    writers+=($!)
+    until_waiting $server
+  done
+  kill_server ndb_49
+  resume 1
+  outcome
+  wait "${writers[@]}" || true
+  ndb-sandbox start --dir="$DIR/box" >/dev/null 3>&-
+  [[ $OUTCOME == ERROR* ]]
+  for server in 1 2; do grep ERROR "$DIR/insert$server"; done
+  until_true fails 1 'SELECT * FROM t' 1146
+}

@@ -205,6 +205,14 @@ bool drop_copies(Change& change, const TableLock& lock) {
   return are_gone;
 }
 
+// Its statement has not released the table, and never will. Nobody must write to it between the two ends.
+void drop_unfinished_table(Change& change, const TableLock& lock) {
+  const Table* t = lock.rewritten() != nullptr ? change.c.table(lock.rewritten()->name) : nullptr;
+  if (t == nullptr || t->created < lock.since || !change.c.sql_servers.holds_table(t->id)) return;
+  if (change.c.sealed(t->id)) return;
+  (void)run(change, DropTable{t->name, true, true});  // if a job prevents that, the leader drops it later
+}
+
 bool end_lock(Change& change, TableLockId id) {
   Catalog& c = change.c;
   TableLock lock = c.locks.extract(id).mapped();
@@ -215,6 +223,7 @@ bool end_lock(Change& change, TableLockId id) {
       remember(&c, seals.begin()->second.request, refuse(lock_is_lost()));
     change.view();
   }
+  drop_unfinished_table(change, lock);
   if (drop_copies(change, lock)) return true;
   const bool was_ended = std::exchange(lock.ended, true);
   c.locks[id] = std::move(lock);

@@ -270,6 +270,16 @@ void BackupWriter::end_fragment() {
 
 // ---- the end
 
+// A held table need not be locked, such as a new sequence.
+void BackupWriter::mark_rewrite(const meta::Table& t, Writer& marks) const {
+  const bool is_held = defining_->sql_servers.holds_table(t.id);
+  if (!is_held && !complete_.is_rewritten_after(t.id, epoch_)) return;
+  const std::string name = is_held ? t.name : complete_.name_when_filled(t.id);
+  marks.u32(t.id);
+  marks.put(name.empty() ? feed::Rewrite::deleting : feed::Rewrite::filling);
+  marks.bytes32(name);
+}
+
 // Those of the tables as they are at the first call: foreign keys name other tables. True: of all.
 bool BackupWriter::write_definitions() {
   if (!defining_) defining_ = context_.catalog;
@@ -287,9 +297,7 @@ bool BackupWriter::write_definitions() {
     if (t->owner != 0) continue;
     identities.u32(t->id);
     meta::encode(identities, c.journal.identity_of(*t));
-    if (!complete_.is_rewritten_after(t->id, epoch_)) continue;
-    rewrites.u32(t->id);
-    rewrites.put(complete_.was_created_by_rewrite(t->id) ? feed::Rewrite::filling : feed::Rewrite::deleting);
+    mark_rewrite(*t, rewrites);
   }
   work::add(w.size() / 64);
   flush(BlockKind::tables, &w);

@@ -55,6 +55,7 @@ class BackupWriter {
   bool next_fragment();
   bool copy_some(Replica& r);
   void end_fragment();
+  void mark_rewrite(const meta::Table& t, Writer& marks) const;
   bool write_definitions();
   void flush(feed::BlockKind kind, Writer* block);
   void finish();

@@ -22,16 +22,17 @@ void CompleteTables::catalog_changed() {
     const meta::Table* t = lock.ended || lock.rewritten() == nullptr ? nullptr : c.table(lock.rewritten()->name);
     if (t == nullptr) continue;
     in_rewrite_.insert(t->id);
-    created_.erase(t->id);
-    if (t->created > lock.since) created_.insert(t->id);
+    filled_as_.erase(t->id);
+    if (t->created > lock.since) filled_as_[t->id] = t->name;
   }
   for (const TableId id : before) {
     if (in_rewrite_.contains(id)) continue;
     // The snapshots that exist are of earlier epochs, and no new one is below the top (keeper.h).
     context_.top = std::max(context_.top, context_.epoch);
     complete_since_[id] = context_.top;
-    std::erase_if(complete_since_, [&](const auto& table) { return c.table(table.first) == nullptr; });
-    std::erase_if(created_, [&](TableId table) { return c.table(table) == nullptr; });
+    const auto is_gone = [&](const auto& table) { return c.table(table.first) == nullptr; };
+    std::erase_if(complete_since_, is_gone);
+    std::erase_if(filled_as_, is_gone);
   }
 }
 
@@ -51,6 +52,11 @@ bool CompleteTables::includes(const meta::Table& table, const meta::Catalog& the
     if (owner == nullptr || std::ranges::count(owner->hidden(), table.id) == 0) return false;
   }
   return !has_interim_name(*owner) && !is_rewritten_after(owner->id, epoch);
+}
+
+std::string CompleteTables::name_when_filled(TableId table) const {
+  const auto found = filled_as_.find(table);
+  return found == filled_as_.end() ? std::string() : found->second;
 }
 
 bool CompleteTables::is_rewritten_after(TableId table, Epoch epoch) const {

@@ -26,12 +26,13 @@ class CompleteTables {
   void note_complete_since(const meta::Table& table, Epoch epoch);
   // `then` and `epoch`: of the snapshot. `table` is in that catalog.
   bool includes(const meta::Table& table, const meta::Catalog& then, Epoch epoch) const;
-  bool is_rewritten_after(TableId table, Epoch epoch) const;                             // or right now
-  bool was_created_by_rewrite(TableId table) const { return created_.contains(table); }  // by its last one
+  bool is_rewritten_after(TableId table, Epoch epoch) const;  // or right now
+  std::string name_when_filled(TableId table) const;          // empty unless its last rewrite has created it
 
  private:
   Context& context_;
-  std::set<TableId> in_rewrite_, created_;
+  std::set<TableId> in_rewrite_;
+  std::map<TableId, std::string> filled_as_;
   std::map<TableId, Epoch> complete_since_;  // of the tables that have been rewritten
 };
 
