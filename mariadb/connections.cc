@@ -44,6 +44,8 @@ bool is_session_interrupted() {
   const THD* thd = current_thd;
   if (thd == nullptr) return false;
   if (membership().ends_waits_of(*thd)) return true;
+  const Session* session = Session::existing(current_thd);
+  if (session != nullptr && session->ignores_kill()) return false;
   return thd->killed >= KILL_BAD_DATA || has_timed_out_in_commit(*thd);
 }
 

@@ -24,7 +24,7 @@ struct Session::Sources {
 };
 
 Session::Session(THD* thd) : thd_(thd), buffer_(x_, [thd] { return settings::lock_wait_timeout(thd); }) {
-  x_.interrupted = [thd] { return thd->killed >= KILL_BAD_DATA; };
+  x_.interrupted = [this] { return thd_->killed >= KILL_BAD_DATA && !ignores_kill_; };
 }
 
 Session::~Session() { connections().release(thd_); }
@@ -200,11 +200,12 @@ Failure Session::will_write() {
   const bool only_locks = thd_->lex->sql_command == SQLCOM_SELECT && !thd_->lex->uses_stored_routines();
   if (only_locks && in_transaction()) return {};
   writes_ = statement_writes_ = true;
-  if (has_trait(*thd_->lex, kInsertsValues | kInsertsSelected | kLoads)) has_target_rows_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
 }
 
-void Session::note_target_row() { has_target_rows_ = has_target_rows_ || has_trait(*thd_->lex, kChangesRows); }
+void Session::note_target_row() {
+  if (has_trait(*thd_->lex, kChangesRows)) seen_.note_match(x_);
+}
 
 Failure Session::begin_commit() {
   if (!writes_) return {};
@@ -280,7 +281,8 @@ void Session::end_transaction() {
   log_position_.end_transaction();
   has_level_ = false;
   used_.clear();
-  writes_ = has_target_rows_ = false;
+  writes_ = false;
+  seen_.forget();
   statement_pass_.leave();
   commit_pass_.leave();
   locks_.end_transaction();
@@ -293,11 +295,11 @@ Failure Session::commit_writes(bool ends_transaction) {
     if (Failure failure = sources_->buffer.commit(false)) return failure;  // it has lost its locks
   }
   if (Failure failure = begin_commit()) return failure;
+  // Another engine may have committed by now, so KILL must not turn the mere release of locks into an error.
+  SCOPE_VALUE(ignores_kill_, !x_.has_changes() && !has_trait(*thd_->lex, kQueries));
   const bool is_durable = settings::durable(thd_);
   if (Failure failure = buffer_.commit(is_durable)) return failure;
-  // The rows already had the wanted values, perhaps from a commit that is not durable yet.
-  const bool relies_on_others = is_durable && has_target_rows_ && !x_.has_changes();
-  return relies_on_others ? cluster_->wait_for_seen_commits() : Failure{};
+  return is_durable ? seen_.await(x_) : Failure{};
 }
 
 // The cluster cannot keep a transaction beyond its session. One that has only read needs no second phase.

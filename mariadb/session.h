@@ -5,6 +5,7 @@
 
 #include <functional>
 
+#include "handler/seen_commits.h"
 #include "handler/write_buffer.h"
 #include "held_answer.h"
 #include "log_position.h"
@@ -62,6 +63,7 @@ class Session {
   Failure check_locks() const;  // it has lost none
   Failure will_write();         // the statement may change rows
   void note_target_row();       // it has read a row of a table that it has locked for writing
+  void note_insert() { seen_.note_insert(x_); }
 
   std::uint64_t count_row() { return ++rows_read_; }
   template <class Request>
@@ -70,6 +72,7 @@ class Session {
   }
   int fail(const Failure& cause);  // reports it, and tells the server if the transaction is lost
   bool has_failed_statement() const { return has_failed_statement_; }  // by fail(), not by an error of MariaDB
+  bool ignores_kill() const { return ignores_kill_; }
   void keep_late_error() { statement_.late_error().keep(thd_); }
 
   // The calls of a handlerton; `all`: for the transaction, else for the statement.
@@ -111,8 +114,9 @@ class Session {
   SessionLocks locks_;
   Statement statement_{thd_};
   WriteGate::Pass statement_pass_{servers::Space::statements}, commit_pass_{servers::Space::commits};
-  bool writes_ = false;           // a statement of the transaction may have
-  bool has_target_rows_ = false;  // one had rows to write, even if none changed
+  handler::SeenCommits seen_;
+  bool writes_ = false;  // a statement of the transaction may have
+  bool ignores_kill_ = false;
   query_id_t locking_query_ = 0;
   Failure snapshot_failure_;     // the next statement gets it
   ha_rows affected_before_ = 0;  // by the earlier statements of a stored program

@@ -422,7 +422,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // (last_restart). It returns at once if the cluster is diskless, or this client may not read all tables.
   Failure wait_for_disks(Time timeout = limits::kClientDeadline);
   // Waits until no restart can undo a commit whose rows this client has read. It costs as much as a durable commit.
-  Failure wait_for_seen_commits(Time timeout = limits::kClientDeadline);
+  // It fails if the cluster has restarted after the view `since`.
+  Failure wait_for_seen_commits(View since, Time timeout = limits::kClientDeadline);
   // After a durable commit: waits until the metadata log has its epoch. A later change of definitions then follows the
   // commit in the change feed.
   Failure wait_for_record(Time timeout);

@@ -94,21 +94,23 @@ static Result<bool> await_recorded_epoch(Cluster& cluster, Time timeout) {
 
 Failure Cluster::wait_for_disks(Time timeout) { return await_recorded_epoch(*this, timeout).failure(); }
 
-Failure Cluster::wait_for_seen_commits(Time timeout) {
-  const auto first = catalog();
-  if (first->feature_level < meta::kLevelWithPeerRounds) return wait_for_disks(timeout);
+Failure Cluster::wait_for_seen_commits(View since, Time timeout) {
+  constexpr const char* kRestarted = "a restart of the cluster may have undone the rows that were found";
+  if (catalog()->feature_level < meta::kLevelWithPeerRounds) {
+    if (Failure f = wait_for_disks(timeout)) return f;
+    return last_restart(*catalog()) > since ? Failure{Error::outcome_unknown, kRestarted} : Failure{};
+  }
   const Time deadline = deadline_after(now(), timeout);
   Writer view;
-  view.u64(first->view);
+  view.u64(since);
   for (; now() < deadline; refresh(), sleep(limits::kClientBackOffMax)) {
     const auto known = catalog();
     for (const auto& [id, node] : known->nodes) {
       const Time left = deadline - now();
       if (node.state != meta::NodeState::in_sync || node.group == kNoGroup || left <= 0) continue;
       const auto answer = call({id, 0, wire::Type::store_epoch, std::string(view.view()), left});
-      if (answer.error() == Error::outcome_unknown)
-        return {Error::outcome_unknown, "a restart of the cluster may have undone the rows that were found"};
-      if (answer || answer.error() == Error::no_write_right) return answer.failure();
+      if (answer.error() == Error::outcome_unknown) return {Error::outcome_unknown, kRestarted};
+      if (answer || answer.error() == Error::no_read_right) return answer.failure();
     }
   }
   return {Error::outcome_unknown, "the rows that were found have not become durable"};

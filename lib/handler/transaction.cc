@@ -274,6 +274,13 @@ CommittedRows Transaction::values_of(const client::Table& table, Bytes image, bo
 
 // ---- own writes
 
+bool Transaction::leaves_changed_row() const {
+  const auto has_row = [](const auto& table) {
+    return std::ranges::any_of(table.second.all(), [](const OwnRows::Row& row) { return row.has_value(); });
+  };
+  return std::ranges::any_of(changed_, has_row);
+}
+
 std::size_t Transaction::changed_rows() const {
   std::size_t rows = 0;
   for (const auto& [table, own] : changed_) rows += own.all().size();

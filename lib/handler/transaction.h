@@ -127,6 +127,7 @@ class Transaction {
   // ---- own writes
   bool has_changes() const { return !changed_.empty(); }
   std::size_t changed_rows() const;
+  bool leaves_changed_row() const;                          // that it has not removed
   OwnRows* changed(TableId table);                          // null: none
   const OwnRows::Row* own(TableId table, Bytes key) const;  // null: the row is not changed
   void remember(const client::Table& table, Bytes key, OwnRows::Row row);

@@ -383,6 +383,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   const bool had = sqlite3_value_type(argv[0]) != SQLITE_NULL;
   if (argc == 1 || !had) s.statistics[t.table.id()].count_change();
   if (had) old_key = s.row_numbers[t.table.id()].key(sqlite3_value_int64(argv[0]));
+  had ? s.seen.note_match(s.transaction) : s.seen.note_insert(s.transaction);
   if (had && t.rows_to_change > 0) t.rows_to_change--;
   Result<bool> done = true;
   if (argc == 1) {
@@ -421,6 +422,7 @@ int sync(sqlite3_vtab* v) {
   if (!s.transaction.active()) return SQLITE_OK;
   Failure f = s.check_process();
   if (!f) f = handler::ConflictProbe(s.transaction, t.table).name_index(s.transaction.commit(s.durable));
+  if (!f && s.durable) f = s.seen.await(s.transaction);
   if (!f && !s.durable && s.transaction.has_changes())
     s.undoable[client::last_restart(*s.cluster->catalog())] = s.cluster->now();
   s.end();

@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "handler/lookup_cache.h"
+#include "handler/seen_commits.h"
 #include "handler/table_copy.h"
 #include "handler/transaction.h"
 #include "sql/comparisons.h"
@@ -100,6 +101,7 @@ struct Session::State {
   // The transaction of the cluster: from the first changing statement or locking read (locking_reads.h) to COMMIT,
   // ROLLBACK or the statement's end.
   handler::Transaction transaction;
+  handler::SeenCommits seen;
   bool joined = false;       // a table takes part in SQLite's transaction, and will hear of its end
   bool only_locks = false;   // it has done so for a locking clause, and no statement has set out to write since
   bool locks_alone = false;  // the transaction is that of queries with locking clauses outside BEGIN
@@ -129,6 +131,7 @@ struct Session::State {
   }
   void end() {
     transaction.end();
+    seen.forget();
     unread.clear();
     only_locks = locks_alone = false;
   }

@@ -182,7 +182,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::caught_up, "caught_up", env::Right::read, ""},
     {Type::lost_release, "lost_release", env::Right::read, ""},
     {Type::row_lease, "row_lease", env::Right::read, "on the table"},
-    {Type::store_epoch, "store_epoch", env::Right::write, ""},
+    {Type::store_epoch, "store_epoch", env::Right::read, ""},
 };
 constexpr env::Right right_for(Type type) {
   const auto found = std::ranges::find(kClientMessages, type, &ClientMessage::type);

@@ -175,6 +175,7 @@ int TableWriter::encode_new_row(const uchar* record) {
 }
 
 int TableWriter::insert(const uchar* record) {
+  session_.note_insert();
   // MariaDB opens the children of a table as it does the tables of a trigger, and then announces no bulk insert.
   const bool may_be_unannounced = bulk_ == Bulk::none && thd_->locked_tables_mode > LTM_LOCK_TABLES;
   if (may_be_unannounced) {

@@ -63,13 +63,35 @@ restart_with() {
   n=0
   for statements in 'UPDATE t SET n = @n' 'BEGIN; UPDATE t SET n = @n WHERE id = 1; COMMIT' 'UPDATE t SET n = @n WHERE id = 1' \
     'UPDATE t a JOIN t b USING (id) SET a.n = @n' 'INSERT IGNORE INTO t VALUES (1, @n)' 'REPLACE INTO t VALUES (1, @n)' \
-    'INSERT INTO t VALUES (1, @n) ON DUPLICATE KEY UPDATE n = @n' 'DO f(@n)'; do
+    'INSERT INTO t VALUES (1, @n) ON DUPLICATE KEY UPDATE n = @n' 'DO f(@n)' \
+    'BEGIN; INSERT INTO t VALUES (2, 0); UPDATE t SET n = @n WHERE id = 1 OR id = 0; DELETE FROM t WHERE id = 2; COMMIT'; do
     on 1 'CREATE OR REPLACE FUNCTION f(v INT) RETURNS INT BEGIN UPDATE t SET n = v; RETURN 0; END' --delimiter=//
     on 1 "SET ndb_durable = OFF; REPLACE INTO t VALUES (1, $((++n)))"
     on 1 "${statements//@n/$n}"
     crash
     gives 1 'SELECT n FROM t' $n
   done
+  on 1 'SET ndb_durable = OFF; UPDATE t SET n = 0'
+  ndb-sql --durable --database="$DB" -e 'INSERT OR IGNORE INTO t VALUES (1, 0)'
+  crash
+  gives 1 'SELECT n FROM t' 0
+}
+
+@test "KILL does not fail a COMMIT that only releases locks, since InnoDB's part stands" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1); CREATE TABLE own (id INT) ENGINE=InnoDB'
+  open_session 1
+  id=$(say 'SELECT connection_id()')
+  say 'BEGIN; INSERT INTO own VALUES (1); SELECT * FROM t FOR UPDATE'
+  end_ours STOP "$DIR"/box/ndb_[12].pid
+  say COMMIT >"$DIR/commit" 3>&- &
+  committer=$!
+  until_true gives 1 "SELECT info FROM information_schema.processlist WHERE id = $id" COMMIT
+  on 1 "KILL QUERY $id; DO sleep(1.5)"
+  end_ours CONT "$DIR"/box/ndb_[12].pid
+  wait "$committer"
+  close_session
+  [[ $(cat "$DIR/commit") != *1317* ]]
+  gives 1 'SELECT count(*) FROM own' 1
 }
 
 @test "a transaction that has changed nothing ends no epoch" {

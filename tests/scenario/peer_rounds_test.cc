@@ -51,46 +51,60 @@ struct PeerTraffic {
   Keeper keeper;
 };
 
-// Writes or reads row 1 without waiting for a disk. Then it may ask a node to store what it has seen.
+// Writes or reads row 1 without waiting for a disk, and can then ask a node to store what it has seen.
 class Errand : public sim::Actor {
  public:
   static constexpr std::uint64_t kValue = 7;
-  Errand(ClusterRun& run, wire::Op op, NodeId asked = 0, View view = 0)
-      : run_(run), op_(op), asked_(asked), view_(view) {}
-
-  Error run() {
+  Errand(ClusterRun& run, wire::Op op) : run_(run), op_(op) {
     run_.world.start(run_.cluster.add_client(*this, kClientLimit));
-    REQUIRE(run_.world.run_until([this] { return answer_.has_value(); }, kRecoveryLimit));
-    return *answer_;
+    REQUIRE(await_answer() == Error::ok);
   }
-  View view() const { return view_; }
+
+  // It asks again until the node decides.
+  Error ask_to_store(NodeId node) {
+    asked_ = node;
+    answer_.reset();
+    return await_answer();
+  }
 
   Time act(Time now, client::ClientMachine& m) override {
-    if (answer_) return kNever;
-    if (call_ != 0 && m.calls().answered(call_)) answer_ = m.calls().take(call_).error();
-    if (m.catalog() && m.catalog()->table(run_.table.id()) != nullptr && !std::exchange(has_begun_, true)) {
-      const client::Handle h = m.open(1);
-      op_ == wire::Op::read ? run_.table.add(m, h, op_, 1) : run_.table.put(m, h, op_, 1, kValue);
-      m.send(h, wire::kCommit);
-    }
+    if (!has_begun_ && m.catalog() && m.catalog()->table(run_.table.id()) != nullptr) begin(m);
+    if (asked_ != 0 && !answer_) ask(m);
     return now + kMillisecond;
   }
   void answered(Time, const client::RequestResult& r, client::ClientMachine& m) override {
-    if (asked_ == 0 || r.error != Error::ok) answer_ = r.error;
+    answer_ = r.error;
+    view_ = m.catalog()->view;
     m.release(r.handle);
-    if (answer_) return;
-    if (view_ == 0) view_ = m.catalog()->view;
-    Writer body;
-    body.u64(view_);
-    call_ = m.calls().start({asked_, 0, wire::Type::store_epoch, std::string(body.view())});
   }
   void lost() override {}
 
  private:
+  Error await_answer() {
+    REQUIRE(run_.world.run_until([this] { return answer_.has_value(); }, kRecoveryLimit));
+    return answer_.value_or(Error::internal);
+  }
+  void begin(client::ClientMachine& m) {
+    has_begun_ = true;
+    const client::Handle h = m.open(1);
+    op_ == wire::Op::read ? run_.table.add(m, h, op_, 1) : run_.table.put(m, h, op_, 1, kValue);
+    m.send(h, wire::kCommit);
+  }
+  void ask(client::ClientMachine& m) {
+    if (call_ == 0) {
+      Writer body;
+      body.u64(view_);
+      call_ = m.calls().start({asked_, 0, wire::Type::store_epoch, std::string(body.view())});
+    } else if (m.calls().answered(call_)) {
+      const Error error = m.calls().take(std::exchange(call_, 0)).error();
+      if (error == Error::ok || error == Error::outcome_unknown) answer_ = error;
+    }
+  }
+
   ClusterRun& run_;
   wire::Op op_;
-  NodeId asked_;
-  View view_;
+  NodeId asked_ = 0;
+  View view_ = 0;
   client::CallId call_ = 0;
   bool has_begun_ = false;
   std::optional<Error> answer_;
@@ -102,14 +116,13 @@ TEST_CASE("peer rounds: any node stores the commits that a client has seen, but 
   ClusterRun run(seed + 1, {.groups = 2, .workers = static_cast<std::uint8_t>(1 + seed / 4), .epoch_ms = 32000});
   REQUIRE(run.begin());
   const auto asked = static_cast<NodeId>(1 + seed % 4);
-  Errand writer(run, wire::Op::write), witness(run, wire::Op::read, asked);
-  REQUIRE(writer.run() == Error::ok);
-  REQUIRE(witness.run() == Error::ok);
+  Errand writer(run, wire::Op::write);
+  Errand witness(run, wire::Op::read);
+  REQUIRE(witness.ask_to_store(asked) == Error::ok);
   for (const sim::ProcessId p : run.cluster.data()) run.world.kill(p, true);
   for (const sim::ProcessId p : run.cluster.data()) run.world.start(p);
+  CHECK(witness.ask_to_store(asked) == Error::outcome_unknown);
   run.calm([] { return true; });
-  Errand latecomer(run, wire::Op::read, asked, witness.view());
-  CHECK(latecomer.run() == Error::outcome_unknown);
   Rows rows{run};
   rows.may_be[1] = {Errand::kValue};
   check_rows(run, rows);

@@ -129,10 +129,12 @@ void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
 }
 
 Error Clients::check_store_epoch(const Client& client, View view) const {
-  if (client.restricted && !client.restricted->has(right_for(wire::Type::store_epoch))) return Error::no_write_right;
+  if (client.restricted && !client.restricted->has(right_for(wire::Type::store_epoch))) return Error::no_read_right;
   const auto has_restarted = [&](const auto& group) { return group.second.restarted > view; };
   if (std::ranges::any_of(context_.catalog->groups, has_restarted)) return Error::outcome_unknown;
-  return context_.serving() && context_.catalog->view >= view ? Error::ok : Error::not_ready;
+  // A joining node has a lease, too, and may be about to take part in a restart.
+  const bool is_current = context_.serving() && context_.catalog->view >= view;
+  return is_current && context_.in_sync(context_.node) ? Error::ok : Error::not_ready;
 }
 
 // The frame of the call has raised this worker's epoch to that of all that the client has seen.
