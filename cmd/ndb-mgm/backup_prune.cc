@@ -64,9 +64,10 @@ class Pruner {
     const Kind kind = kind_of(backup);
     if (is_spared(backup)) {
       counted_[kind]++;
-    } else if (!options_.spares || !options_.spares(backup)) {
-      if (counted_[kind] >= options_.keep) return remove(backup);
+    } else if (counted_[kind] < options_.keep) {
       count(backup);
+    } else {
+      return remove(backup);
     }
     removed_.kept++;
     if (serves_only_own_ && !is_beside_archive(backup)) return {};

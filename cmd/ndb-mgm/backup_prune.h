@@ -9,7 +9,6 @@ struct PruneOptions {
   std::string directory;            // of the archive, and of backups; those in other shared directories stay
   bool spares_directories = false;  // ... even without `directory`
   ChangeOptions change;
-  std::function<bool(const BackupRow&)> spares{};  // such a backup stays, and does not count
 };
 
 struct Removed {

@@ -188,14 +188,13 @@ Failure RemoteStore::mend_archive(const std::string& spool, Bytes passphrases) {
   return failure;
 }
 
-Result<archive::Pruned> RemoteStore::prune(const archive::RemoteBackups& backups, std::uint64_t keep, bool dry_run,
-                                           const std::set<std::string>& spared) {
+Result<archive::Pruned> RemoteStore::prune(const archive::RemoteBackups& backups, std::uint64_t keep, bool dry_run) {
   const auto is_intact = [&](const archive::Manifest& backup) {
     const Failure failure = check(backup);
     if (failure) tool_.note(fmt::format("warning: backup {} does not count: {}", backup.id, failure.sentence()));
     return !failure;
   };
-  auto pruned = archive::prune_remote(remote_, backups, keep, dry_run, is_intact, spared);
+  auto pruned = archive::prune_remote(remote_, backups, keep, dry_run, is_intact);
   if (!pruned || dry_run) return pruned;
   meta::Inspection found = begin();
   for (const archive::Manifest& backup : pruned->backups) {

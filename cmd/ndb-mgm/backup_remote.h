@@ -34,8 +34,7 @@ class RemoteStore {
   // After a damaged one, finds the backup of all tables that a restore would use instead; 0: there is none.
   std::uint64_t verify_earlier(const std::vector<archive::Manifest>& all, Bytes passphrases);
   Failure mend_archive(const std::string& spool, Bytes passphrases);
-  Result<archive::Pruned> prune(const archive::RemoteBackups& backups, std::uint64_t keep, bool dry_run,
-                                const std::set<std::string>& spared = {});
+  Result<archive::Pruned> prune(const archive::RemoteBackups& backups, std::uint64_t keep, bool dry_run);
 
  private:
   meta::Inspection begin() { return notebook_.begin(place_, true); }

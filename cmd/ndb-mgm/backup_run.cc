@@ -10,6 +10,36 @@ namespace {
 
 using feed::is_wrong_passphrase;
 
+// The passphrase of the new backup may be mistyped. So nothing is pruned unless it opens all that could be.
+class PassphraseTest {
+ public:
+  void note(std::uint64_t backup, const Failure& opening) {
+    if (is_wrong_passphrase(opening)) {
+      other_ = std::min(backup, other_.value_or(backup));
+    } else if (opening && !archive::is_damage(opening)) {
+      doubt_ = fmt::format("backup {} cannot be opened: {}", backup, opening.sentence());
+    }
+  }
+  void note_clear_beside_locked_archive(std::uint64_t backup) {
+    doubt_ = fmt::format("the archive has another passphrase, and backup {} has none; see 'backup prune'", backup);
+  }
+
+  Failure failure() const {
+    if (!other_) return {};
+    return {
+        Error::bad_definition,
+        fmt::format("backup {} has another passphrase than the new one, so nothing was pruned; if you have changed "
+                    "yours, keep the old one in the second line of --password-file, and get rid of a mistyped backup "
+                    "with 'backup remove' or 'backup prune'",
+                    *other_)};
+  }
+  const std::string& doubt() const { return doubt_; }
+
+ private:
+  std::optional<std::uint64_t> other_;
+  std::string doubt_;
+};
+
 class NightlyJob {
  public:
   NightlyJob(Tool& tool, Notebook& notebook, const RunOptions& options)
@@ -152,63 +182,70 @@ class NightlyJob {
     }
   }
 
-  // The passphrase may be mistyped, so the job removes no backup that it cannot open. Such a one does not count either.
-  bool spares(std::uint64_t id, bool is_encrypted, const std::function<Failure()>& open) {
-    if (!options_.encrypts) return false;
-    if (!is_encrypted) return spares_clear_backup(id);
-    const Failure failure = open();
-    if (is_wrong_passphrase(failure)) with_other_passphrase_.insert(id);
-    return is_wrong_passphrase(failure) || (failure && !archive::is_damage(failure));
-  }
-
-  bool spares_clear_backup(std::uint64_t id) {
-    const bool is_in_doubt = std::ranges::any_of(spools_, [&](const std::string& spool) {
+  Failure test_own_backups(const std::set<std::string>& directories, PassphraseTest* test) {
+    const auto backups = read_backups(tool_);
+    if (!backups) return backups.failure();
+    const bool is_archive_locked = std::ranges::any_of(spools_, [&](const std::string& spool) {
       return archive::ArchiveFiles(spool).last_segment_is_locked(options_.passphrases);
     });
-    if (is_in_doubt)
-      tool_.note(fmt::format("warning: backup {} stays, because the archive has another passphrase", id));
-    return is_in_doubt;
+    for (const BackupRow& backup : *backups) {
+      const bool is_prunable = backup.directory.empty() || directories.contains(place_of_directory(backup.directory));
+      if (!backup.kept() || !is_prunable) continue;
+      if (backup.encrypted) {
+        test->note(backup.id, own_.open(backup, options_.passphrases));
+      } else if (is_archive_locked) {
+        test->note_clear_beside_locked_archive(backup.id);
+      }
+    }
+    return {};
   }
 
-  Failure complain_of_other_passphrase() const {
-    if (with_other_passphrase_.empty()) return {};
-    return {
-        Error::bad_definition,
-        fmt::format("backup {} has another passphrase than the new one, so it stays; if you have changed yours, keep "
-                    "the old one in the second line of --password-file, and if that backup's was mistyped, run 'backup "
-                    "prune' once it is surplus",
-                    *with_other_passphrase_.begin())};
+  void test_remote_backups(RemoteStore& remote, const archive::RemoteBackups& backups, PassphraseTest* test) const {
+    for (const archive::Manifest& backup : backups.usable) {
+      if (!backup.encrypted) continue;
+      const Failure opening = remote.open_config(backup, options_.passphrases);
+      test->note(backup.id, archive::is_damage(opening) ? remote.verify(backup, options_.passphrases) : opening);
+    }
   }
 
-  Failure prune_remote(RemoteStore& remote) {
+  Result<archive::RemoteBackups> list_remote() {
+    if (!remote_) return archive::RemoteBackups{};
     const auto cluster = own_.cluster();
     if (!cluster) return cluster.failure();
-    const auto backups = remote.list(hex((*cluster)->catalog()->cluster_id), false);
-    if (!backups) return backups.failure();
-    std::set<std::string> spared;
-    for (const archive::Manifest& backup : backups->usable) {
-      const auto open = [&] { return remote.open_config(backup, options_.passphrases); };
-      if (spares(backup.id, backup.encrypted, open)) spared.insert(backup.path(""));
+    return remote_->list(hex((*cluster)->catalog()->cluster_id), false);
+  }
+
+  Failure prune() {
+    const auto copies = list_remote();
+    if (!copies) return copies.failure();
+    std::set<std::string> directories = spools_;
+    directories.erase(notebook_.known().expectation.directory);  // its own runs prune it, by its own number
+    if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));
+    PassphraseTest test;
+    if (Failure failure = options_.encrypts ? test_own_backups(directories, &test) : Failure{}) return failure;
+    if (options_.encrypts && remote_) test_remote_backups(*remote_, *copies, &test);
+    if (Failure failure = test.failure()) return failure;
+    if (!test.doubt().empty()) {
+      tool_.note("warning: nothing was pruned, because " + test.doubt());
+      return {};
     }
-    const auto pruned = remote.prune(*backups, options_.keep, false, spared);
+    if (Failure failure = remote_ ? prune_remote(*remote_, *copies) : Failure{}) return failure;
+    return prune_directories(directories);
+  }
+
+  Failure prune_remote(RemoteStore& remote, const archive::RemoteBackups& backups) {
+    const auto pruned = remote.prune(backups, options_.keep, false);
     if (!pruned) return pruned.failure();
     for (const archive::Manifest& backup : pruned->backups) result_.removed.backups.push_back(backup.id);
     result_.removed.archive_files += pruned->archive_files;
     return {};
   }
 
-  Failure prune() {
-    if (Failure failure = remote_ ? prune_remote(*remote_) : Failure{}) return failure;
-    std::set<std::string> directories = spools_;
-    directories.erase(notebook_.known().expectation.directory);  // its own runs prune it, by its own number
-    if (directories.empty() || !options_.directory.empty()) directories.insert(place_of_directory(options_.directory));
-    const auto spares_own = [&](const BackupRow& backup) {
-      return spares(backup.id, backup.encrypted, [&] { return own_.open(backup, options_.passphrases); });
-    };
+  Failure prune_directories(const std::set<std::string>& directories) {
     Removed& all = result_.removed;
     for (const std::string& directory : directories) {
       const std::uint64_t keep = std::min<std::uint64_t>(options_.keep, limits::kBackupsKept - 1);
-      const auto removed = prune_cluster(tool_, own_, {keep, directory, true, {}, spares_own});
+      const auto removed = prune_cluster(tool_, own_, {keep, directory, true, {}});
       if (!removed) return removed.failure();
       for (const std::uint64_t id : removed->backups) {
         if (std::ranges::count(all.backups, id) == 0) all.backups.push_back(id);
@@ -216,7 +253,7 @@ class NightlyJob {
       all.archive_files += removed->archive_files;
       all.is_held_up = all.is_held_up || removed->is_held_up;
     }
-    return complain_of_other_passphrase();
+    return {};
   }
 
   Tool& tool_;
@@ -226,7 +263,6 @@ class NightlyJob {
   std::optional<RemoteStore> remote_;
   std::optional<archive::Manifest> uploaded_;  // of result_.backup
   std::set<std::string> spools_;
-  std::set<std::uint64_t> with_other_passphrase_;
   bool has_backup_ = false;
   RunResult result_;
 };

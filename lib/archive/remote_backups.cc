@@ -80,20 +80,18 @@ void add_ruins(const RemoteBackups& all, const Manifest& oldest, Removal* remova
 
 // `own`: the backups of one cluster, the newest first.
 void plan_removal(const RemoteBackups& all, const std::vector<Manifest>& own, const Remote::Listing& archive,
-                  std::uint64_t keep, const IsIntact& is_intact, const std::set<std::string>& spared,
-                  Removal* removal) {
+                  std::uint64_t keep, const IsIntact& is_intact, Removal* removal) {
   std::map<std::vector<std::string>, std::uint64_t> counted;  // by their tables
   const Manifest* oldest = nullptr;                           // that stays; of all tables if there is such a one
   for (const Manifest& backup : own) {
     std::uint64_t& newer = counted[backup.tables];
-    const bool is_spared = spared.contains(backup.path(""));
-    if (newer >= keep && !is_spared) {
+    if (newer >= keep) {
       removal->pruned.backups.push_back(backup);
       removal->manifests.push_back(backup.path(kManifestSuffix));
       removal->contents.insert(removal->contents.end(), {backup.path(kTarSuffix), backup.path(kConfigSuffix)});
       continue;
     }
-    if (!is_spared && (newer != 0 || is_intact(backup))) newer++;
+    if (newer != 0 || is_intact(backup)) newer++;
     if (oldest == nullptr || !backup.partial || oldest->partial) oldest = &backup;
   }
   // An unusable backup may be the last whole one, and become readable again.
@@ -203,7 +201,7 @@ Failure upload_backup(const Remote& remote, Manifest* manifest, const Source& ta
 }
 
 Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run,
-                            const IsIntact& is_intact, const std::set<std::string>& spared) {
+                            const IsIntact& is_intact) {
   std::map<std::string, std::vector<Manifest>> by_cluster;
   for (const Manifest& backup : backups.usable) by_cluster[backup.cluster].push_back(backup);
   Removal removal;
@@ -213,8 +211,8 @@ Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, 
     if (!archive) return archive.failure();
     Removal at_most;
     plan_removal(
-        backups, own, *archive, keep, [](const Manifest&) { return true; }, spared, &at_most);
-    if (!at_most.contents.empty()) plan_removal(backups, own, *archive, keep, is_intact, spared, &removal);
+        backups, own, *archive, keep, [](const Manifest&) { return true; }, &at_most);
+    if (!at_most.contents.empty()) plan_removal(backups, own, *archive, keep, is_intact, &removal);
   }
   if (dry_run) return removal.pruned;
   if (Failure failure = remote.remove(removal.manifests)) return failure;

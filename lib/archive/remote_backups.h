@@ -5,8 +5,6 @@
 //
 // An interruption leaves only objects that nothing refers to, and a later prune removes them.
 #pragma once
-#include <set>
-
 #include "archive/remote.h"
 #include "archive/remote_layout.h"
 
@@ -40,9 +38,9 @@ struct Pruned {
 };
 // Keeps `keep` backups of each cluster and each choice of tables, and the segments that follow the oldest full one.
 // Before it removes anything, it reads those of each kind, from the newest on, until one is intact. The others stay,
-// and do not count. Neither do those whose path("") is in `spared`.
+// and do not count.
 using IsIntact = std::function<bool(const Manifest& backup)>;
 Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run,
-                            const IsIntact& is_intact, const std::set<std::string>& spared = {});
+                            const IsIntact& is_intact);
 
 }  // namespace ndb::archive

@@ -349,22 +349,28 @@ END
 kept_are() { [ "$(ndb-mgm backup list --format=json | jq -r '[.backups[] | select(.state == "done").id] | sort | join(" ")')" = "$1" ]; }
 nightly() { NDB_BACKUP_PASSPHRASE=$1 ndb-mgm backup run --encrypt --keep=1 "${@:2}"; }
 
-@test "without an archive, the nightly job prunes only the backups that its passphrase opens" {
+@test "without an archive, the nightly job prunes nothing unless its passphrase opens every backup" {
   start_with_remote
   mkdir "$DIR/elsewhere"
   nightly secret
+  ndb-mgm backup start --wait
   for _ in tonight tomorrow; do ends_with 1 'backup 1 has another passphrase' nightly secert; done
-  kept_are '1 3'
   ends_with 1 'backup 3 has another passphrase' nightly secret
-  kept_are '3 4'
-  ndb-mgm backup prune --keep=1
+  kept_are '1 2 3 4 5'
+  for id in 3 4; do ndb-mgm backup remove $id; done
   nightly secret
-  ends_with 1 'backup 5 has another passphrase' nightly secert --to="$DIR/elsewhere"
-  kept_are '5 6'
+  ends_with 1 'backup 6 has another passphrase' nightly secert --to="$DIR/elsewhere"
   ndb-mgm -e '2 stop'
-  nightly secert || true
-  nightly secert || true
-  [[ $(ndb-mgm backup list --format=json | jq -r '.backups[] | select(.id == 5).state') == 'done' ]]
+  ends_with 0 'nothing was pruned, because backup 6 cannot be opened' nightly secert
+  kept_are '6 7 8'
+}
+
+@test "a remote backup without its configuration still tells a mistyped passphrase" {
+  start_with_remote
+  nightly secret --remote="$REMOTE"
+  ndb-mgm backup remove 1
+  find "$DIR" -name '*.config' -path '*backups*' -print -delete | grep .
+  ends_with 1 'backup 1 has another passphrase' nightly secert --remote="$REMOTE"
 }
 
 @test "a passphrase that does not open the archive prunes no clear backup" {
@@ -373,7 +379,7 @@ nightly() { NDB_BACKUP_PASSPHRASE=$1 ndb-mgm backup run --encrypt --keep=1 "${@:
   ndb-mgm backup run --keep=1
   ndb-sql -e 'DELETE FROM t WHERE id > 900'
   until_true compgen -G "$SPOOL/ARCHIVE/after.*"
-  ends_with 0 'backup 1 stays' nightly secert
+  ends_with 0 'nothing was pruned' nightly secert
   kept_are '1 2'
 }
 
