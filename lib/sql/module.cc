@@ -383,7 +383,6 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   const bool had = sqlite3_value_type(argv[0]) != SQLITE_NULL;
   if (argc == 1 || !had) s.statistics[t.table.id()].count_change();
   if (had) old_key = s.row_numbers[t.table.id()].key(sqlite3_value_int64(argv[0]));
-  had ? s.seen.note_match(s.transaction) : s.seen.note_insert(s.transaction);
   if (had && t.rows_to_change > 0) t.rows_to_change--;
   Result<bool> done = true;
   if (argc == 1) {
@@ -394,6 +393,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   } else if (!had || !t.writer->was_replaced(old_key)) {
     done = put(t, had ? &old_key : nullptr, argv, inserted);
   }
+  had ? s.seen.note_match(s.transaction) : s.seen.note_insert(s.transaction);  // it may have waited for a restart
   if (done) return *done ? SQLITE_OK : SQLITE_CONSTRAINT;  // SQLite does not count a row that it ignores
   const bool repeat = is_temporary(done.error()) || done.error() == Error::no_such_table;  // the whole transaction
   if (repeat || (s.embedded && !s.transaction.has_marks())) s.transaction.give_up();

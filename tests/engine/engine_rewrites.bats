@@ -166,3 +166,22 @@ listed_table() {
   for server in 1 2; do grep ERROR "$DIR/insert$server"; done
   until_true fails 1 'SELECT * FROM t' 1146
 }
+
+@test "the table of a failed CREATE .. SELECT takes no write while a job delays its drop" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 1)'
+  begin 1 'CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id)) SELECT sleep(600) + 1 AS id FROM seq_1_to_1'
+  until_state 1 'User sleep'
+  hold_up_jobs
+  ndb-sql --database="$DB" -e 'CREATE UNIQUE INDEX u ON t (v)' 3>&- &
+  alteration=$!
+  until_true job_waits
+  on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE state = 'User sleep'")"
+  outcome
+  ndb-sql --database="$DB" -e 'INSERT INTO child VALUES (1)' 3>&- &
+  writer=$!
+  sleep 2
+  release_jobs
+  wait "$alteration"
+  if wait "$writer"; then false; fi
+  until_true fails 1 'SELECT * FROM child' 1146
+}

@@ -205,16 +205,17 @@ bool drop_copies(Change& change, const TableLock& lock) {
   return are_gone;
 }
 
-// Its statement has not released the table, and never will. Nobody must write to it between the two ends.
-void drop_unfinished_table(Change& change, const TableLock& lock) {
+// Its statement has not released the table, and never will. False: a job prevents the drop.
+bool drop_unfinished_table(Change& change, const TableLock& lock) {
   const Table* t = lock.rewritten() != nullptr ? change.c.table(lock.rewritten()->name) : nullptr;
-  if (t == nullptr || t->created < lock.since || !change.c.sql_servers.holds_table(t->id)) return;
-  if (change.c.sealed(t->id)) return;
-  (void)run(change, DropTable{t->name, true, true});  // if a job prevents that, the leader drops it later
+  if (t == nullptr || t->created < lock.since || !change.c.sql_servers.holds_table(t->id)) return true;
+  return change.c.sealed(t->id) || run(change, DropTable{t->name, true, true}).error == Error::ok;
 }
 
 bool end_lock(Change& change, TableLockId id) {
   Catalog& c = change.c;
+  // Nobody must write to a table that is bound to go. Data nodes try again to end a lock that has no owner.
+  if (!drop_unfinished_table(change, TableLock(c.locks.at(id)))) return std::exchange(c.locks.at(id).owner, 0) != 0;
   TableLock lock = c.locks.extract(id).mapped();
   forbid_lock(&c, id, lock.owner);
   if (std::exchange(lock.result, {})) {
@@ -223,7 +224,6 @@ bool end_lock(Change& change, TableLockId id) {
       remember(&c, seals.begin()->second.request, refuse(lock_is_lost()));
     change.view();
   }
-  drop_unfinished_table(change, lock);
   if (drop_copies(change, lock)) return true;
   const bool was_ended = std::exchange(lock.ended, true);
   c.locks[id] = std::move(lock);
