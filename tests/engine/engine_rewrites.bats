@@ -130,25 +130,6 @@ listed_table() {
   gives 1 "SELECT id FROM t ORDER BY id" "2;4;7"
 }
 
-@test "KILL and the death of the server leave the rows of a partition, and no lock" {
-  listed_table
-  for fault in query server; do
-    open_session 1
-    say "BEGIN; SELECT count(*) FROM t"
-    begin 1 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
-    until_waiting 1
-    gives 2 "SELECT count(*) FROM t" 4
-    case $fault in
-      query) on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE info LIKE 'ALTER%'")" ;;
-      server) kill_server sql/1 ;;
-    esac
-    outcome
-    [[ $OUTCOME == ERROR* ]]
-    close_session
-    gives 2 "REPLACE INTO t VALUES (1); SELECT count(*) FROM t" 4
-  done
-}
-
 @test "a write that has waited for a failed CREATE .. SELECT finds no table" {
   begin_until create.filled 1 'CREATE TABLE t SELECT seq FROM seq_1_to_9'
   local writers=()
@@ -184,4 +165,23 @@ listed_table() {
   wait "$alteration"
   if wait "$writer"; then false; fi
   until_true fails 1 'SELECT * FROM child' 1146
+}
+
+@test "KILL and the death of the server leave the rows of a partition, and no lock" {
+  listed_table
+  for fault in query server; do
+    open_session 1
+    say "BEGIN; SELECT count(*) FROM t"
+    begin 1 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
+    until_waiting 1
+    gives 2 "SELECT count(*) FROM t" 4
+    case $fault in
+      query) on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE info LIKE 'ALTER%'")" ;;
+      server) kill_server sql/1 ;;
+    esac
+    outcome
+    [[ $OUTCOME == ERROR* ]]
+    close_session
+    gives 2 "REPLACE INTO t VALUES (1); SELECT count(*) FROM t" 4
+  done
 }
