@@ -7,7 +7,7 @@
 namespace ndb::mariadb {
 namespace {
 
-constexpr std::uint32_t kDigestBytes = 16, kSha256Bytes = 32;
+constexpr std::uint32_t kSha256Bytes = 32;
 
 std::string weights_on(uint levels, CHARSET_INFO& collation, Bytes text) {
   constexpr std::size_t kSpareBytes = 64;
@@ -46,6 +46,12 @@ std::string comparable_weights(CHARSET_INFO& collation, Bytes text) {
   return std::string(all.view());
 }
 
+store::Value hashed(Bytes weights, std::string* scratch) {
+  scratch->resize(kSha256Bytes);
+  my_sha256(reinterpret_cast<uchar*>(scratch->data()), weights.data(), weights.size());
+  return store::Value::of_bytes(Bytes(*scratch).substr(0, Digest::kBytes));
+}
+
 }  // namespace
 
 std::span<const KEY_PART_INFO> declared_parts(const TABLE& form, uint key) {
@@ -56,7 +62,7 @@ std::span<const KEY_PART_INFO> declared_parts(const TABLE& form, uint key) {
 bool Digest::is_possible(const Field& field) {
   const std::optional<Form> form = form_of(field);
   if (form == Form::raw) return field.type_handler() == &type_handler_string;
-  return form == Form::padded || form == Form::varying || form == Form::blob;
+  return form == Form::padded || form == Form::varying || form == Form::blob || typelib_of(field) != nullptr;
 }
 
 Digest::Digest(const TABLE& form, const KEY_PART_INFO& part)
@@ -64,17 +70,25 @@ Digest::Digest(const TABLE& form, const KEY_PART_INFO& part)
       prefix_((part.key_part_flag & HA_PART_KEY_SEG) != 0 ? part.length / field_->charset()->mbmaxlen : 0) {}
 
 meta::Column Digest::column() const {
-  const std::string source =
+  std::string source =
       fmt::format("{} {} {} {} {} {}", view_of(field_->field_name), canonical_name(*field_->charset()),
                   field_->char_length(), field_->real_type() == MYSQL_TYPE_STRING, field_->real_maybe_null(), prefix_);
+  if (const TYPELIB* members = typelib_of(*field_)) {
+    source += field_->real_type() == MYSQL_TYPE_SET ? " set" : " enum";
+    for (uint i = 0; i < members->count; i++)
+      source +=
+          fmt::format(" {}:{}", members->type_lengths[i], Bytes(members->type_names[i], members->type_lengths[i]));
+  }
   return {.name = fmt::format("{}{:016x}", schema::kDigestPrefix, block_hash(source)),
           .type = meta::Type::binary,
-          .length = kDigestBytes,
+          .length = kBytes,
           .nullable = field_->real_maybe_null()};
 }
 
 store::Value Digest::of_record(const uchar* record, std::string* scratch) const {
   if (field_->is_null_in_record(record)) return store::Value::null();
+  if (typelib_of(*field_) != nullptr)
+    return hashed(view_of(field_->ptr_in_record(record), field_->pack_length()), scratch);
   SCOPE_VALUE(field_->ptr, const_cast<uchar*>(field_->ptr_in_record(record)));
   String buffer, view;
   const String* text = field_->val_str(&buffer, &view);
@@ -82,6 +96,7 @@ store::Value Digest::of_record(const uchar* record, std::string* scratch) const 
 }
 
 store::Value Digest::of_key(const KEY_PART_INFO& part, const uchar* at, std::string* scratch) const {
+  if (typelib_of(*field_) != nullptr) return hashed(view_of(at, part.length), scratch);
   const bool has_length = (part.key_part_flag & (HA_VAR_LENGTH_PART | HA_BLOB_PART)) != 0;
   return of_text(has_length ? view_of(at + HA_KEY_BLOB_LENGTH, uint2korr(at)) : view_of(at, part.length), scratch);
 }
@@ -91,10 +106,7 @@ store::Value Digest::of_text(Bytes text, std::string* scratch) const {
   if (text.empty()) text = "";
   if (prefix_ != 0) text = text.substr(0, collation.charpos(text.begin(), text.end(), prefix_));
   if (form_of(*field_) == Form::padded) text = text.substr(0, collation.lengthsp(text.data(), text.size()));
-  const std::string weights = field_->has_charset() ? comparable_weights(collation, text) : std::string(text);
-  scratch->resize(kSha256Bytes);
-  my_sha256(reinterpret_cast<uchar*>(scratch->data()), weights.data(), weights.size());
-  return store::Value::of_bytes(Bytes(*scratch).substr(0, kDigestBytes));
+  return field_->has_charset() ? hashed(comparable_weights(collation, text), scratch) : hashed(text, scratch);
 }
 
 }  // namespace ndb::mariadb

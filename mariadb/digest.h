@@ -1,8 +1,9 @@
-// Keys on text that the data nodes cannot compare: under a collation that they lack, or in a unique key of more than
-// 3,072 bytes (docs/decisions/0056-digests.md).
+// Keys on text that the data nodes cannot compare: under a collation that they lack, or in a key of more than 3,072
+// bytes (docs/decisions/0056-digests.md).
 //
 // The cluster's index has a further column in place of such a part. It holds the first half of the SHA-256 of the
-// text's weights, so it is equal exactly for the texts that MariaDB finds equal. It gives them no order.
+// text's weights, so it is equal exactly for the texts that MariaDB finds equal. It gives them no order. An ENUM
+// or SET has its number in place of weights.
 #pragma once
 #include "server.h"
 
@@ -18,6 +19,8 @@ std::span<const KEY_PART_INFO> declared_parts(const TABLE& form, uint key);
 
 class Digest {
  public:
+  static constexpr std::uint32_t kBytes = 16;
+
   static bool is_possible(const Field& field);
   Digest(const TABLE& form, const KEY_PART_INFO& part);  // REQUIRES: is_possible() for its field
 

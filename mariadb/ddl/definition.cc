@@ -281,6 +281,32 @@ std::uint16_t add_digest(const Digest& digest, meta::Table* t) {
   return static_cast<std::uint16_t>(t->column(column.name));
 }
 
+std::uint16_t prefix_of(const Field& field, const KEY_PART_INFO& part) {
+  const bool is_cut = (field.flags & BLOB_FLAG) != 0 || part.length < field.key_length();
+  return static_cast<std::uint16_t>(is_cut ? part.length / (field.has_charset() ? field.charset()->mbmaxlen : 1) : 0);
+}
+
+// The cluster counts the texts of ENUM and SET, and MariaDB their numbers, so a valid key can be too long. Those parts
+// have no order to lose, and become digests first. Other strings follow from the key's end.
+void shorten_by_digests(const TABLE& form, const KEY& key, std::vector<meta::OrderedIndex::Part>* parts,
+                        meta::Table* t) {
+  const auto bytes_of = [&](const meta::OrderedIndex::Part& p) {
+    const meta::Column& c = t->columns[p.column];
+    return is_long(c.type) && p.prefix == 0 ? limits::kIndexBytesMax + 1 : counted_bytes(c, p.prefix);
+  };
+  std::uint64_t bytes = 0;
+  for (const meta::OrderedIndex::Part& p : *parts) bytes += bytes_of(p);
+  for (const bool has_members : {true, false}) {
+    for (std::size_t i = parts->size(); i-- > 0 && bytes > limits::kIndexBytesMax;) {
+      const Field& field = *form.field[key.key_part[i].fieldnr - 1];
+      if (!Digest::is_possible(field) || (typelib_of(field) != nullptr) != has_members) continue;
+      if (bytes_of((*parts)[i]) <= Digest::kBytes) continue;
+      bytes -= bytes_of((*parts)[i]) - Digest::kBytes;
+      (*parts)[i] = {add_digest(Digest(form, key.key_part[i]), t)};
+    }
+  }
+}
+
 // It adds the digests that they need.
 Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const KEY& key, meta::Table* t) {
   std::vector<meta::OrderedIndex::Part> parts;
@@ -293,15 +319,14 @@ Result<std::vector<meta::OrderedIndex::Part>> parts_of(const TABLE& form, const 
       return unsupported(fmt::format("the collation {} in a full-text index (column '{}')",
                                      field.charset()->coll_name.str, field.field_name.str));
     }
-    if (!is_comparable || (is_long_unique(key) && Digest::is_possible(field))) {
+    if (!is_comparable || (is_long_unique(key) && Digest::is_possible(field) && typelib_of(field) == nullptr)) {
       parts.push_back({add_digest(Digest(form, part), t)});
       continue;
     }
-    const bool cut = (field.flags & BLOB_FLAG) != 0 || part.length < field.key_length();
-    const uint prefix = cut ? part.length / (field.has_charset() ? field.charset()->mbmaxlen : 1) : 0;
-    parts.push_back({static_cast<std::uint16_t>(column), (part.key_part_flag & HA_REVERSE_SORT) != 0,
-                     static_cast<std::uint16_t>(prefix)});
+    parts.push_back(
+        {static_cast<std::uint16_t>(column), (part.key_part_flag & HA_REVERSE_SORT) != 0, prefix_of(field, part)});
   }
+  if (!is_fulltext(key)) shorten_by_digests(form, key, &parts, t);
   return parts;
 }
 
@@ -438,10 +463,18 @@ std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {
 namespace {
 bool feeds_indexed_virtual_column(const Field& field) {
   for (Field** f = field.table->vfield; f != nullptr && *f != nullptr; f++) {
-    const bool is_digested = ((*f)->flags & LONG_UNIQUE_HASH_FIELD) != 0 && Digest::is_possible(field);
-    if (!(*f)->stored_in_db() && (is_stored(**f) || is_digested) &&
+    if (!(*f)->stored_in_db() && is_stored(**f) &&
         std::ranges::count(fields_in(*field.table, *(*f)->vcol_info), field.field_index) != 0)
       return true;
+  }
+  return false;
+}
+
+bool has_digest(const TABLE& form, const Field& field, const meta::Table& t) {
+  for (uint key = 0; Digest::is_possible(field) && key < form.s->keys; key++) {
+    for (const KEY_PART_INFO& part : declared_parts(form, key)) {
+      if (part.fieldnr == field.field_index + 1 && t.column(Digest(form, part).column().name) >= 0) return true;
+    }
   }
   return false;
 }
@@ -455,10 +488,9 @@ Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t)
       if (!(*f)->stored_in_db()) return unsupported("foreign keys on virtual columns");
       if (!cluster_can_compare(**f, t.columns[static_cast<std::size_t>(t.column(view_of((*f)->field_name)))]))
         return unsupported(fmt::format("the collation {} in a foreign key", (*f)->charset()->coll_name.str));
-      if (changes_it && feeds_indexed_virtual_column(**f))
+      if (changes_it && (feeds_indexed_virtual_column(**f) || has_digest(form, **f, t)))
         return unsupported(
-            "foreign keys that change a column from which an indexed virtual column is computed, or in a long unique "
-            "key");
+            "foreign keys that change a column from which an indexed virtual column is computed, or in a long key");
     }
   }
   return {};

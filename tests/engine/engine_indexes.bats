@@ -61,6 +61,15 @@ NEXT="SELECT id FROM job WHERE state = 'new' ORDER BY id"
   [[ $status -eq 1 && $output == *'only MariaDB'* ]]
 }
 
+@test "no cascade changes a column whose long key has its digest" {
+  members="ENUM('a', '$(printf '%0250d' 0)')"
+  on 1 "CREATE TABLE p (e $members PRIMARY KEY) CHARSET utf8mb4"
+  child() { echo "CREATE TABLE c (e $members REFERENCES p (e) $1, s VARCHAR(700), KEY (e), KEY (s, e)) CHARSET utf8mb4"; }
+  fails 1 "$(child 'ON UPDATE CASCADE')" 1235
+  on 1 "$(child 'ON DELETE CASCADE'); INSERT INTO p VALUES ('a'); INSERT INTO c VALUES ('a', 's'); DELETE FROM p"
+  gives 2 "SELECT count(*) FROM c WHERE s = 's'" 0
+}
+
 # Stored rows depend on both.
 @test "the names and values of digests are frozen" {
   on 1 "CREATE TABLE t (name VARCHAR(9) COLLATE utf8mb4_uca1400_german2_as_cs UNIQUE); INSERT INTO t VALUES ('Bär ')"
