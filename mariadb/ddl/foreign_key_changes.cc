@@ -212,9 +212,13 @@ Failure check_untested_foreign_key(const meta::Table& t, const meta::ForeignKey&
   return {};
 }
 
+bool is_ill_formed_key(const Failure& failure) {
+  return failure.error == Error::bad_definition && failure.text.starts_with("foreign key ");
+}
+
 std::string with_innodb_errno(const Failure& failure) {
   if (failure.error != Error::bad_definition) return failure.sentence();
-  if (failure.text.starts_with("foreign key "))
+  if (is_ill_formed_key(failure))
     return failure.text + " (errno: 150 \"Foreign key constraint is incorrectly formed\")";
   if (failure.text.starts_with("two constraints "))
     return failure.text + " (errno: 121 \"Duplicate key on write or update\")";

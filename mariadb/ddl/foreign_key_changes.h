@@ -17,6 +17,7 @@ Failure check_kept_foreign_keys(THD* thd, const meta::Table& old, const meta::Ta
                                 const std::map<std::string, std::string>& origins);
 // For a key that ALTER TABLE is about to add with foreign_key_checks = 0.
 Failure check_untested_foreign_key(const meta::Table& t, const meta::ForeignKey& key);
+bool is_ill_formed_key(const Failure& failure);  // where InnoDB gives errno 150
 // The failure's sentence. That of a malformed foreign key gets InnoDB's "errno".
 std::string with_innodb_errno(const Failure& failure);
 

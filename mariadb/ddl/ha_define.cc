@@ -8,6 +8,7 @@
 #include "discovery.h"
 #include "disk_data.h"
 #include "errors.h"
+#include "foreign_key_changes.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
 #include "ineffective_settings.h"
@@ -160,6 +161,10 @@ int ha_ndb::rename_table(const char* from, const char* to) {
     if (!failure) notes_of(thd).are_tables_final = true;
   }
   if (failure.error == Error::no_such_table) return HA_ERR_NO_SUCH_TABLE;
+  if (is_ill_formed_key(failure)) {
+    warn(thd, failure.sentence());
+    return HA_ERR_CANNOT_ADD_FOREIGN;
+  }
   return failure ? report_change(thd, failure) : 0;
 }
 

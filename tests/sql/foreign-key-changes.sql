@@ -26,3 +26,17 @@ SELECT concat(@one, @two) LIKE '%errno: 150%';
 --end
 -- A generated name does not reuse the number of a dropped key.
 ALTER TABLE c DROP FOREIGN KEY c_ibfk_1; ALTER TABLE c ADD FOREIGN KEY (p) REFERENCES p (id); SHOW CREATE TABLE c;
+
+--case neither a copy nor a rename gives a child a parent that does not fit it
+CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id));
+INSERT INTO p VALUES (1); INSERT INTO c VALUES (1, 1);
+--error 1025
+ALTER TABLE p DROP PRIMARY KEY;
+--error 1451
+DELETE FROM p;
+SET STATEMENT foreign_key_checks = 0 FOR DROP TABLE p;
+--error 1005
+CREATE TABLE p (id CHAR(3) PRIMARY KEY);
+CREATE TABLE other (id CHAR(3) PRIMARY KEY);
+--error 1025
+RENAME TABLE other TO p;
