@@ -132,6 +132,12 @@ class Table:
     def declared_key_bytes(self, index: Index) -> int:
         return sum(cut or self.columns[name].declared_bytes() for name, cut in index.prefixes.items())
 
+    def has_member_digest(self, index: Index, column: Column) -> bool:
+        """The cluster counts the texts of an ENUM or SET, so its key can be too long."""
+        strings = sum(not self.columns[name].fixed_bytes() and not cut for name, cut in index.prefixes.items())
+        is_wide = column.type in ("enum", "set") and column.length > DIGEST
+        return is_wide and self.declared_key_bytes(index) > KEY_MAX + 2 * strings
+
     def least_row_bytes(self) -> int:
         """The engine stores a VARCHAR like TEXT if the row has no room for it, unless it is in a key."""
         movable = [c for c in self.stored() if c.is_long() or (c.type.startswith("var") and not self.is_indexed(c))]
@@ -145,7 +151,7 @@ class Table:
 
     def has_hidden_key(self) -> bool:
         key = self.indexes.get("PRIMARY")
-        return key is None or any(cut or self.columns[name].has_foreign_collation() for name, cut in key.prefixes.items())
+        return key is None or any(cut or is_digest(self, key, self.columns[name]) for name, cut in key.prefixes.items())
 
 
 def read_tables(server: Server, database: str) -> Iterator[Table]:
@@ -202,7 +208,8 @@ def key_bytes(table: Table, index: Index) -> float:
 def is_digest(table: Table, index: Index, column: Column) -> bool:
     is_long_unique = index.kind == "HASH" and table.declared_key_bytes(index) > KEY_MAX + 2 * len(index.prefixes)
     is_long_unique |= index.unique and any(table.columns[name].is_long() and not cut for name, cut in index.prefixes.items())
-    return column.has_foreign_collation() or (is_long_unique and not column.fixed_bytes())
+    is_text = not column.fixed_bytes() and column.type not in ("enum", "set")
+    return column.has_foreign_collation() or (is_long_unique and is_text) or table.has_member_digest(index, column)
 
 
 def fulltext_bytes(server: Server, table: Table, index: Index, primary_key: float) -> float:
@@ -242,8 +249,11 @@ def parent_refusals(own: list[Column], parent: Table, referenced: list[Column]) 
         if not column.may_refer_to(other):
             yield f"a foreign key from {column.name} {column.full_type} to {other.full_type}"
     names = [column.name for column in referenced]
-    if not any(list(index.prefixes)[:len(names)] == names for index in parent.indexes.values()):
+    indexes = [index for index in parent.indexes.values() if list(index.prefixes)[:len(names)] == names]
+    if not indexes:
         yield f"a foreign key to columns of {parent.name} that no index names"
+    elif all(any(parent.has_member_digest(index, column) for column in referenced) for index in indexes):
+        yield f"a foreign key to an ENUM or SET in a key of {parent.name} whose texts exceed {KEY_MAX} bytes"
 
 
 def foreign_key_refusals(table: Table, by_name: dict[str, Table]) -> Iterator[str]:

@@ -74,6 +74,8 @@ application() {
     INSERT INTO b (id, d) VALUES (1, '0000-00-00 10:00:00');
     CREATE TABLE hashed (s VARCHAR(20) REFERENCES b (s) ON UPDATE CASCADE, m DECIMAL(10) REFERENCES b (m), UNIQUE (s) USING HASH);
     CREATE TABLE wide (k VARCHAR(703) KEY, x VARCHAR(4000), y VARCHAR(4000), FULLTEXT (x));
+    CREATE TABLE members (m ENUM('active', 'discontinued'), s VARCHAR(760), d DECIMAL(65, 38), PRIMARY KEY (m, s));
+    CREATE TABLE no_members (m ENUM('active', 'discontinued') REFERENCES members (m));
     CREATE TABLE no_decimal (m DECIMAL(11) REFERENCES b (m));
     CREATE TABLE no_fraction (d DATETIME REFERENCES b (d));
     CREATE TABLE no_suffix (n INT, id INT, FOREIGN KEY (n, id) REFERENCES b (n, id));
