@@ -31,6 +31,8 @@ inline constexpr std::uint32_t kBuckets =
     3840;  // per table: divisible by every count of fragments up to 6, by 8, 10, 12 ..
 inline constexpr std::uint32_t kFragmentsMax = 1536;
 inline constexpr std::uint32_t kRowBytesMax = 30000;
+inline constexpr std::uint32_t kScaleMax = 38;            // of a DECIMAL, as in MariaDB
+inline constexpr std::uint32_t kShortScaleMax = 30;       // the same below feature level 12
 inline constexpr std::uint32_t kIndexBytesMax = 3072;     // of the columns of any key or index, as MySQL counts them
 inline constexpr std::uint32_t kShortKeyBytesMax = 1024;  // of a stored key below meta::kLevelWithLongKeys
 // Of a stored key: a character of latin1 takes up to three bytes, and a column two for its length.

@@ -29,7 +29,8 @@ std::string wrong_column(const Column& c) {
       break;
     case Type::decimal:
       if (c.precision < 1 || c.precision > 65) return "takes a precision of 1 to 65 digits";
-      if (c.scale > 30 || c.scale > c.precision) return "takes a scale of at most 30 and of at most its precision";
+      if (c.scale > limits::kScaleMax || c.scale > c.precision)
+        return fmt::format("takes a scale of at most {} and of at most its precision", limits::kScaleMax);
       break;
     case Type::time:
     case Type::datetime:

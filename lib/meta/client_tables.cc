@@ -48,31 +48,28 @@ ClientTables::ClientTables(const Catalog& c, RecentTables recent)
   encode_client_tail(level_, c);
 }
 
-ClientTables::List& ClientTables::list_of(TableId id) {
-  const RecentTables* newest = recent_.newest();
-  const RecentTables* latest = newest != nullptr ? newest->newest() : nullptr;
-  if (latest != nullptr && latest->contains(id)) return fourth_;
-  if (newest != nullptr && newest->contains(id)) return third_;
-  return recent_.contains(id) ? second_ : first_;
-}
-
 void ClientTables::add(const Table& t) {
-  List& list = list_of(t.id);
+  List& list = lists_[recent_.tier_of(t.id)];
   encode(list.tables, t, codec::in_front(list.last, t.id));
   list.last = &t;
   list.size++;
 }
 
 std::vector<Bytes> ClientTables::parts() {
-  for (List* list : {&first_, &second_, &third_, &fourth_}) {
-    list->count.clear();
-    codec::count(list->count, list->size);
+  std::size_t last_used = 0;
+  for (std::size_t tier = 0; tier < lists_.size(); tier++) {
+    lists_[tier].count.clear();
+    codec::count(lists_[tier].count, lists_[tier].size);
+    if (lists_[tier].size != 0) last_used = tier;
   }
-  if (second_.size == 0 && !any_database_ && level_.empty()) return {first_.count.view(), first_.tables.view()};
-  std::vector<Bytes> all{first_.count.view(),  first_.tables.view(),  databases_.view(),
-                         second_.count.view(), second_.tables.view(), level_.view()};
-  if (third_.size + fourth_.size != 0) all.insert(all.end(), {third_.count.view(), third_.tables.view()});
-  if (fourth_.size != 0) all.insert(all.end(), {fourth_.count.view(), fourth_.tables.view()});
+  std::vector<Bytes> all;
+  const auto add_list = [&](const List& list) { all.insert(all.end(), {list.count.view(), list.tables.view()}); };
+  add_list(lists_[0]);
+  if (lists_[1].size == 0 && !any_database_ && level_.empty()) return all;
+  all.push_back(databases_.view());
+  add_list(lists_[1]);
+  all.push_back(level_.view());
+  for (std::size_t tier = 2; tier <= last_used; tier++) add_list(lists_[tier]);
   return all;
 }
 
@@ -97,7 +94,7 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
   }
   if (r.left() > 0) decode(r, &rest->locks);
   std::ranges::inplace_merge(*ascending, ascending->begin() + first_list, {}, &Table::id);
-  for (int list = 0; list < 2; list++) {  // the newest tables, and the latest
+  for (Tables::Tier tier = 2; tier < Tables::kTiers; tier++) {
     const auto before = static_cast<std::ptrdiff_t>(ascending->size());
     if (r.bad() || (r.left() > 0 && !append_client_tables(r, ascending))) return false;
     std::ranges::inplace_merge(*ascending, ascending->begin() + before, {}, &Table::id);

@@ -2,11 +2,12 @@
 //
 //   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level ·
 //   tablespaces · u8 the tablespaces are a filler · databases with their details · table locks ·
-//   u32 count, the newest tables · u32 count, the latest tables
+//   for each further tier, up to the last that has tables: u32 count, its tables
 //
 // Clients of release 1.0.1 stop reading after the first list, and those of 1.1.0 after the tablespaces. The rest is
 // left out while it is empty; the feature level is left out below kLevelWithMarks, the first one that clients need.
 #pragma once
+#include <array>
 #include <vector>
 
 #include "meta/catalog.h"
@@ -27,10 +28,9 @@ class ClientTables {
     std::uint32_t size = 0;
     const Table* last = nullptr;
   };
-  List& list_of(TableId id);
 
   RecentTables recent_;
-  List first_, second_, third_, fourth_;
+  std::array<List, Tables::kTiers> lists_;
   Writer databases_, level_;
   bool any_database_;
 };

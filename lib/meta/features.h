@@ -87,6 +87,7 @@ inline constexpr std::uint8_t kLevelWithChosenIds = 12;  // of new groups; an un
 
 inline constexpr std::uint8_t kLevelWithInstantChanges = 12;  // meta/widening.h, meta/declared.h
 inline constexpr std::uint8_t kLevelWithNumberedKeys = 12;    // meta/joined_columns.h
+inline constexpr std::uint8_t kLevelWithWideScales = 12;      // of DECIMAL, beyond limits::kShortScaleMax
 
 inline constexpr std::uint8_t kLevelWithFollowedCopies = 12;  // SealTable::for_copy
 

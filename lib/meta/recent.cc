@@ -20,6 +20,7 @@ std::vector<std::string> parents_and_children(const Table& t) {
 }
 
 std::uint8_t own_level_of(const Table& t) {
+  if (has_format_of_level_12(t)) return kLevelWithWideScales;
   if (std::ranges::any_of(t.foreign, [&](const ForeignKey& key) { return is_numbered(t, key); }))
     return kLevelWithNumberedKeys;
   if (has_latest_format(t)) return kLevelWithManyIndexes;
@@ -28,6 +29,11 @@ std::uint8_t own_level_of(const Table& t) {
   const bool long_side = t.side != 0 && t.name.size() + kSideSuffix.size() > limits::kNameBytesMax;
   if (long_side || !too_long_before_databases(t).empty()) return kLevelWithDatabases;
   return 0;
+}
+
+bool any_version_has_format_of_level_12(const Table& t) {
+  if (t.alteration.target && any_version_has_format_of_level_12(*t.alteration.target)) return true;
+  return has_format_of_level_12(t) || (t.former && any_version_has_format_of_level_12(*t.former));
 }
 
 }  // namespace
@@ -47,6 +53,18 @@ bool uses_unicode_14(const Table& t) {
   return follows_unicode_14(t.collation) || std::ranges::any_of(t.columns, follows_unicode_14, &Column::collation);
 }
 
+bool has_format_of_level_12(const Table& t) {
+  return std::ranges::any_of(t.columns, [](const Column& c) { return c.scale > limits::kShortScaleMax; });
+}
+
+Tables::Tier tier_of(const Table& t) {
+  const std::uint8_t level = level_needed_by(t);
+  if (level < kLevelWithDetails) return 0;
+  // A numbered key needs level 12 too, but release 1.3 can read it.
+  const std::uint8_t format = any_version_has_format_of_level_12(t) ? level : std::min(level, kLevelWithManyIndexes);
+  return static_cast<Tables::Tier>(format - kLevelWithDetails + 1);
+}
+
 bool has_latest_format(const Table& t) {
   if (t.unique.size() > limits::kFewUniqueIndexes || t.ordered.size() > limits::kFewOrderedIndexes) return true;
   if (stop_word_bytes(t) != 0) return true;
@@ -59,29 +77,24 @@ bool has_newest_format(const Table& t) {
          std::ranges::any_of(t.foreign, &ForeignKey::to_index);
 }
 
-bool RecentTables::any() const {
-  if (tier_ == Tier::recent) return tables_.any_recent();
-  return tier_ == Tier::newest ? tables_.any_newest() : tables_.any_latest();
-}
-
-bool RecentTables::counts(const Tables::Outline& t) const {
-  if (tier_ == Tier::recent) return t.recent;
-  return tier_ == Tier::newest ? t.newest : t.latest;
-}
+bool RecentTables::any() const { return tables_.any_from(tier_); }
 
 RecentTables RecentTables::next_tier() const {
-  NDB_CHECK(tier_ != Tier::latest);
+  NDB_CHECK(tier_ + 1 < Tables::kTiers);
   if (newest_ != nullptr) return *newest_;
-  return {tables_, tier_ == Tier::recent ? Tier::newest : Tier::latest};
+  return {tables_, static_cast<Tier>(tier_ + 1)};
 }
 
-RecentTables::RecentTables(Tables tables) : RecentTables(std::move(tables), Tier::recent) {}
+Tables::Tier RecentTables::tier_of(TableId id) const {
+  const Tier higher = newest_ != nullptr ? newest_->tier_of(id) : 0;
+  return higher == 0 && contains(id) ? tier_ : higher;
+}
+
+RecentTables::RecentTables(Tables tables) : RecentTables(std::move(tables), 1) {}
 
 RecentTables::RecentTables(Tables tables, Tier tier) : tables_(std::move(tables)), tier_(tier) {
   if (!any()) return;
-  if (tier != Tier::latest) {
-    if (RecentTables next = next_tier(); next.any()) newest_ = std::make_shared<RecentTables>(std::move(next));
-  }
+  if (tables_.any_from(static_cast<Tier>(tier + 1))) newest_ = std::make_shared<RecentTables>(next_tier());
   std::set<TableId> seen;
   for (const auto& [id, outline] : tables_.outlines()) {  // a hidden table may be the last one to leave the disk
     if (!counts(outline) || outline.purpose == Purpose::user || outline.purpose == Purpose::retired) continue;

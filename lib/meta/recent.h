@@ -1,6 +1,6 @@
-// Tables that programs of release 1.0.1 cannot read, and among these the *newest*, which those of 1.1.0 cannot read
-// either, and among those the *latest*, which those of 1.2.0 cannot. Their clients get a catalog without them, and keep
-// working with the others.
+// Tables that the programs of earlier releases cannot read. Their clients get a catalog without them, and keep working
+// with the others. Release 1.0.1 reads only tier 0, and each later release one tier more. The tables from tier 1 on are
+// called *recent*, those from 2 on the *newest*, and those from 3 on the *latest*.
 #pragma once
 #include <set>
 
@@ -16,6 +16,8 @@ bool is_latest(const Table& t);  // ... 11
 bool uses_unicode_14(const Table& t);
 bool has_newest_format(const Table& t);
 bool has_latest_format(const Table& t);
+bool has_format_of_level_12(const Table& t);
+Tables::Tier tier_of(const Table& t);
 
 // Those tables, and all that a client cannot use without them: their hidden tables, and the tables that foreign keys
 // connect with them.
@@ -25,14 +27,15 @@ class RecentTables {
   bool any() const;
   bool contains(TableId id) const;
   const RecentTables* newest() const { return newest_.get(); }  // the next tier; null: it has no tables
-  // Whether each table that the two have in common is recent in both, or in neither.
+  Tables::Tier tier_of(TableId id) const;                       // the highest one that contains it
+  // Whether each table that the two have in common has the same tier in both.
   bool agrees_with(const RecentTables& other) const;
 
  private:
-  enum class Tier : std::uint8_t { recent, newest, latest };
+  using Tier = Tables::Tier;
   RecentTables(Tables tables, Tier tier);
   RecentTables next_tier() const;
-  bool counts(const Tables::Outline& t) const;
+  bool counts(const Tables::Outline& t) const { return t.tier >= tier_; }
   bool same_tables(const RecentTables& other) const;
   bool contains_itself(TableId id) const;
   void look_around(TableId first, std::set<TableId>* seen);

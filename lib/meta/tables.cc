@@ -74,9 +74,7 @@ Tables::Tables(std::vector<Table> ascending) {
     share_maps(&t);
     count(t, true);
     for (const std::uint32_t place : places_of(t)) places.emplace_back(place, t.id);
-    recent_ += outlines.emplace_back(t.id, outline_of(t)).second.recent;
-    newest_ += outlines.back().second.newest;
-    latest_ += outlines.back().second.latest;
+    in_tier_[outlines.emplace_back(t.id, outline_of(t)).second.tier]++;
     by_id.emplace_back(t.id, std::make_shared<const Table>(std::move(t)));
   }
   std::sort(places.begin(), places.end());
@@ -94,29 +92,21 @@ Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
   const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
-  const std::uint8_t level = level_needed_by(t);
-  return {last_groups_,
-          t.purpose,
-          t.balance,
-          d.phase != Phase::none,
-          t.fully_replicated,
-          level >= kLevelWithDetails,
-          level >= kLevelWithGlobalIndexes,
-          related,
-          level >= kLevelWithManyIndexes};
+  const Tier tier = tier_of(t);
+  const bool moving = d.phase != Phase::none;
+  return {last_groups_, t.purpose, t.balance, moving,    t.fully_replicated,
+          tier >= 1,    tier >= 2, related,   tier >= 3, tier};
+}
+
+bool Tables::any_from(Tier tier) const {
+  return std::any_of(in_tier_.begin() + tier, in_tier_.end(), [](std::size_t tables) { return tables != 0; });
 }
 
 void Tables::set_outline(TableId id, const Table* t) {
-  if (const Outline* before = outlines_.find(id)) {
-    recent_ -= before->recent;
-    newest_ -= before->newest;
-    latest_ -= before->latest;
-  }
+  if (const Outline* before = outlines_.find(id)) in_tier_[before->tier]--;
   if (t == nullptr) return void(outlines_.erase(id));
   Outline outline = outline_of(*t);
-  recent_ += outline.recent;
-  newest_ += outline.newest;
-  latest_ += outline.latest;
+  in_tier_[outline.tier]++;
   outlines_.put(id, std::move(outline));
 }
 

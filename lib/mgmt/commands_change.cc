@@ -147,6 +147,9 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
   if (x && (x->change == meta::AlterTable::Change::convert || is_sensitive(x->column.collation))) {
     if (Failure f = level_needed(*context.seen, meta::kLevelWithKeyOrder)) x = f;
   }
+  if (x && x->column.scale > limits::kShortScaleMax) {
+    if (Failure f = level_needed(*context.seen, meta::kLevelWithWideScales)) x = f;
+  }
   if (!x) {
     context.complain(s, r, x.failure());
     return;

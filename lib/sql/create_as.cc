@@ -11,8 +11,6 @@ namespace ndb::sql {
 
 namespace {
 
-constexpr int kScaleMax = 30;  // of a DECIMAL
-
 struct Column {
   std::string name, type;
   std::string table, origin;  // the column of a table that it is
@@ -44,7 +42,7 @@ std::string type_name(ValueType t) {
 class Measure {
  public:
   Measure(ValueType type, std::optional<meta::Column> declared)
-      : type_{type.kind, std::min(type.digits, kScaleMax)}, declared_(std::move(declared)) {}
+      : type_{type.kind, std::min<int>(type.digits, limits::kShortScaleMax)}, declared_(std::move(declared)) {}
 
   void see(const Cell& c) {
     constexpr std::int64_t kWholeDoubles = std::int64_t{1} << 53;

@@ -193,7 +193,8 @@ END
   ndb-mgm backup archive start --to="$DIR/backups"
   ndb-mgm backup start --wait --to="$DIR/backups"
   on 1 "ALTER TABLE t CHANGE a b BIGINT, CHANGE b a FLOAT, ADD c INT NOT NULL; INSERT INTO t VALUES (2, 20, 3.5, '', 1);
-        ALTER TABLE t MODIFY a CHAR(5), ADD d INT DEFAULT (id + 5); SET ndb_durable = ON; UPDATE t SET c = c + 1"
+        ALTER TABLE t MODIFY a CHAR(5), ADD d INT DEFAULT (id + 5); ALTER TABLE t MODIFY c DECIMAL(65, 38), LOCK=NONE;
+        SET ndb_durable = ON; UPDATE t SET c = c + 1e0 / 3"
   rows() { ndb-sql --format=tsv "$@" -e "SELECT id, b, a, length(body), c, d FROM $DB.t ORDER BY id"; }
   ndb-sandbox start --dir="$DIR/second" --nodes=1 --replicas=1
   second=$(eval "$(ndb-sandbox env --dir="$DIR/second")" && echo "$NDB_CONNECTSTRING")

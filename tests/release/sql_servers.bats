@@ -80,10 +80,13 @@ teardown() {
         INSERT INTO ruled (gone, n, body) VALUES (1, 1, 'one'); CREATE TABLE p (e ENUM('a', 'b') PRIMARY KEY)"
   if on 1 'ALTER TABLE t DROP a, ALGORITHM = INSTANT'; then skip 'the old release has these changes'; fi
   [[ $(on 1 "$keys" --show-warnings) == *'by their texts'* ]]
+  fails 1 'CREATE TABLE fine (d DECIMAL(65, 38))' 1005
   open_bank
   replace new mgmd 1 2
   ndb-mgm upgrade
   [[ $(on 1 "$keys" --show-warnings) == *'by their numbers'* ]]
+  on 1 'CREATE TABLE fine (d DECIMAL(65, 38))'
+  fails 2 'SELECT * FROM fine' 1146
   on 1 'ALTER TABLE account ADD note INT NOT NULL DEFAULT 1 FIRST, ALGORITHM = INSTANT; ALTER TABLE account DROP note, ALGORITHM = INSTANT'
   traffic_goes_on
   close_bank

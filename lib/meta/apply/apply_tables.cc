@@ -107,6 +107,7 @@ Failure check_at_level(const Catalog& c, const Table& t) {
   std::string wrong = c.feature_level < kLevelWithDatabases ? too_long_before_databases(t) : "";
   if (!wrong.empty()) return {Error::bad_definition, std::move(wrong)};
   if (auto f = check_definition(t)) return f;
+  if (has_format_of_level_12(t)) return level_needed(c, kLevelWithWideScales);
   if (has_latest_format(t)) return level_needed(c, kLevelWithManyIndexes);
   if (uses_unicode_14(t)) return level_needed(c, kLevelWithUnicode14);
   if (t.has_global_index()) return level_needed(c, kLevelWithGlobalIndexes);

@@ -203,6 +203,29 @@ TEST_CASE("older clients get the tables that they can use, and newer ones all") 
   CHECK(follow() == Names{"a", "a$u", "b", "t"});
 }
 
+TEST_CASE("the formats of level 12 need that level, and come after all that release 1.3 reads") {
+  Story s = with_shop();
+  s.ok(RaiseLevel{kLevelWithManyIndexes});
+  CreateTable wide = s.create("wide");
+  wide.table.columns.push_back({"d", Type::decimal, 0, 65, 38, true, {}});
+  s.refused(Error::illegal_change, wide);
+  s.ok(RaiseLevel{kLevelWithWideScales});
+  s.ok(table_of("shop", "t"));
+  s.ok(wide);
+  s.ok(table_of("", "related", "wide"));
+  const RecentTables recent(s.c.tables);
+  for (const char* name : {"wide", "related"}) CHECK(recent.tier_of(s.c.table(name)->id) == 4);
+  CHECK(recent.tier_of(s.c.table("shop.t")->id) == 1);
+
+  Writer w;
+  encode_for_client(w, s.c, nullptr);
+  Reader r(w.view());
+  Catalog client;
+  REQUIRE(decode_for_client(r, &client));
+  REQUIRE(client.tables.size() == s.c.tables.size());
+  for (const auto& [id, t] : s.c.tables) CHECK(*client.table(id) == *t);
+}
+
 TEST_CASE("a name in a certificate reaches only into the database that it names") {
   const auto allows = [](const std::string& pattern, bool qualified, const std::string& database, const char* table) {
     env::Identity who;
