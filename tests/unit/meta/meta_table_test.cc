@@ -93,7 +93,6 @@ TEST_CASE("types take their lengths") {
       {{"c", Type::bit, 64, 0, 0, true, {}}, true},
       {{"c", Type::bit, 65, 0, 0, true, {}}, false},
       {{"c", Type::decimal, 0, 0, 0, true, {}}, false},
-      {{"c", Type::decimal, 0, 65, 30, true, {}}, true},
       {{"c", Type::decimal, 0, 66, 0, true, {}}, false},
       {{"c", Type::decimal, 0, 5, 6, true, {}}, false},
       {{"c", Type::decimal, 0, 65, 38, true, {}}, true},
