@@ -244,11 +244,12 @@ void ObjectSharer::push_debts(ObjectNames others) {
   if (!names.empty() && !push(report).written.empty()) announce_later();
 }
 
-// Another server may have sent the same change already. Nobody waits for the others to read such a one.
+// The cluster may have a change that nobody has announced, and pulling it later would undo the statement's own. It may
+// also be one that this server has yet to send. Nobody waits for the others to read such a one.
 void ObjectSharer::settle_debts() {
   prepare();
-  if (ledger_.owing(Debt::push).empty() || !may_push()) return;
-  pull(Pull::look);
+  if (!may_push()) return;
+  pull(member_.polls() ? Pull::announced : Pull::look);
   if (may_push()) push_debts({});
 }
 

@@ -51,6 +51,24 @@ shown() {
   fails 2 'CALL p(21)' 1305
 }
 
+@test "a change that nobody has announced does not undo a later statement" {
+  object() { echo "CREATE OR REPLACE ${1/\#/$2}"; }
+  for kind in 'FUNCTION f() RETURNS INT DETERMINISTIC RETURN #:SELECT f()' 'VIEW v AS SELECT # AS n:SELECT * FROM v'; do
+    row="kind = '${kind%% *}' AND place = '$DB'"
+    on 1 "$(object "${kind%:*}" 1)"
+    read -r stamp state < <(ndb-sql --format=tsv -e "SELECT stamp, hex(state) FROM mysql.ndb_objects WHERE $row" | tail -n 1)
+    on 1 "$(object "${kind%:*}" 2)"
+    ndb-sql -e "UPDATE mysql.ndb_objects SET stamp = $stamp, state = X'$state' WHERE $row"
+    begin_until objects.before_commit 1 "$(object "${kind%:*}" 3)"
+    until_true gives 2 "${kind#*:}" 1
+    sleep 1.5 # each server looks once a second
+    resume 1
+    outcome
+    [ -z "$OUTCOME" ]
+    for server in 1 2; do gives $server "${kind#*:}" 3; done
+  done
+}
+
 @test "shared objects add no round trip to a statement" {
   on 1 "$OBJECTS; INSERT INTO t (id) VALUES (1); CREATE VIEW w AS SELECT * FROM t"
   open_session 2
