@@ -214,4 +214,6 @@ def statement(r, table, number):
     if r.random() < 0.03:
         tail += f" PARTITION BY {r.choice(PARTITIONS)}"
     copying = f"{head} ALGORITHM=COPY, {tail}"
-    return Statement(copying if r.random() < 0.15 else f"{head} {tail}", copying, clauses.one_reason and len(drawn) == 1)
+    text = copying if r.random() < 0.15 else f"{head} {tail}"
+    # In a new primary key, a NULL becomes zero only in a copy, and otherwise the column's default.
+    return Statement(text, text if "ADD PRIMARY KEY" in tail else copying, clauses.one_reason and len(drawn) == 1)
