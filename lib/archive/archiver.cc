@@ -88,7 +88,7 @@ void Archiver::look_for_backup() {
 
 Failure Archiver::follow(client::Cluster& cluster) {
   client::FeedOptions from{.interval = std::min(options_.lag / 4, 500 * kMillisecond), .patience = 0};
-  from.definitions = true;
+  from.definitions = from.releases = true;
   from.resumes = position_.head.epoch != 0;
   if (from.resumes) from.after = position_.head.epoch;
   for (const auto& [id, t] : position_.tables) from.known.push_back(t);

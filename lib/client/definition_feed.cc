@@ -14,6 +14,7 @@ bool is_apply_status(const meta::TableState& t) { return t && same_name(t->name,
 bool DefinitionFeed::reach(Time now, ClientMachine& m, View view) {
   const bool reached = journal_.reach(now, m, opened_ ? view : std::max(view, m.catalog()->view));
   for (auto& events = journal_.events(); !events.empty(); events.pop_front()) {
+    if (!has_releases_ && events.front().only_releases()) continue;
     const meta::SchemaEvent& e = coming_.emplace_back(std::move(events.front()));
     const meta::Table* table = (e.before ? e.before : e.after).table.get();
     if (table == nullptr) continue;

@@ -11,8 +11,8 @@ namespace ndb::client {
 class DefinitionFeed {
  public:
   // `names`: the chosen tables, as they are called at the position or later; none = all. The builder is told of them.
-  DefinitionFeed(std::vector<std::string> names, feed::BatchBuilder& builder)
-      : names_(std::move(names)), builder_(builder) {}
+  DefinitionFeed(std::vector<std::string> names, feed::BatchBuilder& builder, bool has_releases = false)
+      : names_(std::move(names)), builder_(builder), has_releases_(has_releases) {}
 
   // True: it knows the events up to this view of the cluster. See JournalReader::reach().
   bool reach(Time now, ClientMachine& m, View view);
@@ -42,6 +42,7 @@ class DefinitionFeed {
 
   const std::vector<std::string> names_;
   feed::BatchBuilder& builder_;
+  const bool has_releases_;  // FeedOptions::releases
   JournalReader journal_{true};
   std::deque<meta::SchemaEvent> coming_;
   std::map<TableId, std::shared_ptr<Fate>> fates_;

@@ -82,7 +82,7 @@ bool FeedReader::follow_definitions(Time now, ClientMachine& m) {
     builder_.follow(m.catalog()->tables, seen);
     return true;
   }
-  if (!definitions_) definitions_.emplace(options_.tables, builder_);
+  if (!definitions_) definitions_.emplace(options_.tables, builder_, options_.releases);
   if (!definitions_->reach(now, m, state_.view)) return false;
   if (const Epoch forgotten = definitions_->forgotten(); forgotten > std::max(through_, definitions_->begin())) {
     if (!seeks_oldest()) {

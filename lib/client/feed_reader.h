@@ -32,6 +32,7 @@ struct FeedOptions {
   // Bounds the reader's memory, and must outlive it. A large batch then comes in slices (FeedReader::has_more_slices),
   // which need FeedBeforeImages for the order of a row's changes, and lack Change::applied.
   feed::SpillSpace* spill = nullptr;
+  bool releases = false;  // with `definitions`, also deliver the events that only release a new table
 };
 
 class FeedReader {

@@ -206,6 +206,7 @@ Failure BackupReader::replay_event(Bytes encoded) {
   meta::SchemaEvent e;
   decode(r, &e);
   if (!r.done()) return {Error::bad_message, "a change of a definition"};
+  if (e.after) is_held_[e.after->id] = e.held;
   if (e.number <= last_event_) return {};
   last_event_ = e.number;
   if (e.after) identities_[e.after->id] = e.after.identity;
@@ -250,7 +251,7 @@ Failure BackupReader::read_rewrites(Part& part) {
       const Bytes name = r.bytes32();
       if (r.bad() || kind > Rewrite::deleting) return {Error::bad_message, part.path + " is damaged: its rewrites"};
       if (kind == Rewrite::filling && tables_.contains(table) && tables_.at(table).name != name)
-        kind = Rewrite::renamed;
+        kind = Rewrite::doubtful;
       rewrites_[table] = std::max(rewrite(table), kind);
     }
   }
@@ -260,6 +261,14 @@ Failure BackupReader::read_rewrites(Part& part) {
 Rewrite BackupReader::rewrite(TableId table) const {
   const auto found = rewrites_.find(table);
   return found == rewrites_.end() ? Rewrite::none : found->second;
+}
+
+// A worker may mark a table whose release lies just before the backup's epoch, so that no replayed event tells of it.
+Rewrite BackupReader::rewrite_after_replay(TableId table) const {
+  if (const auto held = is_held_.find(table); held != is_held_.end())
+    return held->second ? Rewrite::filling : Rewrite::none;
+  const Rewrite mark = rewrite(table);
+  return mark == Rewrite::filling || mark == Rewrite::doubtful ? Rewrite::doubtful : Rewrite::none;
 }
 
 Failure BackupReader::check() {

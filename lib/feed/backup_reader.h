@@ -44,6 +44,7 @@ class BackupReader {
   const meta::DiskObjects& disk_objects() const { return disk_objects_; }
   meta::TableIdentity identity(TableId table) const;
   Rewrite rewrite(TableId table) const;  // that was under way in the backup's epoch
+  Rewrite rewrite_after_replay(TableId table) const;
   std::uint64_t last_event() const {
     return last_event_;
   }                                             // of the journal, that these definitions include; 0 = unknown
@@ -97,6 +98,7 @@ class BackupReader {
   std::map<TableId, meta::Table> tables_;
   std::map<TableId, meta::TableIdentity> identities_;
   std::map<TableId, Rewrite> rewrites_;
+  std::map<TableId, bool> is_held_;  // by the last replayed event of each table
   meta::Databases databases_;
   meta::DiskObjects disk_objects_;
   std::map<TableId, Content> content_;

@@ -46,7 +46,7 @@ enum class Rewrite : std::uint8_t {
   none = 0,
   filling,   // CREATE TABLE .. SELECT
   deleting,  // DROP PARTITION or TRUNCATE PARTITION
-  renamed,   // only in readers: it was being filled, and has got another name by the backup's end
+  doubtful,  // only in readers: it was being filled, but has got another name or may have been finished since
 };
 
 #pragma pack(push, 1)

@@ -14,6 +14,7 @@ namespace {
 
 using EncodedItem = std::shared_ptr<const std::string>;
 enum class JournalItem : std::uint8_t { event, identity };
+constexpr std::uint8_t kImpliedEvent = 1, kHeldEvent = 2;
 
 void encode_state(Writer& w, const TableState& state) {
   codec::flag(w, static_cast<bool>(state));
@@ -42,13 +43,15 @@ void decode_if_any(Reader& r, std::optional<T>* x) {
   if (codec::flag(r)) decode(r, &x->emplace());
 }
 
-void copy_without_details(Bytes event, Writer& w) {
+void copy_for_level(Bytes event, std::uint8_t level, Writer& w) {
   Reader r(event);
   SchemaEvent e;
   decode(r, &e);
-  if (e.database_before) e.database_before->details = {};
-  if (e.database_after) e.database_after->details = {};
-  e.database_before || e.database_after ? encode(w, e) : w.raw(event);
+  if (!e.held && !e.database_before && !e.database_after) return w.raw(event);
+  if (level < kLevelWithDatabaseDetails && e.database_before) e.database_before->details = {};
+  if (level < kLevelWithDatabaseDetails && e.database_after) e.database_after->details = {};
+  if (level < kLevelWithHolds) e.held = false;
+  encode(w, e);
 }
 
 std::string block_of_identities(const std::vector<EncodedItem>& items) {
@@ -61,6 +64,11 @@ std::string block_of_identities(const std::vector<EncodedItem>& items) {
 }
 
 }  // namespace
+
+// It counts as implied, so that readers who know no holds skip it.
+bool SchemaEvent::only_releases() const {
+  return implied && before && after && before->foreign == after->foreign && before.identity == after.identity;
+}
 
 TableState with_old_rows(const SchemaEvent& e) {
   if (!e.rebuilds() || !e.after->former) return e.after;
@@ -122,10 +130,10 @@ void write_journal_page(const Catalog& c, std::uint64_t event, TableId table, st
                         std::uint8_t reader_level) {
   const SchemaJournal& j = c.journal;
   w.put(JournalPage{c.version, j.first(), j.next, j.begin, j.forgotten});
-  const bool omits_details = reader_level < kLevelWithDatabaseDetails && c.feature_level >= kLevelWithDatabaseDetails;
+  const bool is_older = reader_level < c.feature_level && c.feature_level >= kLevelWithDatabaseDetails;
   for (event = std::max(event, j.first()); table == 0 && event < j.next && w.size() < bytes_max; event++) {
     const Bytes encoded = **j.events.find(static_cast<std::uint32_t>(event));
-    omits_details ? copy_without_details(encoded, w) : w.raw(encoded);
+    is_older ? copy_for_level(encoded, reader_level, w) : w.raw(encoded);
   }
   for (auto i = j.identities.begin(); table != 0 && i != j.identities.end() && w.size() < bytes_max; ++i) {
     if ((*i).first >= table) w.raw(*(*i).second);
@@ -158,7 +166,7 @@ void decode(Reader& r, Provenance* p) {
 void encode(Writer& w, const SchemaEvent& e) {
   for (const std::uint64_t n : {e.number, e.version, e.epoch}) w.u64(n);
   w.put(e.origin);
-  codec::flag(w, e.implied);
+  w.u8(static_cast<std::uint8_t>((e.implied ? kImpliedEvent : 0) | (e.held ? kHeldEvent : 0)));
   encode_state(w, e.before);
   encode_state(w, e.after);
   encode_if_any(w, e.database_before);
@@ -168,7 +176,10 @@ void encode(Writer& w, const SchemaEvent& e) {
 
 void decode(Reader& r, SchemaEvent* e) {
   *e = {r.u64(), r.u64(), r.u64(), r.get<EventOrigin>()};
-  e->implied = codec::flag(r);
+  const std::uint8_t flags = r.u8();
+  if (flags > (kImpliedEvent | kHeldEvent)) r.fail();
+  e->implied = (flags & kImpliedEvent) != 0;
+  e->held = (flags & kHeldEvent) != 0;
   decode_state(r, &e->before);
   decode_state(r, &e->after);
   decode_if_any(r, &e->database_before);

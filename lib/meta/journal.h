@@ -62,7 +62,9 @@ struct SchemaEvent {
   bool implied = false;  // only foreign keys have changed, because of another event of the same entry
   std::optional<Database> database_before{}, database_after{};
   std::optional<ChangeDiskObjects> storage{};
+  bool held = false;  // the statement that creates the table is still filling it (meta::Hold)
 
+  bool only_releases() const;  // that statement has ended, and all its rows are of earlier epochs
   bool replaces() const { return before && after && before->id != after->id; }
   bool rebuilds() const { return replaces() && after->since != 0; }
   bool truncates() const { return replaces() && after->since == 0; }

@@ -44,10 +44,13 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
   std::vector<Candidate> tables;
-  const bool is_continued = options_.restore_epoch || epoch_ > reader_.epoch();  // by the feed or the archive
+  const auto rewrite_of = [&](TableId id) {
+    if (options_.restore_epoch) return feed::Rewrite::none;  // the feed completes the table
+    return epoch_ > reader_.epoch() ? reader_.rewrite_after_replay(id) : reader_.rewrite(id);
+  };
   for (const auto& [id, t] : reader_.tables()) {
     if (t.owner != 0 || t.name.empty()) continue;
-    tables.push_back({id, t.name, full_name(t), &t, is_continued ? feed::Rewrite::none : reader_.rewrite(id)});
+    tables.push_back({id, t.name, full_name(t), &t, rewrite_of(id)});
   }
   disk_objects_ = reader_.disk_objects();
   rows_ = reader_.rows();

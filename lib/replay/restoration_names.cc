@@ -39,7 +39,7 @@ std::string note_on_rewrite(feed::Rewrite rewrite, const std::string& table, boo
   if (rewrite == feed::Rewrite::deleting)
     return fmt::format("warning: table '{}' may keep some rows of a partition that was being dropped or truncated",
                        table);
-  const bool is_restored = is_named || rewrite == feed::Rewrite::renamed;
+  const bool is_restored = is_named || rewrite == feed::Rewrite::doubtful;
   return fmt::format("warning: table '{}' {}, because the statement that creates it had not ended", table,
                      is_restored ? "may have only a part of its rows" : "is left out");
 }

@@ -41,6 +41,39 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   gives 1 'SELECT count(*) < 9 FROM t' 1
 }
 
+@test "a restore to a point in time has the table of a CREATE .. SELECT only after its end" {
+  archive() { ndb-mgm backup archive "$1" --to="$DIR/$DB"; }
+  restore_as() { restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_$1" >"$DIR/said"; }
+  archive start
+  back_up
+  on 1 'CREATE TABLE earlier SELECT seq FROM seq_1_to_3; CREATE TABLE empty SELECT 1 AS n LIMIT 0; CREATE SEQUENCE s'
+  open_session 1
+  say "DO GET_LOCK('pause', 600)"
+  begin 1 "CREATE TABLE t SELECT seq FROM seq_1_to_9 WHERE seq < 9 OR GET_LOCK('pause', 600)"
+  until_true gives 1 "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'" 1
+  archive stop
+  restore_as during
+  grep "table '.*t' is left out" "$DIR/said"
+  fails 1 "SELECT * FROM ${DB}_during.t" 1146
+  gives 1 "SELECT count(*) + (SELECT count(*) FROM ${DB}_during.empty) + nextval(${DB}_during.s) FROM ${DB}_during.earlier" 4
+
+  archive start
+  back_up
+  on 1 'SET ndb_durable = ON; INSERT INTO log VALUES (2)'
+  archive stop
+  restore_as spanned
+  grep "table '.*t' may have only a part" "$DIR/said"
+
+  archive start
+  close_session
+  outcome
+  archive stop
+  restore_as after
+  [ "$(grep -c 'had not ended' "$DIR/said")" -eq 0 ]
+  gives 1 "SELECT count(*) FROM ${DB}_after.t" 9
+  [ "$(ndb-changes --definitions --from=oldest --table="$DB.t" | grep -c implied)" -eq 0 ]
+}
+
 @test "a restore leaves out a new table that its statement has not released" {
   begin_until create.filled 1 'CREATE SEQUENCE s'
   back_up

@@ -76,10 +76,17 @@ class EventRecorder {
     e.version = index_;
     e.epoch = c_.durable_epoch + 1;
     e.origin = provenance_.origin;
+    e.held = e.after && c_.sql_servers.holds_table(e.after->id);
     // One seal repeats two events of the source: the drop of a table, and the new name of its copy.
     const bool names_copy = ends_step() && e.before && e.after && is_copy(*e.before.table) && !is_copy(*e.after.table);
     if (names_copy && e.origin.event != 0) e.origin.event++;
     c_.journal.append(e);
+  }
+
+  void record_release(const Table& t) {
+    SchemaEvent e = event_of(&t, &t);
+    e.implied = true;
+    record(std::move(e));
   }
 
   // A job or a seal changes its table with a later entry.
@@ -174,6 +181,12 @@ void record_events(Change& change, const Command& command, const Tables::Map& ta
   recorder.compare(databases);
   if (const auto* x = std::get_if<ChangeDiskObjects>(&command.body)) recorder.record({.storage = *x});
   recorder.keep_pending();
+}
+
+void record_release(Change& change, const Table& t) {
+  const Command none;
+  EventRecorder(change, none).record_release(t);
+  change.view();  // readers look for events only in a new view
 }
 
 }  // namespace ndb::meta::rules

@@ -152,6 +152,7 @@ void place_columns(Change& change, const Tables::Map& before);
 // ---- the journal (apply_journal.cc)
 // Appends the events by which the catalog differs from these tables and databases. Called after every change.
 void record_events(Change& change, const Command& command, const Tables::Map& tables, const Databases& databases);
+void record_release(Change& change, const Table& t);  // of a new table that was held. REQUIRES: its rows are durable
 
 // ---- foreign keys (apply_foreign.cc)
 // Completes the foreign keys of a definition and adds their indexes. Checks them, and those that refer to it.

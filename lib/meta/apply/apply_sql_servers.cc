@@ -45,12 +45,13 @@ CommandResult admit_server(Change& change, SqlServer server) {
 CommandResult hold_is_lost() { return refuse(Error::lease_expired, "the statement has lost its hold on the table"); }
 
 // The statement has locked the table on all servers. The registrar keeps it locked if the statement's server dies.
-CommandResult release_hold(Catalog& c, Version id) {
-  SqlServers& servers = c.sql_servers;
-  const auto hold = servers.holds.find(id);
-  if (hold == servers.holds.end() || !servers.is_valid(hold->second.holder.lease)) return hold_is_lost();
-  if (hold->second.job != 0) servers.switching.insert(hold->second.job);
-  servers.holds.erase(hold);
+CommandResult release_hold(Change& change, Version id) {
+  SqlServers& servers = change.c.sql_servers;
+  const auto found = servers.holds.find(id);
+  if (found == servers.holds.end() || !servers.is_valid(found->second.holder.lease)) return hold_is_lost();
+  const Hold hold = servers.holds.extract(found).mapped();
+  if (hold.job != 0) servers.switching.insert(hold.job);
+  if (hold.job == 0) record_release(change, *change.c.table(hold.table));
   return done();
 }
 
@@ -93,7 +94,7 @@ CommandResult run(Change& change, const ChangeSqlServers& x) {
   using Step = ChangeSqlServers::Step;
   SqlServers& servers = change.c.sql_servers;
   if (Failure f = level_needed(change.c, kLevelWithSqlServers)) return refuse(std::move(f));
-  if (x.step == Step::release) return release_hold(change.c, x.id);
+  if (x.step == Step::release) return release_hold(change, x.id);
   if (x.term != servers.term) return refuse(Error::version_moved, "another node is the registrar by now");
   if (x.step == Step::join) return admit_server(change, x.server);
   if (x.step == Step::leave) {

@@ -1,4 +1,5 @@
 // Jobs and tables that a statement holds.
+#include "unit/meta/meta_journal.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -82,4 +83,28 @@ TEST_CASE("the hold on a table ends with the table") {
   CHECK(s.c.sql_servers.holds.at(s.c.version).table == s.c.table("u")->id);
   s.ok(DropTable{"u"});
   CHECK(s.c.sql_servers.holds.empty());
+}
+
+TEST_CASE("the events of a new table say whether it is held, except to an older reader") {
+  HoldStory s;
+  const std::uint64_t first = s.c.journal.next;
+  REQUIRE(s.held(s.create("u")).changed);
+  s.ok(s.step(HoldStory::Step::release, s.c.version));
+  CHECK(s.c.view == s.c.version);
+  const std::vector<SchemaEvent> events = events_from(s.c, first);
+  REQUIRE(events.size() == 2);
+  CHECK((events[0].held && !events[0].only_releases()));
+  CHECK((!events[1].held && events[1].only_releases()));
+  CHECK(s.c.journal.identity_of(*s.c.table("u")) == events[0].after.identity);
+
+  for (const std::uint8_t level : {kLevelWithSqlServers, kLevelWithHolds}) {
+    Writer page;
+    write_journal_page(s.c, first, 0, 1 << 20, page, level);
+    Reader r(page.view().substr(sizeof(JournalPage)));
+    SchemaEvent e;
+    decode(r, &e);
+    CHECK(e.held == (level == kLevelWithHolds));
+    decode(r, &e);
+    CHECK((e.implied && r.done()));
+  }
 }
