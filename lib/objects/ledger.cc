@@ -32,13 +32,11 @@ Ledger::Ledger(Home& home) : home_(home), unsent_at_s_(home.file_time_s(kUnsentL
   publish();
 }
 
-// The cluster may have an expected event already, and run it.
 void Ledger::publish() {
-  std::pair names{shared(), names_of(ties())};
-  for (const ObjectNames* uncertain : {&expected_, &orphans_})
-    std::ranges::copy_if(*uncertain, std::inserter(names.first, names.first.end()), &ObjectName::is_event);
+  Bulletin::Names names{shared(), names_of(ties()), expected_};
+  names.expected.insert(orphans_.begin(), orphans_.end());
   if (names == published_) return;
-  home_.bulletin().set_names(names.first, names.second);
+  home_.bulletin().set_names(names);
   published_ = std::move(names);
 }
 

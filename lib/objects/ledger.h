@@ -61,7 +61,7 @@ class Ledger {
   std::map<ObjectName, Record> records_;
   ObjectNames expected_, orphans_;  // folded; the latter were expected before the restart
   std::map<std::string_view, ObjectUses> saved_;
-  std::optional<std::pair<ObjectNames, ObjectNames>> published_;
+  std::optional<Bulletin::Names> published_;
 };
 
 }  // namespace ndb::objects

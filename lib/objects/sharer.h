@@ -30,8 +30,9 @@ class ObjectSharer {
                StartupFiles startup);
 
   void pull(Pull what);
-  void settle_debts();                      // once a statement has its locks; expect() includes it
-  void expect(const ObjectReport& report);  // before the statement changes anything; push() must follow
+  void settle_debts();                        // once a statement has its locks; expect() includes it
+  void expect(const ObjectReport& report);    // before the statement changes anything; push() must follow,
+  void withdraw(const ObjectReport& report);  // ... or this, if the statement has not begun
   PushResult push(ObjectReport report);
   void tend();       // periodically
   void read_anew();  // the server's objects have changed unseen

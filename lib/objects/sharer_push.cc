@@ -93,6 +93,13 @@ void ObjectSharer::expect(const ObjectReport& report) {
   for (const Family& family : families_) expect(family, report, report.named);
 }
 
+void ObjectSharer::withdraw(const ObjectReport& report) {
+  ledger_.stop_expecting([&](const ObjectName& name) {
+    return std::ranges::count(report.named, name, &ObjectName::folded) != 0 && !ledger_.of(name).is_dirty;
+  });
+  if (const Failure failure = ledger_.save()) home_.log(failure);
+}
+
 Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectStore::Entries entries) {
   Source& source = *family.source;
   const meta::LeaseId lease = member_.lease();

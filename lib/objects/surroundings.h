@@ -49,7 +49,13 @@ enum class TouchCause : std::uint8_t { pulled, undone, pushed };
 class Bulletin {
  public:
   virtual ~Bulletin() = default;
-  virtual void set_names(const ObjectNames& shared, const ObjectNames& tied) = 0;
+  struct Names {
+    ObjectNames shared, tied;
+    ObjectNames expected;  // a statement is creating them, and the cluster may have them or a later namesake
+    bool may_be_shared(const ObjectName& name) const { return shared.contains(name) || expected.contains(name); }
+    bool operator==(const Names&) const = default;
+  };
+  virtual void set_names(const Names& names) = 0;
   virtual void set_roles(ObjectUses roles) = 0;               // each with those that are granted to it
   virtual void set_doubts(Doubt passing, Doubt lasting) = 0;  // no retry ends the second
   virtual void touch(const ObjectName& name, TouchCause cause, std::uint64_t statement) = 0;

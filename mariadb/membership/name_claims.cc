@@ -187,7 +187,6 @@ bool NameClaim::makes_shared_view() const {
 
 // An absent name counts, since another server may be creating it.
 bool NameClaim::concerns_cluster() const {
-  if (subjects_.empty()) return false;
   if (std::ranges::any_of(all_, is_shared_name)) return true;
   if (!connections().in_contact()) return false;
   if (is(SQLCOM_CREATE_VIEW)) return makes_shared_view();
@@ -270,16 +269,19 @@ Failure NameClaim::follow_trigger(const std::string& table) {
 }
 
 Failure NameClaim::take() {
-  if (!concerns_cluster()) return {};
+  if (subjects_.empty()) return {};
+  if (!concerns_cluster()) return expect_objects(thd_, new_objects());  // a view, if the server has no contact
   if (thd_->locked_tables_mode != LTM_NONE) {
     // It has its subjects, or MariaDB refuses it. Nothing else stops it here, so a failure waits for its commit.
     const auto resources = with_trigger(resources_named(new_names_, servers::Mode::upgradable));
-    if (!resources.empty() && !claim_and_catch_up(thd_, resources)) expect_objects(thd_, new_objects());
+    if (!resources.empty() && !claim_and_catch_up(thd_, resources)) (void)expect_objects(thd_, new_objects());
     return {};
   }
   if (const Result<bool> is_taken = finds_name_taken(); !is_taken || *is_taken) return is_taken.failure();
-  if (Failure failure = lock_everywhere())
-    return has_waited_in_vain(failure) || std::ranges::any_of(all_, is_cluster_table) ? failure : Failure{};
+  if (Failure failure = lock_everywhere()) {
+    const bool must_fail = has_waited_in_vain(failure) || std::ranges::any_of(all_, is_cluster_table);
+    return must_fail ? failure : expect_objects(thd_, new_objects());
+  }
   const TableName& first = subjects_.front();
   if (is(SQLCOM_DROP_TRIGGER)) {
     const auto table = table_of_trigger(first.database, std::string(view_of(lex_.spname->m_name)));
@@ -295,7 +297,7 @@ Failure NameClaim::take() {
     if (Failure failure = std::ranges::any_of(subjects_, is_cluster_table) ? intend_rename(thd_) : Failure{})
       return failure;
   }
-  expect_objects(thd_, new_objects());
+  if (Failure failure = expect_objects(thd_, new_objects())) return failure;
   return stop_point(thd_, "names.claimed");
 }
 

@@ -67,6 +67,13 @@ void fail_object_change(THD* thd, const Failure& failure) {
   veto_statement(thd, failure);
 }
 
+// No session may take a new object for a local one, least of all while the object thread is too busy to undo it.
+Failure expect_beforehand(THD* thd, const ObjectReport& report) {
+  Failure failure = object_thread().run(thd, [report](ObjectSharer& sharer) { sharer.expect(report); });
+  if (failure && !must_go_on(*thd)) object_thread().post([report](ObjectSharer& sharer) { sharer.withdraw(report); });
+  return failure;
+}
+
 // If it is not sure that the statement needs the cluster, the comparison afterwards decides.
 Failure lock_beforehand(THD* thd, ObjectReport* report) {
   const bool names_shared = names_shared_object(*report);
@@ -77,12 +84,12 @@ Failure lock_beforehand(THD* thd, ObjectReport* report) {
     const bool has_waited = failure.error == Error::row_locked || failure.error == Error::cancelled;
     report->refusal = failure;
     report->needs_lock = false;
-    return is_sure || has_waited ? failure : Failure{};
+    return is_sure || has_waited ? failure : expect_beforehand(thd, *report);
   }
   report->needs_lock = false;
   standing().await_pull(thd);
   Failure failure = standing().await(thd, report->named);
-  if (!failure) (void)object_thread().run(thd, [ahead = *report](ObjectSharer& sharer) { sharer.expect(ahead); });
+  if (!failure) failure = expect_beforehand(thd, *report);
   note_statement_begins(thd);
   return failure;
 }
@@ -187,7 +194,9 @@ void warn_of_direct_write(THD* thd, std::string_view system_table) {
 }
 
 // A worker may have loaded the event just before the cluster's state removed it here.
-bool may_run_elsewhere(const ObjectName& event) { return standing().is_shared(event) || standing().was_touched(event); }
+bool may_run_elsewhere(const ObjectName& event) {
+  return standing().may_be_shared(event) || standing().was_touched(event);
+}
 
 }  // namespace
 
@@ -223,14 +232,14 @@ void await_objects_of(THD* thd, const std::vector<TableName>& names) {
   note_statement_begins(thd);
 }
 
-void expect_objects(THD* thd, const ObjectNames& names) {
-  if (names.empty() || thd->bootstrap) return;
-  const ObjectReport ahead{.creates = kViews | kTriggers,
-                           .named = names,
-                           .may_name = [](const ObjectName&) { return true; },
-                           .shares_new = true,
-                           .can_be_undone = true};
-  (void)object_thread().run(thd, [ahead](ObjectSharer& sharer) { sharer.expect(ahead); });
+Failure expect_objects(THD* thd, const ObjectNames& names) {
+  if (names.empty() || thd->bootstrap) return {};
+  const Failure failure = expect_beforehand(thd, {.creates = kViews | kTriggers,
+                                                  .named = names,
+                                                  .may_name = [](const ObjectName&) { return true; },
+                                                  .shares_new = true,
+                                                  .can_be_undone = true});
+  return must_go_on(*thd) ? Failure{} : failure;
 }
 
 Failure intend_rename(THD* thd) {

@@ -17,7 +17,8 @@ bool may_change_objects(const LEX& lex);
 void prepare_object_change(THD* thd, std::string_view system_table);
 // The statement has claimed these names. It waits a bounded time for their views and triggers to be current.
 void await_objects_of(THD* thd, const std::vector<TableName>& names);
-void expect_objects(THD* thd, const ObjectNames& names);  // if the server dies before it shares them, they go again
+// Until they are shared, sessions use them only with the lease. If the server dies before that, they go again.
+Failure expect_objects(THD* thd, const ObjectNames& names);
 // Before a RENAME TABLE of both tables and shared views (objects/rename_intent.h), and after any statement.
 Failure intend_rename(THD* thd);
 void settle_own_rename(THD* thd);

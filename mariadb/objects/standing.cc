@@ -27,11 +27,10 @@ Standing& standing() {
   return instance;
 }
 
-void Standing::set_names(const ObjectNames& shared, const ObjectNames& tied) {
-  ObjectNames all_shared = all_folded(shared), all_tied = all_folded(tied);
+void Standing::set_names(const Names& names) {
+  Names folded{all_folded(names.shared), all_folded(names.tied), all_folded(names.expected)};
   const std::lock_guard lock(mutex_);
-  shared_.swap(all_shared);
-  tied_.swap(all_tied);
+  std::swap(names_, folded);
 }
 
 void Standing::set_roles(ObjectUses roles) {
@@ -72,12 +71,17 @@ void Standing::touch(const ObjectName& name, Touch::Cause cause, std::uint64_t s
 
 bool Standing::is_shared(const ObjectName& name) const {
   const std::lock_guard lock(mutex_);
-  return shared_.contains(name.folded());
+  return names_.shared.contains(name.folded());
+}
+
+bool Standing::may_be_shared(const ObjectName& name) const {
+  const std::lock_guard lock(mutex_);
+  return names_.may_be_shared(name.folded());
 }
 
 bool Standing::is_tied(const ObjectName& name) const {
   const std::lock_guard lock(mutex_);
-  return tied_.contains(name.folded());
+  return names_.tied.contains(name.folded());
 }
 
 bool Standing::was_touched(const ObjectName& name) const {
@@ -103,7 +107,7 @@ ObjectNames Standing::with_granted_roles(ObjectNames roles) const {
 ObjectNames Standing::select(const Filter& filter) const {
   ObjectNames names;
   const std::lock_guard lock(mutex_);
-  for (const ObjectNames* all : {&shared_, &passing_.objects})
+  for (const ObjectNames* all : {&names_.shared, &names_.expected, &passing_.objects})
     std::ranges::copy_if(*all, std::inserter(names, names.end()), filter);
   return names;
 }
@@ -120,7 +124,7 @@ std::map<ObjectName, Standing::Touch> Standing::touched_since(Time time, const F
 Failure Standing::check(const Doubt& doubt, const ObjectNames& subjects) const {
   for (const ObjectName& subject : subjects) {
     const ObjectName name = subject.folded();
-    if (doubt.covers(name, shared_.contains(name))) return may_be_outdated(subject, doubt.reason);
+    if (doubt.covers(name, names_.may_be_shared(name))) return may_be_outdated(subject, doubt.reason);
   }
   return {};
 }
@@ -156,7 +160,7 @@ void Standing::await_pull(THD* thd) const {
 // Without the lease, the engine refuses the cluster's tables anyway, and so their triggers.
 Failure Standing::await(THD* thd, const ObjectNames& subjects) const {
   if (!membership().is_current()) {
-    const auto shared = std::ranges::find_if(subjects, [&](const ObjectName& name) { return is_shared(name); });
+    const auto shared = std::ranges::find_if(subjects, [&](const ObjectName& name) { return may_be_shared(name); });
     if (shared != subjects.end()) {
       if (const Failure failure = membership().await_current(thd)) return may_be_outdated(*shared, failure.sentence());
     }

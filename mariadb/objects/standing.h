@@ -24,7 +24,7 @@ class Standing final : public Bulletin {
   using Filter = std::function<bool(const ObjectName&)>;
 
   // ---- for the object thread
-  void set_names(const ObjectNames& shared, const ObjectNames& tied) override;
+  void set_names(const Names& names) override;
   void set_roles(ObjectUses roles) override;
   void set_doubts(Doubt passing, Doubt lasting) override;
   void set_awaited(unsigned families);  // a change has been acknowledged, but not pulled yet
@@ -33,11 +33,12 @@ class Standing final : public Bulletin {
   // ---- for sessions
   bool is_certain_since(Time time) const { return certain_since_ <= time; }  // apart from the lease
   bool is_shared(const ObjectName& name) const;
-  bool is_tied(const ObjectName& name) const;      // it is local because its tables are
-  bool was_touched(const ObjectName& name) const;  // within the last hour
-  bool is_due(const ObjectName& name) const;       // its change could not be written a moment ago, and will be retried
+  bool may_be_shared(const ObjectName& name) const;  // also while a statement is creating it
+  bool is_tied(const ObjectName& name) const;        // it is local because its tables are
+  bool was_touched(const ObjectName& name) const;    // within the last hour
+  bool is_due(const ObjectName& name) const;  // its change could not be written a moment ago, and will be retried
   ObjectNames with_granted_roles(ObjectNames roles) const;
-  ObjectNames select(const Filter& filter) const;  // of those that are shared or in doubt
+  ObjectNames select(const Filter& filter) const;  // of those that may be shared or are in doubt
   std::map<ObjectName, Touch> touched_since(Time time, const Filter& filter) const;
   Failure check(const ObjectNames& subjects) const;  // none is in doubt
   // Both wait a few seconds from the beginning of the trouble at most, and end with KILL.
@@ -50,7 +51,7 @@ class Standing final : public Bulletin {
   void wait_while(THD* thd, const std::function<bool()>& condition) const;
 
   mutable std::mutex mutex_;
-  ObjectNames shared_, tied_;
+  Names names_;  // folded
   ObjectUses roles_;
   Doubt awaited_{.reason = "the server is still reading the shared objects"}, passing_, lasting_;
   Time awaited_since_ = 0, passing_since_ = 0, next_pruning_ = 0;

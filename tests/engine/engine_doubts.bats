@@ -2,6 +2,7 @@
 # A server refuses the shared objects and accounts that may be outdated, and serves all else.
 load ../cli/cluster
 load engine
+load engine_beside
 load engine_traffic
 
 setup_file() {
@@ -83,6 +84,20 @@ restart_with() {
   signal_cluster CONT
   for server in 1 2; do PATIENCE=90 until_true gives $server 'SELECT * FROM v' 1; done
   until_true as clerk 'SELECT 1'
+}
+
+@test "without the cluster, no session uses a new routine whose statement has not ended" {
+  on 1 'CREATE VIEW v AS SELECT 1'
+  for kind in 'FUNCTION f() RETURNS INT RETURN 1:SELECT f()' 'PROCEDURE p() DO 1:CALL p()'; do
+    begin_until objects.before_commit 2 "CREATE ${kind%:*}"
+    signal_cluster STOP
+    PATIENCE=90 until_true fails 2 'SELECT * FROM v' 1296
+    fails 2 "${kind#*:}" 1296
+    signal_cluster CONT
+    resume 2
+    outcome
+    PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
+  done
 }
 
 @test "init_file changes shared accounts, views and triggers on all servers, and undoes no change that its server has missed" {

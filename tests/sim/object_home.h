@@ -51,7 +51,7 @@ struct MemoryFamily final : objects::LocalFamily {
 struct MemoryBulletin final : objects::Bulletin {
   objects::Doubt passing;
 
-  void set_names(const objects::ObjectNames&, const objects::ObjectNames&) override {}
+  void set_names(const Names&) override {}
   void set_roles(objects::ObjectUses) override {}
   void set_doubts(objects::Doubt doubt, objects::Doubt) override { passing = std::move(doubt); }
   void touch(const objects::ObjectName&, objects::TouchCause, std::uint64_t) override {}
