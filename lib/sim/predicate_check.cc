@@ -22,7 +22,9 @@ class Dependencies {
         if (std::string wrong = add_read(t, read); !wrong.empty()) return fmt::format("transaction {} {}", t, wrong);
       }
     }
-    while (std::erase_if(choices_, [&](const Choice& c) { return decide(c); }) != 0) {
+    for (auto& after : later_) std::ranges::sort(after, {}, beginning());
+    is_sorted_ = true;
+    while (std::erase_if(choices_, [&](const Choice& c) { return decide_by_paths(c); }) != 0) {
     }
     return cycle();
   }
@@ -32,8 +34,17 @@ class Dependencies {
     std::size_t reader, enters, leaves;
   };
 
+  struct Beginning {
+    const PredicateTxn* history;
+    Time operator()(std::uint32_t t) const { return history[t].began; }
+  };
+  Beginning beginning() const { return {history_.data()}; }
+
   void order(std::size_t before, std::size_t after) {
-    if (before != after) later_[before].insert(after);
+    if (before == after) return;
+    std::vector<std::uint32_t>& all = later_[before];
+    const auto place = is_sorted_ ? std::ranges::upper_bound(all, history_[after].began, {}, beginning()) : all.end();
+    all.insert(place, static_cast<std::uint32_t>(after));
   }
 
   std::string add_writes() {
@@ -71,8 +82,9 @@ class Dependencies {
     for (const auto& [key, seen] : read.rows) {
       if (!rows_.contains(key)) return fmt::format("has read row {}, which never existed", key);
     }
-    for (const auto& [key, writers] : rows_) {
-      if (read.key && *read.key != key) continue;
+    const auto [first, last] = read.key ? rows_.equal_range(*read.key) : std::pair(rows_.begin(), rows_.end());
+    for (auto candidate = first; candidate != last; ++candidate) {
+      const auto& [key, writers] = *candidate;
       const auto fits = [&, k = key](std::uint64_t writer) {
         const std::optional<std::uint64_t> value = history_[writer].writes.at(k);
         return value && *value >= read.low && *value <= read.high;
@@ -88,7 +100,7 @@ class Dependencies {
       }
       const auto enters = std::ranges::find_if(writers, fits);
       const auto leaves = std::find_if_not(enters, writers.end(), fits);
-      if (leaves != writers.end()) choices_.push_back({t, *enters, *leaves});
+      if (leaves != writers.end() && !decide_by_time({t, *enters, *leaves})) choices_.push_back({t, *enters, *leaves});
       if (enters != writers.end() && leaves == writers.end() && !precedes(t, *enters))
         return fmt::format("has missed row {}", key);
     }
@@ -103,19 +115,25 @@ class Dependencies {
       open.pop_back();
       if (at == to) return true;
       for (const std::size_t next : later_[at]) {
-        if (history_[next].began <= ended_[to] && seen.insert(next).second) open.push_back(next);
+        if (history_[next].began > ended_[to]) break;
+        if (seen.insert(next).second) open.push_back(next);
       }
     }
     return false;
   }
 
-  bool decide(const Choice& c) {
-    const PredicateTxn& reader = history_[c.reader];
+  void put_reader_last(const Choice& c) {
+    if (c.leaves == c.reader) order(c.reader, c.enters);  // it has changed a row that it should have found
+    order(c.leaves, c.reader);
+  }
+
+  bool decide_by_time(const Choice& c) {
     if (c.enters == c.reader || history_[c.leaves].began > ended_[c.reader]) return order(c.reader, c.enters), true;
-    if (ended_[c.enters] < reader.began || reaches(c.enters, c.reader)) {
-      if (c.leaves == c.reader) order(c.reader, c.enters);  // it has changed a row that it should have found
-      return order(c.leaves, c.reader), true;
-    }
+    return ended_[c.enters] < history_[c.reader].began ? (put_reader_last(c), true) : false;
+  }
+
+  bool decide_by_paths(const Choice& c) {
+    if (reaches(c.enters, c.reader)) return put_reader_last(c), true;
     return reaches(c.reader, c.leaves) ? (order(c.reader, c.enters), true) : false;
   }
 
@@ -139,7 +157,8 @@ class Dependencies {
 
   const std::vector<PredicateTxn>& history_;
   const std::map<std::uint64_t, Writers>& rows_;
-  std::vector<std::set<std::size_t>> later_;
+  std::vector<std::vector<std::uint32_t>> later_;  // with repetitions; a range read has an edge for most rows
+  bool is_sorted_ = false;                         // each of those lists, by the transactions' beginnings
   std::vector<Time> ended_;  // at the latest: one with an unknown outcome has ended before the next writer of its row
   std::set<std::size_t> wrote_;
   std::vector<Choice> choices_;
