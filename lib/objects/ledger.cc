@@ -33,7 +33,7 @@ Ledger::Ledger(Home& home) : home_(home), unsent_at_s_(home.file_time_s(kUnsentL
 }
 
 void Ledger::publish() {
-  Bulletin::Names names{shared(), names_of(ties()), expected_};
+  Bulletin::Names names{shared(), names_of(ties()), names_of(expected_)};
   names.expected.insert(orphans_.begin(), orphans_.end());
   if (names == published_) return;
   home_.bulletin().set_names(names);
@@ -78,7 +78,7 @@ Failure Ledger::save() {
   if (Failure failure = save(kSharedList, without_uses(shared()))) return failure;
   if (Failure failure = save(kUnsentList, without_uses(owing(Debt::push)))) return failure;
   if (Failure failure = save(kTiedList, ties())) return failure;
-  ObjectUses expected = without_uses(expected_);
+  ObjectUses expected = without_uses(names_of(expected_));
   expected.merge(without_uses(orphans_));
   return save(kExpectedList, expected);
 }
@@ -128,6 +128,15 @@ void Ledger::join(std::uint64_t cluster) {
     record.is_shared = false;
     cancel_push(name);
   }
+}
+
+bool Ledger::is_expected_of_another(const ObjectName& name, std::uint64_t statement) const {
+  const auto found = expected_.find(name.folded());
+  return found != expected_.end() && found->second != 0 && found->second != statement;
+}
+
+void Ledger::stop_expecting(const std::function<bool(const ObjectName&)>& filter) {
+  std::erase_if(expected_, [&](const auto& expected) { return filter(expected.first); });
 }
 
 void Ledger::adopt_orphans(ObjectFamily family, const ObjectNames& present) {

@@ -46,8 +46,10 @@ class Ledger {
 
   // A server that dies while it creates an object must not take that object for its own when it returns. It treats it
   // as shared instead, and so keeps it only if the cluster has it.
-  void expect(const ObjectName& name) { expected_.insert(name.folded()); }
-  void stop_expecting(const std::function<bool(const ObjectName&)>& filter) { std::erase_if(expected_, filter); }
+  // `statement`: as in ObjectReport, or 0 if it has locked the name, so that no other one can end the expectation.
+  void expect(const ObjectName& name, std::uint64_t statement) { expected_[name.folded()] = statement; }
+  bool is_expected_of_another(const ObjectName& name, std::uint64_t statement) const;
+  void stop_expecting(const std::function<bool(const ObjectName&)>& filter);
   void adopt_orphans(ObjectFamily family, const ObjectNames& present);
   bool is_orphan(const ObjectName& name) const { return orphans_.contains(name.folded()); }
 
@@ -59,7 +61,8 @@ class Ledger {
   Home& home_;
   std::uint64_t cluster_ = 0, unsent_at_s_ = 0;
   std::map<ObjectName, Record> records_;
-  ObjectNames expected_, orphans_;  // folded; the latter were expected before the restart
+  std::map<ObjectName, std::uint64_t> expected_;  // folded, with their statements
+  ObjectNames orphans_;                           // folded; they were expected before the restart
   std::map<std::string_view, ObjectUses> saved_;
   std::optional<Bulletin::Names> published_;
 };

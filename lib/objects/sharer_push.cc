@@ -82,19 +82,20 @@ void ObjectSharer::expect(const Family& family, const ObjectReport& report, cons
     const auto is_namesake = [&](const auto& known) {
       return same_name(known.first.name, name.name) && known.first.folded() == name.folded();
     };
-    if (std::ranges::none_of(family.known, is_namesake)) ledger_.expect(name);
+    if (std::ranges::none_of(family.known, is_namesake)) ledger_.expect(name, report.statement);
   }
   (void)ledger_.save();  // push() tries again, and logs a failure
 }
 
 void ObjectSharer::expect(const ObjectReport& report) {
   settle_debts();
-  if (!report.shares_new || !report.ties.empty()) return;
+  if (!report.shares && (!report.shares_new || !report.ties.empty())) return;
   for (const Family& family : families_) expect(family, report, report.named);
 }
 
 void ObjectSharer::withdraw(const ObjectReport& report) {
   ledger_.stop_expecting([&](const ObjectName& name) {
+    if (ledger_.is_expected_of_another(name, report.statement)) return false;
     return std::ranges::count(report.named, name, &ObjectName::folded) != 0 && !ledger_.of(name).is_dirty;
   });
   if (const Failure failure = ledger_.save()) home_.log(failure);
@@ -192,6 +193,7 @@ void ObjectSharer::push(Family& family, const ObjectReport& report, PushResult* 
   ObjectUses old_ties = ties_after_renames(ledger_.ties(), report);
   for (const ObjectName& name : comparison.local_changes()) {
     if (entries.contains(name) || ledger_.of(name).is_dirty) continue;
+    if (ledger_.is_expected_of_another(name, report.statement)) continue;  // that one must find it new
     const ObjectNames& ties = report.shares_new ? report.ties : old_ties[name];
     remember(family, name, state_in(*now, name));
     ledger_.cancel_push(name);
@@ -232,6 +234,7 @@ PushResult ObjectSharer::push(ObjectReport report) {
   }
   const ObjectNames dirty = ledger_.select(&Ledger::Record::is_dirty);
   ledger_.stop_expecting([&](const ObjectName& name) {
+    if (ledger_.is_expected_of_another(name, report.statement)) return false;
     const bool is_its_own = (report.creates & name.family()) != 0 && report.may_name(name);
     return is_its_own && !result.needs_lock && std::ranges::count(dirty, name, &ObjectName::folded) == 0;
   });

@@ -129,6 +129,8 @@ class NameClaim {
   ClusterLock::Resources with_trigger(ClusterLock::Resources resources) const;
   Failure lock_everywhere();
   ObjectNames new_objects() const;
+  ObjectNames new_names_of_shared_views() const;
+  Failure expect_unclaimed() const;
   Failure follow_trigger(const std::string& table);
 
   THD* thd_;
@@ -251,10 +253,30 @@ ObjectNames NameClaim::new_objects() const {
   if (makes_shared_view()) return {{"VIEW", first.database, first.table}};
   if (is(SQLCOM_CREATE_TRIGGER) && settings::shares_objects(thd_) && is_cluster_table(first))
     return {{"TRIGGER", first.database, std::string(view_of(lex_.spname->m_name))}};
-  ObjectNames views;
-  if (!is(SQLCOM_RENAME_TABLE) || std::ranges::none_of(subjects_, is_shared_view)) return views;
-  for (const TableName& name : new_names_) views.insert({"VIEW", name.database, name.table});
-  return views;
+  return is(SQLCOM_RENAME_TABLE) ? new_names_of_shared_views() : ObjectNames();
+}
+
+// A restart drops what it finds under these names, so no local view or table must pass through them.
+ObjectNames NameClaim::new_names_of_shared_views() const {
+  if (subjects_.size() != new_names_.size()) return {};  // MariaDB will refuse the statement
+  ObjectNames of_shared, of_others;
+  std::map<ObjectName, bool> holds_shared;
+  for (std::size_t i = 0; i < subjects_.size(); i++) {
+    const auto from = holds_shared.find({"VIEW", subjects_[i].database, subjects_[i].table});
+    const bool is_shared = from != holds_shared.end() ? from->second : is_shared_view(subjects_[i]);
+    const ObjectName to{"VIEW", new_names_[i].database, new_names_[i].table};
+    holds_shared[to] = is_shared;
+    (is_shared ? of_shared : of_others).insert(to);
+  }
+  std::erase_if(of_shared, [&](const ObjectName& name) { return of_others.contains(name); });
+  return of_shared;
+}
+
+// The statement goes on without its claim. The object thread will undo a new view in one of the cluster's databases.
+Failure NameClaim::expect_unclaimed() const {
+  const auto catalog = dictionary().catalog();
+  if (!catalog || !is_shared_database(**catalog, subjects_.front().database)) return {};
+  return expect_objects(thd_, new_objects());
 }
 
 // DROP TRIGGER has looked its table up before the claim.
@@ -270,7 +292,7 @@ Failure NameClaim::follow_trigger(const std::string& table) {
 
 Failure NameClaim::take() {
   if (subjects_.empty()) return {};
-  if (!concerns_cluster()) return expect_objects(thd_, new_objects());  // a view, if the server has no contact
+  if (!concerns_cluster()) return expect_unclaimed();
   if (thd_->locked_tables_mode != LTM_NONE) {
     // It has its subjects, or MariaDB refuses it. Nothing else stops it here, so a failure waits for its commit.
     const auto resources = with_trigger(resources_named(new_names_, servers::Mode::upgradable));
@@ -280,7 +302,7 @@ Failure NameClaim::take() {
   if (const Result<bool> is_taken = finds_name_taken(); !is_taken || *is_taken) return is_taken.failure();
   if (Failure failure = lock_everywhere()) {
     const bool must_fail = has_waited_in_vain(failure) || std::ranges::any_of(all_, is_cluster_table);
-    return must_fail ? failure : expect_objects(thd_, new_objects());
+    return must_fail ? failure : expect_unclaimed();
   }
   const TableName& first = subjects_.front();
   if (is(SQLCOM_DROP_TRIGGER)) {

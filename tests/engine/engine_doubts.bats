@@ -86,18 +86,41 @@ restart_with() {
   until_true as clerk 'SELECT 1'
 }
 
-@test "without the cluster, no session uses a new routine whose statement has not ended" {
+@test "without the cluster, no session uses a new routine or account whose statement has not ended" {
   on 1 'CREATE VIEW v AS SELECT 1'
-  for kind in 'FUNCTION f() RETURNS INT RETURN 1:SELECT f()' 'PROCEDURE p() DO 1:CALL p()'; do
-    begin_until objects.before_commit 2 "CREATE ${kind%:*}"
+  for kind in 'CREATE FUNCTION f() RETURNS INT RETURN 1:root' "GRANT NDB_STORED_USER, EXECUTE ON *.* TO newcomer IDENTIFIED BY '':newcomer"; do
+    begin_until objects.before_commit 2 "${kind%:*}"
     signal_cluster STOP
     PATIENCE=90 until_true fails 2 'SELECT * FROM v' 1296
-    fails 2 "${kind#*:}" 1296
+    [[ $(as "${kind#*:}" "SELECT $DB.f()") =~ (function .$DB.f|account .newcomer).*may\ have\ changed ]]
     signal_cluster CONT
     resume 2
     outcome
     PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
   done
+}
+
+@test "a statement beside a CREATE does not make the new object local" {
+  begin_until objects.before_commit 2 'CREATE FUNCTION f() RETURNS INT RETURN 1'
+  fails 2 'SET ndb_share_objects = OFF; CREATE FUNCTION f() RETURNS INT RETURN 2' 1304
+  resume 2
+  outcome
+  gives 1 'SELECT f()' 1
+  begin_until objects.before_commit 2 'SET ndb_share_accounts = ON; CREATE USER granted'
+  on 2 'GRANT SELECT ON beside.* TO granted'
+  resume 2
+  outcome
+  gives 1 "SELECT db FROM mysql.db WHERE user = 'granted'" beside
+}
+
+@test "a server that dies while it renames shared and local views keeps the local ones" {
+  on 2 'CREATE VIEW v AS SELECT 1; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2'
+  begin_until statement.executed 2 'RENAME TABLE v TO w, own TO mine'
+  kill_server sql/2
+  outcome
+  start_again
+  PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
+  gives 2 'SELECT * FROM mine' 2
 }
 
 @test "init_file changes shared accounts, views and triggers on all servers, and undoes no change that its server has missed" {
