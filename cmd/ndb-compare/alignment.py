@@ -2,7 +2,7 @@
 
     primary                         replica
        |                               | stops applying
-       | snapshot, and its position -->| applies up to there
+       | snapshot, and its position -->| applies up to there, and stops
        |                               | snapshot
        |                               | goes on
 """
@@ -44,7 +44,7 @@ class Channel:
     has_own_end: bool
     uses_gtids: bool
     applied: Position
-    error: str
+    error: str  # of a thread that has stopped
 
 
 def channel_to(primary_id: str, status: list[Row]) -> Channel | None:
@@ -55,7 +55,8 @@ def channel_to(primary_id: str, status: list[Row]) -> Channel | None:
                            is_running=of["Slave_IO_Running"] != "No" and of["Slave_SQL_Running"] == "Yes",
                            has_own_end=of["Until_Condition"] != "None", uses_gtids=of["Using_Gtid"] != "No",
                            applied=position_in(of["Relay_Master_Log_File"], of["Exec_Master_Log_Pos"]),
-                           error=of["Last_SQL_Error"] or of["Last_IO_Error"])
+                           error=(of["Last_SQL_Error"] if of["Slave_SQL_Running"] == "No" else "")
+                           or (of["Last_IO_Error"] if of["Slave_IO_Running"] == "No" else ""))
     return None
 
 
@@ -113,7 +114,7 @@ class Aligner:
         channel = channel_to(self._primary_id, self._keeper.rows(CHANNELS))
         if channel is None:
             raise NotAligned("the replica has changed its primary")
-        if self._has_run and channel.error and not channel.is_running:
+        if self._has_run and channel.error:
             raise NotAligned(f"the replica has stopped: {channel.error}")
         return channel
 
@@ -128,6 +129,11 @@ class Aligner:
         status = {name.lower(): value for name, value in self._primary.rows("SHOW STATUS LIKE 'binlog_snapshot_%'")}
         return position_in(status["binlog_snapshot_file"], status["binlog_snapshot_position"])
 
+    def _finish_applying(self, replica: str) -> Position:
+        """The positions of a parallel replica can pass a transaction that is still committing. A stop waits for that."""
+        self._keeper.rows(f"STOP {replica} SQL_THREAD")
+        return self._channel().applied
+
     # Each attempt returns None if the replica has applied a transaction that the primary had yet to commit.
 
     def _try_by_offset(self, replica: str) -> Position | None:
@@ -135,11 +141,12 @@ class Aligner:
         wanted = self._stop_and_open_snapshot(f"{replica} SQL_THREAD")
         self._keeper.rows(f"START {replica} SQL_THREAD UNTIL master_log_file = {text_of(wanted.file)}, "
                           f"master_log_pos = {wanted.offset}")
-        reached = self._await_offset(wanted)
+        self._await_offset(wanted)
+        reached = self._finish_applying(replica)
         if not self._are_equivalent(reached, wanted):
             return None
         open_snapshot(self._replica)
-        return wanted if self._channel().applied <= max(reached, wanted) else None
+        return wanted if self._channel().applied == reached else None
 
     def _try_by_gtids(self, replica: str) -> Position | None:
         """The stop discards the relay log, so the replica catches up first."""
@@ -148,6 +155,7 @@ class Aligner:
         gtids = self._gtids_at(wanted)
         self._keeper.rows(f"START {replica} UNTIL master_gtid_pos = {text_of(','.join(gtids))}")
         self._await_gtids(",".join(gtids))
+        self._finish_applying(replica)
         open_snapshot(self._replica)
         return wanted if gtids - {""} <= set(self._keeper.value("@@gtid_slave_pos").split(",")) else None
 
@@ -158,7 +166,7 @@ class Aligner:
         """No transaction lies between them. The primary may read a whole file for that."""
         return first == second or {"NULL"} != self._gtids_at(first) == self._gtids_at(second)
 
-    def _await_offset(self, wanted: Position) -> Position:
+    def _await_offset(self, wanted: Position) -> None:
         last, moved_at = None, 0.0
         while (channel := self._channel()).applied < wanted:
             if channel.applied != last:
@@ -168,7 +176,6 @@ class Aligner:
                     break
                 moved_at = float("inf")
             self._pause_briefly(f"is at {channel.applied}, and not yet at {wanted}")
-        return channel.applied
 
     def _await_gtids(self, gtids: str) -> None:
         while self._keeper.value(f"MASTER_GTID_WAIT({text_of(gtids)}, {STALLED_S})") != "0":

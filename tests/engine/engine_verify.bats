@@ -156,6 +156,23 @@ END
   is_replicating two
 }
 
+@test "a parallel replica whose position has passed a slow commit causes no difference" {
+  start_plain slow 3 --log-slave-updates --replicate-do-db="$DB"
+  at slow -e "CREATE DATABASE $DB; SET GLOBAL gtid_slave_pos = '$(at one -e 'SELECT @@gtid_binlog_pos')';
+              CHANGE MASTER TO $(login_to one), master_use_gtid = slave_pos; START SLAVE"
+  both "CREATE TABLE t (n INT); CREATE DATABASE ${DB}_other"
+  has_passed() { [ "$(at slow -e "SELECT master_gtid_wait('$(at one -e 'SELECT @@gtid_binlog_pos')', 60)")" = 0 ]; }
+  has_passed
+  at slow -e 'SET GLOBAL binlog_commit_wait_count = 100, GLOBAL binlog_commit_wait_usec = 3000000'
+  for domain in 0 5; do
+    # The replica works on the INSERT only while it is paused. It skips the statement behind that without waiting.
+    at slow -e 'STOP SLAVE; CHANGE MASTER TO master_delay = 3; START SLAVE'
+    at one "$DB" -e "SET gtid_domain_id = $domain; INSERT INTO t VALUES (1); USE ${DB}_other; CREATE OR REPLACE PROCEDURE p() DO 1"
+    until_true is_replicating slow
+    ndb-compare --source="$DIR/one.cnf" --target="$DIR/slow.cnf" "$DB"
+  done
+}
+
 @test "it refuses what could give a false verdict" {
   refuses() {
     run ndb-compare "${@:3}"
