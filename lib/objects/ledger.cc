@@ -5,7 +5,8 @@ namespace {
 
 constexpr std::string_view kSharedList = "ndb_objects", kUnsentList = "ndb_unsent_objects",
                            kTiedList = "ndb_local_objects", kExpectedList = "ndb_expected_objects";
-constexpr char kUsedMark = '>';  // before a kind: the last name without it uses this one
+constexpr char kUsedMark = '>';              // before a kind: the last name without it uses this one
+constexpr const char* kStateKind = "STATE";  // of what a moving object uses; the name is its state
 
 void put_listed(const ObjectName& name, Writer& w) {
   w.bytes32(name.kind);
@@ -22,7 +23,15 @@ ObjectUses without_uses(const ObjectNames& names) {
 }  // namespace
 
 Ledger::Ledger(Home& home) : home_(home), unsent_at_s_(home.file_time_s(kUnsentList)) {
-  orphans_ = names_of(load(kExpectedList));
+  for (const auto& [name, used] : load(kExpectedList)) {
+    if (used.empty()) {
+      orphans_.insert(name);
+    } else {
+      expect_move(name, used.begin()->name, 0);
+    }
+  }
+  interrupted_ = moving_;
+  std::erase_if(orphans_, [this](const ObjectName& name) { return expected_.contains(name); });
   for (const auto& [name, used] : load(kTiedList)) edit(name).ties = used;
   for (const auto& [name, used] : load(kUnsentList)) edit(name).debt = Debt::push;
   for (const auto& [name, used] : load(kSharedList)) {
@@ -80,6 +89,7 @@ Failure Ledger::save() {
   if (Failure failure = save(kTiedList, ties())) return failure;
   ObjectUses expected = without_uses(names_of(expected_));
   expected.merge(without_uses(orphans_));
+  for (const auto& [name, state] : moving_) expected[name] = {{kStateKind, {}, state}};
   return save(kExpectedList, expected);
 }
 
@@ -130,6 +140,13 @@ void Ledger::join(std::uint64_t cluster) {
   }
 }
 
+void Ledger::expect_move(const ObjectName& name, Bytes state, std::uint64_t statement) {
+  expect(name, statement);
+  moving_[name] = state;
+}
+
+Objects Ledger::take_interrupted_moves() { return std::exchange(interrupted_, {}); }
+
 bool Ledger::is_expected_of_another(const ObjectName& name, std::uint64_t statement) const {
   const auto found = expected_.find(name.folded());
   return found != expected_.end() && found->second != 0 && found->second != statement;
@@ -137,6 +154,7 @@ bool Ledger::is_expected_of_another(const ObjectName& name, std::uint64_t statem
 
 void Ledger::stop_expecting(const std::function<bool(const ObjectName&)>& filter) {
   std::erase_if(expected_, [&](const auto& expected) { return filter(expected.first); });
+  std::erase_if(moving_, [&](const auto& moving) { return !expected_.contains(moving.first.folded()); });
 }
 
 void Ledger::adopt_orphans(ObjectFamily family, const ObjectNames& present) {

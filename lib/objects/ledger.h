@@ -5,6 +5,7 @@
 //     ▲        ▲        push: the server's state has yet to reach the cluster. That debt only becomes a pull if
 //     └▶ push ◀┘              another server has changed the object since.
 #pragma once
+#include "objects/local.h"
 #include "objects/surroundings.h"
 
 namespace ndb::objects {
@@ -48,6 +49,9 @@ class Ledger {
   // as shared instead, and so keeps it only if the cluster has it.
   // `statement`: as in ObjectReport, or 0 if it has locked the name, so that no other one can end the expectation.
   void expect(const ObjectName& name, std::uint64_t statement) { expected_[name.folded()] = statement; }
+  // A local view that is renamed beside shared ones would go with its new name, so the restart puts it back.
+  void expect_move(const ObjectName& name, Bytes state, std::uint64_t statement);
+  Objects take_interrupted_moves();  // they stay on disk until their expectation ends
   bool is_expected_of_another(const ObjectName& name, std::uint64_t statement) const;
   void stop_expecting(const std::function<bool(const ObjectName&)>& filter);
   void adopt_orphans(ObjectFamily family, const ObjectNames& present);
@@ -63,6 +67,8 @@ class Ledger {
   std::map<ObjectName, Record> records_;
   std::map<ObjectName, std::uint64_t> expected_;  // folded, with their statements
   ObjectNames orphans_;                           // folded; they were expected before the restart
+  Objects moving_;                                // some of the expected ones, as they were
+  Objects interrupted_;                           // those that were moving before the restart
   std::map<std::string_view, ObjectUses> saved_;
   std::optional<Bulletin::Names> published_;
 };

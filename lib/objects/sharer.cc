@@ -73,10 +73,26 @@ void ObjectSharer::prepare() {
     family.known.merge(*now);
     family.is_read = true;
     ledger_.adopt_orphans(family.bit, names_of(family.known));
+    if (family.bit == kViews) take_back_moves(family);
   }
   keep_changes_of_init_file();
   for (Family& family : families_) note(undo(family));
   if (catalog && followed_ != generation_) follow_tables();
+}
+
+// undo() writes them. A table or a shared view may have taken the old name for good.
+void ObjectSharer::take_back_moves(Family& views) {
+  for (const auto& move : ledger_.take_interrupted_moves()) {
+    const auto& [name, state] = move;
+    if (!is_shared(name) && views.objects->has_place(name, state, *catalog_)) {
+      views.known[name] = state;
+      ledger_.edit(name).is_dirty = true;
+      continue;
+    }
+    home_.keep_replaced(name, state);
+    ledger_.stop_expecting([&](const ObjectName& expected) { return expected == move.first.folded(); });
+    note(ledger_.save());
+  }
 }
 
 // Objects go with their table or database. The first server to notice tells the cluster.

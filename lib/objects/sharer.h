@@ -73,6 +73,7 @@ class ObjectSharer {
   void look();
   void note(Failure failure);
   void prepare();
+  void take_back_moves(Family& views);
   void follow_tables();
   void refresh(Source& source);
   Failure apply(Family& family);

@@ -90,6 +90,10 @@ void ObjectSharer::expect(const Family& family, const ObjectReport& report, cons
 void ObjectSharer::expect(const ObjectReport& report) {
   settle_debts();
   if (!report.shares && (!report.shares_new || !report.ties.empty())) return;
+  for (const auto& [from, to] : report.renames) {
+    const std::optional<std::string> state = state_in(family_of(kViews).known, from);
+    if (state && !is_shared(from)) ledger_.expect_move(from, *state, report.statement);
+  }
   for (const Family& family : families_) expect(family, report, report.named);
 }
 

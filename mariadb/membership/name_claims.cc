@@ -129,7 +129,6 @@ class NameClaim {
   ClusterLock::Resources with_trigger(ClusterLock::Resources resources) const;
   Failure lock_everywhere();
   ObjectNames new_objects() const;
-  ObjectNames new_names_of_shared_views() const;
   Failure expect_unclaimed() const;
   Failure follow_trigger(const std::string& table);
 
@@ -253,23 +252,10 @@ ObjectNames NameClaim::new_objects() const {
   if (makes_shared_view()) return {{"VIEW", first.database, first.table}};
   if (is(SQLCOM_CREATE_TRIGGER) && settings::shares_objects(thd_) && is_cluster_table(first))
     return {{"TRIGGER", first.database, std::string(view_of(lex_.spname->m_name))}};
-  return is(SQLCOM_RENAME_TABLE) ? new_names_of_shared_views() : ObjectNames();
-}
-
-// A restart drops what it finds under these names, so no local view or table must pass through them.
-ObjectNames NameClaim::new_names_of_shared_views() const {
-  if (subjects_.size() != new_names_.size()) return {};  // MariaDB will refuse the statement
-  ObjectNames of_shared, of_others;
-  std::map<ObjectName, bool> holds_shared;
-  for (std::size_t i = 0; i < subjects_.size(); i++) {
-    const auto from = holds_shared.find({"VIEW", subjects_[i].database, subjects_[i].table});
-    const bool is_shared = from != holds_shared.end() ? from->second : is_shared_view(subjects_[i]);
-    const ObjectName to{"VIEW", new_names_[i].database, new_names_[i].table};
-    holds_shared[to] = is_shared;
-    (is_shared ? of_shared : of_others).insert(to);
-  }
-  std::erase_if(of_shared, [&](const ObjectName& name) { return of_others.contains(name); });
-  return of_shared;
+  ObjectNames views;
+  if (!is(SQLCOM_RENAME_TABLE) || std::ranges::none_of(subjects_, is_shared_view)) return views;
+  for (const TableName& name : all_) views.insert({"VIEW", name.database, name.table});
+  return views;
 }
 
 // The statement goes on without its claim. The object thread will undo a new view in one of the cluster's databases.

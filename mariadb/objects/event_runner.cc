@@ -201,6 +201,7 @@ bool EventRunner::admit(const ObjectName& name) {
   if (!load(name, &event) || ledger_.of(name).is_dirty) return false;
   if (!ledger_.is_shared(name)) {
     if (ledger_.is_orphan(name)) return false;
+    if (standing().may_be_shared(name) && !membership().is_current()) return false;
     local_runs_s_[name] = now_s;
     return true;
   }

@@ -198,6 +198,15 @@ bool may_run_elsewhere(const ObjectName& event) {
   return standing().may_be_shared(event) || standing().was_touched(event);
 }
 
+// Its first statement is about to begin, and overlooks the kill if it opens no table. MariaDB refuses all but SET to
+// an expired account, and SET GLOBAL takes a privilege. The security context ends with the run.
+void end_event_run(THD* thd) {
+  thd->set_killed(KILL_CONNECTION, static_cast<int>(ER_QUERY_INTERRUPTED), "another server has this run");
+  thd->variables.max_error_count = 0;  // the server's log would get those refusals
+  thd->security_ctx->password_expired = true;
+  thd->security_ctx->master_access = NO_ACL;
+}
+
 }  // namespace
 
 bool may_change_objects(const LEX& lex) { return families_of(lex) != 0; }
@@ -234,11 +243,13 @@ void await_objects_of(THD* thd, const std::vector<TableName>& names) {
 
 Failure expect_objects(THD* thd, const ObjectNames& names) {
   if (names.empty() || thd->bootstrap) return {};
-  const Failure failure = expect_beforehand(thd, {.creates = kViews | kTriggers,
-                                                  .named = names,
-                                                  .may_name = [](const ObjectName&) { return true; },
-                                                  .shares_new = true,
-                                                  .can_be_undone = true});
+  ObjectReport report{.creates = kViews | kTriggers,
+                      .may_name = [](const ObjectName&) { return true; },
+                      .shares_new = true,
+                      .can_be_undone = true};
+  if (thd->lex->sql_command == SQLCOM_RENAME_TABLE) report.renames = report_of(thd, true).renames;
+  report.named = names;
+  const Failure failure = expect_beforehand(thd, report);
   return must_go_on(*thd) ? Failure{} : failure;
 }
 
@@ -320,8 +331,7 @@ void admit_event_run(THD* thd) {
   const auto runs = std::make_shared<bool>(false);
   const Failure failure =
       object_thread().run(thd, [runs, event](ObjectSharer& sharer) { *runs = sharer.events().admit(event); });
-  if (failure ? may_run_elsewhere(event) : !*runs)
-    thd->set_killed(KILL_CONNECTION, static_cast<int>(ER_QUERY_INTERRUPTED), "another server has this run");
+  if (failure ? may_run_elsewhere(event) : !*runs) end_event_run(thd);
 }
 
 int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value* value) {

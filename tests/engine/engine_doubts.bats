@@ -19,6 +19,7 @@ teardown_file() { stop_sql; }
 setup() { new_database; }
 teardown() {
   signal_cluster CONT
+  resume 2 2>/dev/null || true
   close_session
   end_ours KILL "$DIR/box/booted.pid"
 }
@@ -113,14 +114,48 @@ restart_with() {
   gives 1 "SELECT db FROM mysql.db WHERE user = 'granted'" beside
 }
 
-@test "a server that dies while it renames shared and local views keeps the local ones" {
-  on 2 'CREATE VIEW v AS SELECT 1; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2'
-  begin_until statement.executed 2 'RENAME TABLE v TO w, own TO mine'
+@test "without the cluster, a new event does not run before its statement has ended" {
+  on 2 'CREATE VIEW v AS SELECT 1; CREATE TABLE runs (n INT) ENGINE=MyISAM; SET GLOBAL event_scheduler = ON;
+        SET ndb_share_objects = OFF; CREATE EVENT own ON SCHEDULE EVERY 1 SECOND DO INSERT INTO runs VALUES (1)'
+  local effects="SELECT @@global.max_error_count; SHOW GLOBAL STATUS LIKE 'Com_flush'"
+  for body in 'SET GLOBAL max_error_count = 77' 'FLUSH QUERY CACHE'; do
+    begin_until objects.before_commit 2 "CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO $body"
+    signal_cluster STOP
+    PATIENCE=90 until_true fails 2 'SELECT * FROM v' 1296
+    until_true gives 2 "SELECT count(*) FROM information_schema.processlist WHERE db = '$DB' AND command = 'Connect'" 0
+    on 2 'SET GLOBAL max_error_count = 64; DELETE FROM runs'
+    before=$(on 2 "$effects")
+    PATIENCE=90 until_true gives 2 'SELECT count(*) > 1 FROM runs' 1
+    [ "$(on 2 "$effects")" = "$before" ]
+    signal_cluster CONT
+    resume 2
+    outcome
+    PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
+    on 2 'DROP EVENT IF EXISTS e'
+  done
+  on 2 'SET GLOBAL event_scheduler = OFF, GLOBAL max_error_count = DEFAULT; DROP EVENT own'
+}
+
+@test "a server that dies while it renames shared and local views has them all under their old names" {
+  # Each number is one case: new names, a swap, a local view behind a shared one and the reverse, and two local views.
+  for n in 1 2 3 4 5; do on 2 "CREATE VIEW v$n AS SELECT 1 n; SET ndb_share_objects = OFF; CREATE VIEW own$n AS SELECT 2 n"; done
+  on 2 'SET ndb_share_objects = OFF; CREATE VIEW other AS SELECT 3 n; CREATE VIEW ousted AS SELECT 4 n;
+        CREATE TABLE t ENGINE=MyISAM SELECT 5 n'
+  begin_until statement.executed 2 'RENAME TABLE v1 TO x1, own1 TO y1, v2 TO x2, own2 TO v2, x2 TO own2, v3 TO x3, own3 TO v3,
+    own4 TO x4, v4 TO own4, own5 TO x5, other TO own5, x5 TO other, ousted TO x6, t TO ousted'
   kill_server sql/2
   outcome
   start_again
-  PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
-  gives 2 'SELECT * FROM mine' 2
+  for n in 1 2 3 4; do PATIENCE=90 until_true gives 2 "SELECT * FROM v$n, own$n" '1 2'; done
+  gives 2 'SELECT * FROM own5, other, ousted' '2 3 5'
+  gives 2 "SHOW TABLES WHERE Tables_in_$DB RLIKE '^[xy]'" ''
+  gives 1 'SHOW TABLES' 'v1;v2;v3;v4;v5'
+  grep -A2 "^## VIEW $DB.ousted" "$DIR/box/sql/2/ndb_replaced_objects" | grep 'select 4'
+  on 2 'SET ndb_share_objects = OFF; DROP VIEW own1; RENAME TABLE v2 TO x2, own2 TO v2, x2 TO own2'
+  kill_server sql/2
+  start_again
+  PATIENCE=90 until_true gives 2 'SELECT * FROM v2, own2' '2 1'
+  fails 2 'SELECT * FROM own1' 1146
 }
 
 @test "init_file changes shared accounts, views and triggers on all servers, and undoes no change that its server has missed" {
