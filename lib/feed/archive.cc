@@ -97,6 +97,8 @@ Failure ArchiveReplay::read(PartSource& segment, Bytes passphrase) {
           return {f.error, segment.name() + " is damaged: " + f.sentence()};
       } else if (h.epoch > epoch_ && h.epoch <= until_.epoch) {
         put_entry(open_, h, body);
+      } else if (h.kind == EntryKind::event && h.epoch <= backup_) {
+        take_earlier_(body);
       }
     }
   }

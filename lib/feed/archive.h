@@ -53,6 +53,8 @@ class ArchiveReplay {
         epoch_(backup),
         reached_(until.epoch <= backup) {}
 
+  // For the events of the backup's epoch and earlier ones, as far as the segments have them.
+  void on_earlier_event(std::function<void(Bytes event)> take) { take_earlier_ = std::move(take); }
   Failure read(PartSource& segment, Bytes passphrase);
   bool wants_more() const { return !reached_ && !gap_; }
   bool reached() const { return reached_; }  // it has passed on all entries up to the point
@@ -70,6 +72,7 @@ class ArchiveReplay {
   const Epoch backup_;
   const PointInTime until_;
   const Take take_;
+  std::function<void(Bytes event)> take_earlier_ = [](Bytes) {};
   Epoch epoch_;
   std::uint64_t time_ms_ = 0, sure_ms_ = 0;
   bool reached_, gap_ = false, too_early_ = false, doubtful_ = false;

@@ -219,6 +219,14 @@ Failure BackupReader::replay_event(Bytes encoded) {
   return {};
 }
 
+// A worker may mark a table whose release lies just before the backup's epoch.
+void BackupReader::note_earlier_event(Bytes encoded) {
+  Reader r(encoded);
+  meta::SchemaEvent e;
+  decode(r, &e);
+  if (r.done() && e.only_releases() && !e.held) is_held_[e.after->id] = false;
+}
+
 meta::TableIdentity BackupReader::identity(TableId table) const {
   const auto found = identities_.find(table);
   return found != identities_.end() ? found->second : identity_by_names(tables_.at(table));
@@ -263,7 +271,7 @@ Rewrite BackupReader::rewrite(TableId table) const {
   return found == rewrites_.end() ? Rewrite::none : found->second;
 }
 
-// A worker may mark a table whose release lies just before the backup's epoch, so that no replayed event tells of it.
+// The release of a marked table may precede the first segment that is read.
 Rewrite BackupReader::rewrite_after_replay(TableId table) const {
   if (const auto held = is_held_.find(table); held != is_held_.end())
     return held->second ? Rewrite::filling : Rewrite::none;

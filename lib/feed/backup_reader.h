@@ -54,6 +54,7 @@ class BackupReader {
   Failure read_changes();
   // Then an entry of the archive (feed/archive.h). A table that another one has replaced loses its name.
   Failure replay(const EntryHead& head, Bytes body);
+  void note_earlier_event(Bytes encoded);  // one that the backup includes
   using TakeRow = std::function<Failure(Bytes image)>;
   Failure each_row(TableId table, const TakeRow& take);       // a row that was moving may come several times, unchanged
   Failure each_row_once(TableId table, const TakeRow& take);  // takes memory, and reads the rows twice

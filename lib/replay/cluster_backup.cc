@@ -132,6 +132,7 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
   feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until,
                              [&](const feed::EntryHead& head, Bytes body) { return reader_.replay(head, body); });
+  replay.on_earlier_event([&](Bytes event) { reader_.note_earlier_event(event); });
   if (Failure f = archive::replay_segments(options_.archive, options_.password, &replay)) {
     if (!archive::is_damage(f) || replay.epoch() == reader_.epoch()) return f;
     return {f.error, fmt::format("{}; --to-epoch={} stops before that", f.sentence(), replay.epoch())};

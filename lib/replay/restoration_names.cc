@@ -141,6 +141,10 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
     if (const std::string note = note_on_rewrite(t.rewrite, t.name, named(options_.include)); !note.empty())
       tool_.note(note);
     if (t.rewrite == feed::Rewrite::filling && !named(options_.include)) continue;
+    if (t.full_name.find("#sql-alter-") != std::string::npos && !options_.restore_epoch) {
+      tool_.note(fmt::format("warning: table '{}' is the copy of an ALTER TABLE that had not ended, and may lack rows",
+                             t.name));
+    }
     const std::string* new_name = table_names.replacement(options_.renamed, t.full_name);
     if (new_name == nullptr) new_name = table_names.replacement(options_.renamed, t.name);
     const Destination& to = destinations_[t.id] =

@@ -82,6 +82,17 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep "table '.*s' is left out"
 }
 
+@test "a restore names the copy of a table that was about to join the cluster" {
+  on 1 'CREATE TABLE t (seq INT PRIMARY KEY) ENGINE=InnoDB SELECT seq FROM seq_1_to_9'
+  ndb-mgm backup archive start --to="$DIR/$DB"
+  back_up
+  begin_until rename.before_commit 1 'ALTER TABLE t ENGINE=NDB'
+  ndb-mgm backup archive stop --to="$DIR/$DB"
+  resume 1
+  outcome
+  restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep 'ALTER TABLE that had not ended'
+}
+
 @test "a restore names a table that was losing a partition" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id % 2) (PARTITION a VALUES IN (0), PARTITION b VALUES IN (1));
     INSERT INTO t VALUES (1), (2)"

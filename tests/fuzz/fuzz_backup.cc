@@ -51,6 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   feed::BackupReader later;
   feed::ArchiveReplay replay(head.cluster, end.since, {},
                              [&](const feed::EntryHead& h, Bytes body) { return later.replay(h, body); });
+  replay.on_earlier_event([&](Bytes event) { later.note_earlier_event(event); });
   (void)replay.read(part, {});
   return 0;
 }
