@@ -69,6 +69,8 @@ def open_snapshot(session: Session) -> None:
     with suppress(Refusal):  # only the engine NDB has it
         session.rows("SET ndb_isolation_levels = ON")
     session.rows("ROLLBACK AND NO CHAIN NO RELEASE")
+    with suppress(Refusal):  # it takes a privilege; a session that logs cannot release its tables
+        session.rows("SET sql_log_bin = OFF")
     session.rows("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
     session.rows("START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT")
     session.rows("SAVEPOINT opened")

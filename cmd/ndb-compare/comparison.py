@@ -37,6 +37,7 @@ class Comparison:
         self._sessions, self._databases, self._keys_max, self._report = sessions, databases, keys_max, report
         self._last_seen: dict[Name, object] = {}
         self._rows: dict[Name, int] = {}
+        self._compared: dict[Name, tuple[Definition, Definition]] = {}  # the tables, as they were then
         self._objects = 0
 
     def summary(self) -> str:
@@ -66,7 +67,7 @@ class Comparison:
         self._is_aligned = open_snapshots()
         followed = read_all(self._sessions[1 - leader], self._databases)
         source, target = (self._before, followed) if leader == 0 else (followed, self._before)
-        names = sorted(source | target) if only is None else sorted(only)
+        names = sorted(source | target if only is None else only.keys() | self._unseen_tables(source, target))
         undecided: dict[Name, str] = {}
         for number, name in enumerate(names, 1):
             self._place = f"{number} of {len(names)}: {name}"
@@ -83,6 +84,11 @@ class Comparison:
             except Refusal:
                 return dict.fromkeys(names[number - 1:], "a snapshot has ended") | undecided
         return undecided
+
+    def _unseen_tables(self, source: dict[Name, Definition], target: dict[Name, Definition]) -> set[Name]:
+        """A table that an earlier round has missed may have got any of these names."""
+        return {name for name in source.keys() & target.keys() if name.kind == "table"
+                and name not in self._report.differing and self._compared.get(name) != (source[name], target[name])}
 
     def _warn_of(self, name: Name, *definitions: Definition | None) -> None:
         for side, definition in zip(SIDES, definitions):
@@ -102,7 +108,7 @@ class Comparison:
 
     def _compare(self, name: Name, source: Definition | None, target: Definition | None) -> None:
         if source is None or target is None:
-            self._confirm(name, self._is_aligned, (source, target))
+            self._confirm(name, False, (source, target))
             if source or target:
                 self._report.only_on(name, SIDES[source is None])
             return
@@ -110,7 +116,7 @@ class Comparison:
         if name.kind == "table":
             return self._compare_table(name, source, target, lines)
         if lines[0] != lines[1]:
-            self._confirm(name, self._is_aligned, lines)
+            self._confirm(name, False, lines)
             self._report.definitions(name, *lines)
         elif name.kind == "sequence":
             self._compare_sequence(name)
@@ -140,11 +146,14 @@ class Comparison:
             if chunk.source != chunk.target:
                 differing.append(chunk)
             self._report.progress(f"{self._place}, {rows[0]} rows of about {source.estimated_rows}")
+        if tuple(read_one(session, name) for session in self._sessions) != (source, target):
+            raise Undecided("its definition keeps changing")
         if differing or lines[0] != lines[1]:
             has_snapshots = source.has_snapshots() and target.has_snapshots()
-            self._confirm(name, self._is_aligned and (has_snapshots or not differing),
+            self._confirm(name, self._is_aligned and has_snapshots and lines[0] == lines[1],
                           (lines, checksums if differing else None))
         self._rows[name] = rows[0]
+        self._compared[name] = source, target
         if lines[0] != lines[1]:
             self._report.definitions(name, *lines)
         if not differing:

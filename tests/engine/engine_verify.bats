@@ -85,11 +85,11 @@ END
   second "DROP TRIGGER g; ALTER TABLE t COMMENT ' ENGINE=b'; CREATE OR REPLACE VIEW v AS SELECT 2 n; DO nextval(s); DROP EVENT e;
           CREATE OR REPLACE PROCEDURE p() DO 'A'; CREATE TABLE extra (n INT)"
   says 1 <<'END'
+sequence.s: continues at 1 on the source, and at 1001 on the target
 event.e: only on the source
 procedure.p: the definitions differ
 < body: DO 'a'
 > body: DO 'A'
-sequence.s: continues at 1 on the source, and at 1001 on the target
 table.extra: only on the target
 table.t: the definitions differ
 < ) DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_general_ci COMMENT=' ENGINE=a'
@@ -112,7 +112,7 @@ END
   both "$(objects 😀 utf8mb4_bin 1)"
   says 0 </dev/null
   second "$(objects 😁 utf8mb4_general_ci 0)"
-  [ "$(compare -q --format=json "$DB" | jq -r .name | uniq | paste -sd ' ')" = 'e f p members t g v' ]
+  [ "$(compare -q --format=json "$DB" | jq -r .name | uniq | paste -sd ' ')" = 'members e f p t g v' ]
 }
 
 is_paused() { [ "$(at two --column-names -e 'SHOW SLAVE STATUS\G' | grep -c 'Until_Condition: Master')" = 1 ]; }
@@ -154,6 +154,23 @@ END
     at one -e 'FLUSH BINARY LOGS'
   done
   is_replicating two
+}
+
+@test "a damaged table is found under the name that it gets during the run" {
+  both 'CREATE TABLE a (n INT) SELECT 1 n; CREATE TABLE slow (n INT); CREATE TABLE z (n INT) SELECT 2 n'
+  second 'UPDATE z SET n = 3'
+  id_in() { at one -e "SELECT id FROM information_schema.processlist WHERE state = '$1'" | grep -m 1 .; }
+  for step in 'z TO y:y' 'a TO x, y TO a, x TO y:a'; do
+    sleep 1 # a table's time has no fractions
+    at one "$DB" -e 'LOCK TABLES slow WRITE; DO sleep(600)' 2>/dev/null 3>&- &
+    until_true id_in 'User sleep'
+    compare -q --format=json "$DB" >said 3>&- &
+    until_true id_in 'Waiting for table metadata lock'
+    both "SET lock_wait_timeout = 60; RENAME TABLE ${step%:*}"
+    at one -e "KILL $(id_in 'User sleep')"
+    wait $! || true
+    [ "$(jq -r .name said | uniq)" = "${step#*:}" ]
+  done
 }
 
 @test "a parallel replica whose position has passed a slow commit causes no difference" {
