@@ -58,7 +58,8 @@ ObjectStore::Entries ObjectComparison::entries() const {
     } else {
       is_wanted = joins(name, state);
     }
-    if (is_wanted || (ledger.is_unsent(name) && is_its_business(name))) wanted.push_back(name);
+    const bool is_owed = ledger.is_unsent(name) && !ledger.of(name).is_given_up && is_its_business(name);
+    if (is_wanted || is_owed) wanted.push_back(name);
   }
   while (!wanted.empty()) {
     const ObjectName name = std::move(wanted.back());
@@ -71,6 +72,9 @@ ObjectStore::Entries ObjectComparison::entries() const {
     if (name.family() != family) continue;
     const bool is_gone = !now.contains(name) && (known.contains(name) || ledger.is_unsent(name));
     if ((is_gone && is_its_business(name)) || report.unshares.contains(name)) entries[name] = {};
+  }
+  for (const ObjectName& name : ledger.select(&Ledger::Record::is_given_up)) {
+    if (name.family() == family && is_its_business(name)) entries.try_emplace(name);
   }
   if (family == kTriggers && report.is_new_table) {
     for (const auto& [name, entry] : store.entries()) {

@@ -5,8 +5,9 @@ namespace {
 
 constexpr std::string_view kSharedList = "ndb_objects", kUnsentList = "ndb_unsent_objects",
                            kTiedList = "ndb_local_objects", kExpectedList = "ndb_expected_objects";
-constexpr char kUsedMark = '>';              // before a kind: the last name without it uses this one
-constexpr const char* kStateKind = "STATE";  // of what a moving object uses; the name is its state
+constexpr char kUsedMark = '>';  // before a kind: the last name without it uses this one
+// The kinds of what an object "uses" if it is moving (the name is its state, or empty), or given up.
+constexpr const char *kStateKind = "STATE", *kDropKind = "DROP";
 
 void put_listed(const ObjectName& name, Writer& w) {
   w.bytes32(name.kind);
@@ -26,14 +27,18 @@ Ledger::Ledger(Home& home) : home_(home), unsent_at_s_(home.file_time_s(kUnsentL
   for (const auto& [name, used] : load(kExpectedList)) {
     if (used.empty()) {
       orphans_.insert(name);
-    } else {
-      expect_move(name, used.begin()->name, 0);
+      continue;
     }
+    const std::string& state = used.begin()->name;
+    expect_move(name, state.empty() ? std::nullopt : std::optional(state), 0);
   }
   interrupted_ = moving_;
   std::erase_if(orphans_, [this](const ObjectName& name) { return expected_.contains(name); });
   for (const auto& [name, used] : load(kTiedList)) edit(name).ties = used;
-  for (const auto& [name, used] : load(kUnsentList)) edit(name).debt = Debt::push;
+  for (const auto& [name, used] : load(kUnsentList)) {
+    edit(name).debt = Debt::push;
+    edit(name).is_given_up = !used.empty();
+  }
   for (const auto& [name, used] : load(kSharedList)) {
     edit(name).is_shared = true;
     owe_pull(name);
@@ -85,11 +90,13 @@ Failure Ledger::save() {
   std::erase_if(records_, [](const auto& object) { return object.second == Record(); });
   publish();
   if (Failure failure = save(kSharedList, without_uses(shared()))) return failure;
-  if (Failure failure = save(kUnsentList, without_uses(owing(Debt::push)))) return failure;
+  ObjectUses unsent = without_uses(owing(Debt::push));
+  for (const ObjectName& name : select(&Record::is_given_up)) unsent[name] = {{kDropKind, {}, {}}};
+  if (Failure failure = save(kUnsentList, unsent)) return failure;
   if (Failure failure = save(kTiedList, ties())) return failure;
   ObjectUses expected = without_uses(names_of(expected_));
   expected.merge(without_uses(orphans_));
-  for (const auto& [name, state] : moving_) expected[name] = {{kStateKind, {}, state}};
+  for (const auto& [name, state] : moving_) expected[name] = {{kStateKind, {}, state.value_or("")}};
   return save(kExpectedList, expected);
 }
 
@@ -125,10 +132,19 @@ void Ledger::owe_pull(const ObjectName& name) {
 
 void Ledger::owe_push(const ObjectName& name, std::uint64_t now_s) {
   if (std::exchange(edit(name).debt, Debt::push) != Debt::push) unsent_at_s_ = now_s;
+  edit(name).is_given_up = false;
+}
+
+void Ledger::owe_drop(const ObjectName& name, std::uint64_t now_s) {
+  owe_push(name, now_s);
+  edit(name).is_given_up = true;
+  edit(name).is_shared = false;
 }
 
 void Ledger::cancel_push(const ObjectName& name) {
-  if (is_unsent(name)) edit(name).debt = Debt::none;
+  if (!is_unsent(name)) return;
+  edit(name).debt = Debt::none;
+  edit(name).is_given_up = false;
 }
 
 void Ledger::join(std::uint64_t cluster) {
@@ -140,12 +156,12 @@ void Ledger::join(std::uint64_t cluster) {
   }
 }
 
-void Ledger::expect_move(const ObjectName& name, Bytes state, std::uint64_t statement) {
+void Ledger::expect_move(const ObjectName& name, const std::optional<std::string>& state, std::uint64_t statement) {
   expect(name, statement);
   moving_[name] = state;
 }
 
-Objects Ledger::take_interrupted_moves() { return std::exchange(interrupted_, {}); }
+ObjectChanges Ledger::take_interrupted_moves() { return std::exchange(interrupted_, {}); }
 
 bool Ledger::is_expected_of_another(const ObjectName& name, std::uint64_t statement) const {
   const auto found = expected_.find(name.folded());
@@ -154,7 +170,8 @@ bool Ledger::is_expected_of_another(const ObjectName& name, std::uint64_t statem
 
 void Ledger::stop_expecting(const std::function<bool(const ObjectName&)>& filter) {
   std::erase_if(expected_, [&](const auto& expected) { return filter(expected.first); });
-  std::erase_if(moving_, [&](const auto& moving) { return !expected_.contains(moving.first.folded()); });
+  for (ObjectChanges* moves : {&moving_, &interrupted_})
+    std::erase_if(*moves, [&](const auto& move) { return !expected_.contains(move.first.folded()); });
 }
 
 void Ledger::adopt_orphans(ObjectFamily family, const ObjectNames& present) {

@@ -17,6 +17,7 @@ class Ledger {
     // The server has it from the cluster, or has given it. So it finds out which were dropped while it was down.
     bool is_shared = false;
     Debt debt = Debt::none;
+    bool is_given_up = false;  // its push is a drop, because a local object has taken the name
     bool is_dirty = false;     // a failed statement has changed it, and has yet to be undone
     bool is_misspelt = false;  // a trigger that spells its table with other capitals than this server does
     ObjectNames unfollowed{};  // the subjects of a change of its table or database that could not be written
@@ -39,6 +40,7 @@ class Ledger {
 
   void owe_pull(const ObjectName& name);  // unless it owes a push
   void owe_push(const ObjectName& name, std::uint64_t now_s);
+  void owe_drop(const ObjectName& name, std::uint64_t now_s);  // the server's own object stays, and is local
   void cancel_push(const ObjectName& name);
   std::uint64_t unsent_at_s() const { return unsent_at_s_; }
 
@@ -49,9 +51,9 @@ class Ledger {
   // as shared instead, and so keeps it only if the cluster has it.
   // `statement`: as in ObjectReport, or 0 if it has locked the name, so that no other one can end the expectation.
   void expect(const ObjectName& name, std::uint64_t statement) { expected_[name.folded()] = statement; }
-  // A local view that is renamed beside shared ones would go with its new name, so the restart puts it back.
-  void expect_move(const ObjectName& name, Bytes state, std::uint64_t statement);
-  Objects take_interrupted_moves();  // they stay on disk until their expectation ends
+  // A RENAME TABLE with shared views notes what each of its other names holds. The restart puts that back.
+  void expect_move(const ObjectName& name, const std::optional<std::string>& state, std::uint64_t statement);
+  ObjectChanges take_interrupted_moves();  // they stay on disk until their expectation ends
   bool is_expected_of_another(const ObjectName& name, std::uint64_t statement) const;
   void stop_expecting(const std::function<bool(const ObjectName&)>& filter);
   void adopt_orphans(ObjectFamily family, const ObjectNames& present);
@@ -67,8 +69,8 @@ class Ledger {
   std::map<ObjectName, Record> records_;
   std::map<ObjectName, std::uint64_t> expected_;  // folded, with their statements
   ObjectNames orphans_;                           // folded; they were expected before the restart
-  Objects moving_;                                // some of the expected ones, as they were
-  Objects interrupted_;                           // those that were moving before the restart
+  ObjectChanges moving_;                          // some of the expected ones, as they were
+  ObjectChanges interrupted_;                     // those that were moving before the restart
   std::map<std::string_view, ObjectUses> saved_;
   std::optional<Bulletin::Names> published_;
 };

@@ -26,6 +26,7 @@ struct ObjectReport {
 
   // False: a change that cannot be stored now is sent later. It follows from that of a table, or cannot fail any more.
   bool can_be_undone = false;
+  bool has_failed = false;
   bool needs_lock = false;  // before anything is written to the cluster
   Failure refusal{};        // nothing may be written
 };

@@ -73,26 +73,38 @@ void ObjectSharer::prepare() {
     family.known.merge(*now);
     family.is_read = true;
     ledger_.adopt_orphans(family.bit, names_of(family.known));
-    if (family.bit == kViews) take_back_moves(family);
   }
   keep_changes_of_init_file();
-  for (Family& family : families_) note(undo(family));
+  for (Family& family : families_) {
+    if (catalog && family.bit == kViews && family.is_read) take_back_moves(family);
+    note(undo(family));
+  }
   if (catalog && followed_ != generation_) follow_tables();
 }
 
-// undo() writes them. A table or a shared view may have taken the old name for good.
+// undo() writes them. Tables keep their new names, and so may have ousted a view.
 void ObjectSharer::take_back_moves(Family& views) {
-  for (const auto& move : ledger_.take_interrupted_moves()) {
-    const auto& [name, state] = move;
-    if (!is_shared(name) && views.objects->has_place(name, state, *catalog_)) {
-      views.known[name] = state;
-      ledger_.edit(name).is_dirty = true;
+  const ObjectChanges moves = ledger_.take_interrupted_moves();
+  if (moves.empty()) return;
+  const bool has_ended = std::ranges::any_of(
+      moves, [&](const auto& move) { return is_shared(move.first) || ledger_.is_unsent(move.first); });
+  ObjectNames due;
+  for (const auto& [name, state] : moves) {
+    if (has_ended || state == state_in(views.known, name)) continue;
+    if (state && (!views.objects->has_place(name, *state, *catalog_) || home_.shares_table(*catalog_, name))) {
+      home_.keep_replaced(name, *state);
       continue;
     }
-    home_.keep_replaced(name, state);
-    ledger_.stop_expecting([&](const ObjectName& expected) { return expected == move.first.folded(); });
-    note(ledger_.save());
+    views.known.erase(name);
+    if (state) views.known[name] = *state;
+    ledger_.edit(name).is_dirty = true;
+    due.insert(name.folded());
   }
+  const ObjectNames all = names_of(moves);
+  ledger_.stop_expecting([&](const ObjectName& name) {
+    return !due.contains(name) && std::ranges::count(all, name, &ObjectName::folded) != 0;
+  });
+  note(ledger_.save());
 }
 
 // Objects go with their table or database. The first server to notice tells the cluster.

@@ -89,10 +89,11 @@ class ObjectSharer {
   void keep_changes_of_init_file();
   void share_tied_objects(ObjectReport* report) const;
   void warn_of_tied_objects(PushResult* result) const;
-  void push(Family& family, const ObjectReport& report, PushResult* result);
+  void push(Family& family, ObjectReport report, PushResult* result);
   void expect(const Family& family, const ObjectReport& report, const ObjectNames& names);
   Failure store(Family& family, const ObjectReport& report, ObjectStore::Entries entries);
-  PushResult::Fate give_up(Family& family, const ObjectReport& report, const ObjectChanges& changes, Error error);
+  PushResult::Fate give_up(Family& family, const ObjectReport& report, const ObjectStore::Entries& entries,
+                           const Objects& now, Error error);
   Failure undo(Family& family);
   bool may_push() const;
   void push_debts(ObjectNames others);

@@ -14,6 +14,14 @@ ObjectUses ties_after_renames(ObjectUses ties, const ObjectReport& report) {
   return ties;
 }
 
+// MariaDB takes a failed RENAME TABLE back, but leaves a new time in the files of its views.
+bool is_reverted(const ObjectReport& report, const LocalFamily& views, const Objects& before, const Objects& now) {
+  return report.has_failed && std::ranges::all_of(report.views, [&](const ObjectName& name) {
+           const std::optional<std::string> old = state_in(before, name), state = state_in(now, name);
+           return old == state || (old && state && views.body(*old) == views.body(*state));
+         });
+}
+
 }  // namespace
 
 void ObjectSharer::keep_changes_of_init_file() {
@@ -90,11 +98,15 @@ void ObjectSharer::expect(const Family& family, const ObjectReport& report, cons
 void ObjectSharer::expect(const ObjectReport& report) {
   settle_debts();
   if (!report.shares && (!report.shares_new || !report.ties.empty())) return;
-  for (const auto& [from, to] : report.renames) {
-    const std::optional<std::string> state = state_in(family_of(kViews).known, from);
-    if (state && !is_shared(from)) ledger_.expect_move(from, *state, report.statement);
+  if (report.renames.empty() || report.views.empty()) {
+    for (const Family& family : families_) expect(family, report, report.named);
+    return;
   }
-  for (const Family& family : families_) expect(family, report, report.named);
+  const Family& views = family_of(kViews);
+  for (const ObjectName& name : report.views) {
+    if (views.is_read && !is_shared(name)) ledger_.expect_move(name, state_in(views.known, name), report.statement);
+  }
+  (void)ledger_.save();
 }
 
 void ObjectSharer::withdraw(const ObjectReport& report) {
@@ -152,21 +164,24 @@ Failure ObjectSharer::undo(Family& family) {
   return ledger_.save();
 }
 
-PushResult::Fate ObjectSharer::give_up(Family& family, const ObjectReport& report, const ObjectChanges& changes,
-                                       Error error) {
+PushResult::Fate ObjectSharer::give_up(Family& family, const ObjectReport& report, const ObjectStore::Entries& entries,
+                                       const Objects& now, Error error) {
   const bool lacks_level = member_.catalog() && catalog_->feature_level < meta::kLevelWithSharedObjects;
   const bool is_final = is_lack_of_right(error) || lacks_level;
-  const bool has_shared = std::ranges::any_of(changes, [&](const auto& change) { return is_shared(change.first); });
+  const bool has_shared = std::ranges::any_of(entries, [&](const auto& entry) { return is_shared(entry.first); });
   if (report.can_be_undone && (has_shared || !is_final)) {
-    for (const auto& [name, state] : changes) {
-      if (!family.objects->are_alike(state_in(family.known, name), state)) ledger_.edit(name).is_dirty = true;
+    for (const auto& [name, entry] : entries) {
+      if (!family.objects->are_alike(state_in(family.known, name), state_in(now, name)))
+        ledger_.edit(name).is_dirty = true;
     }
     return PushResult::Fate::is_undone;
   }
-  for (const auto& [name, state] : changes) {
-    remember(family, name, state);
+  for (const auto& [name, entry] : entries) {
+    remember(family, name, state_in(now, name));
     if (is_final) {
       ledger_.cancel_push(name);
+    } else if (!entry.state && now.contains(name) && family.bit != kTriggers) {
+      ledger_.owe_drop(name, member_.unix_now_s());
     } else {
       ledger_.owe_push(name, member_.unix_now_s());
     }
@@ -174,7 +189,7 @@ PushResult::Fate ObjectSharer::give_up(Family& family, const ObjectReport& repor
   return is_final ? PushResult::Fate::stays_local : PushResult::Fate::is_sent_later;
 }
 
-void ObjectSharer::push(Family& family, const ObjectReport& report, PushResult* result) {
+void ObjectSharer::push(Family& family, ObjectReport report, PushResult* result) {
   const Result<Objects> now = family.objects->read(*catalog_);
   if (!now) {
     for (const ObjectName& name : ledger_.shared()) {  // without a comparison, all that it names is put back
@@ -186,6 +201,7 @@ void ObjectSharer::push(Family& family, const ObjectReport& report, PushResult* 
     result->failure = now.failure();
     return;
   }
+  if (family.bit == kViews && is_reverted(report, *family.objects, family.known, *now)) report.renames.clear();
   const ObjectComparison comparison{report, family.bit, *family.objects,      family.known,
                                     *now,   ledger_,    family.source->store, member_.identity()};
   ObjectStore::Entries entries = comparison.entries();
@@ -206,15 +222,13 @@ void ObjectSharer::push(Family& family, const ObjectReport& report, PushResult* 
     result->tied.insert(name);
   }
   if (entries.empty()) return;
-  ObjectChanges changes;
-  for (const auto& [name, entry] : entries) changes[name] = state_in(*now, name);
   if (Failure failure = store(family, report, entries)) {
-    result->fate = std::max(result->fate, give_up(family, report, changes, failure.error));
+    result->fate = std::max(result->fate, give_up(family, report, entries, *now, failure.error));
     result->failure = std::move(failure);
     return;
   }
   for (const auto& [name, entry] : entries) {
-    remember(family, name, changes.at(name));
+    remember(family, name, state_in(*now, name));
     ledger_.cancel_push(name);
     ledger_.edit(name).is_shared = entry.state.has_value();
     scheduler_.note_change(name);

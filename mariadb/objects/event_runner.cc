@@ -201,7 +201,9 @@ bool EventRunner::admit(const ObjectName& name) {
   if (!load(name, &event) || ledger_.of(name).is_dirty) return false;
   if (!ledger_.is_shared(name)) {
     if (ledger_.is_orphan(name)) return false;
-    if (standing().may_be_shared(name) && !membership().is_current()) return false;
+    // MariaDB has already noted a last run as done, and the event's statement may still succeed.
+    const bool runs_again = event.status == Event_parse_data::ENABLED && event.expression != 0;
+    if (runs_again && standing().may_be_shared(name) && !membership().is_current()) return false;
     local_runs_s_[name] = now_s;
     return true;
   }

@@ -247,7 +247,11 @@ Failure expect_objects(THD* thd, const ObjectNames& names) {
                       .may_name = [](const ObjectName&) { return true; },
                       .shares_new = true,
                       .can_be_undone = true};
-  if (thd->lex->sql_command == SQLCOM_RENAME_TABLE) report.renames = report_of(thd, true).renames;
+  if (thd->lex->sql_command == SQLCOM_RENAME_TABLE) {
+    const ObjectReport whole = report_of(thd, true);
+    report.views = whole.views;
+    report.renames = whole.renames;
+  }
   report.named = names;
   const Failure failure = expect_beforehand(thd, report);
   return must_go_on(*thd) ? Failure{} : failure;
@@ -287,7 +291,8 @@ void share_changed_objects(THD* thd) {
   const bool has_files = (families & (kViews | kTriggers)) != 0;
   if (families == 0 || (prepared_report == nullptr && !has_files && thd->is_error())) return;
   ObjectReport report = prepared_report != nullptr ? *prepared_report : report_of(thd, false);
-  if (thd->is_error()) {
+  report.has_failed = thd->is_error();
+  if (report.has_failed) {
     report.shares = nullptr;
     report.unshares.clear();
   } else if (has_trait(*thd->lex, kClearsPasswordErrors)) {

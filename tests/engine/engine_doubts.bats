@@ -140,15 +140,15 @@ restart_with() {
   # Each number is one case: new names, a swap, a local view behind a shared one and the reverse, and two local views.
   for n in 1 2 3 4 5; do on 2 "CREATE VIEW v$n AS SELECT 1 n; SET ndb_share_objects = OFF; CREATE VIEW own$n AS SELECT 2 n"; done
   on 2 'SET ndb_share_objects = OFF; CREATE VIEW other AS SELECT 3 n; CREATE VIEW ousted AS SELECT 4 n;
-        CREATE TABLE t ENGINE=MyISAM SELECT 5 n'
+        CREATE TABLE t ENGINE=MyISAM SELECT 5 n; CREATE VIEW lower AS SELECT 6'
   begin_until statement.executed 2 'RENAME TABLE v1 TO x1, own1 TO y1, v2 TO x2, own2 TO v2, x2 TO own2, v3 TO x3, own3 TO v3,
-    own4 TO x4, v4 TO own4, own5 TO x5, other TO own5, x5 TO other, ousted TO x6, t TO ousted'
+    own4 TO x4, v4 TO own4, own5 TO x5, other TO own5, x5 TO other, ousted TO x6, t TO ousted, lower TO LOWER'
   kill_server sql/2
   outcome
   start_again
   for n in 1 2 3 4; do PATIENCE=90 until_true gives 2 "SELECT * FROM v$n, own$n" '1 2'; done
   gives 2 'SELECT * FROM own5, other, ousted' '2 3 5'
-  gives 2 "SHOW TABLES WHERE Tables_in_$DB RLIKE '^[xy]'" ''
+  gives 2 "SHOW TABLES WHERE Tables_in_$DB RLIKE '^[xyl]|LOWER'" lower
   gives 1 'SHOW TABLES' 'v1;v2;v3;v4;v5'
   grep -A2 "^## VIEW $DB.ousted" "$DIR/box/sql/2/ndb_replaced_objects" | grep 'select 4'
   on 2 'SET ndb_share_objects = OFF; DROP VIEW own1; RENAME TABLE v2 TO x2, own2 TO v2, x2 TO own2'
@@ -156,6 +156,39 @@ restart_with() {
   start_again
   PATIENCE=90 until_true gives 2 'SELECT * FROM v2, own2' '2 1'
   fails 2 'SELECT * FROM own1' 1146
+}
+
+@test "after a crash in a RENAME, no view hides the cluster's table that has taken its name" {
+  on 2 'CREATE VIEW v AS SELECT 1; CREATE TABLE t SELECT 3 n; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2'
+  begin_until statement.executed 2 'RENAME TABLE v TO w, own TO old, t TO own'
+  kill_server sql/2
+  outcome
+  start_again
+  PATIENCE=90 until_true gives 2 'SELECT * FROM w, own' '1 3'
+  grep -A2 "^## VIEW $DB.own" "$DIR/box/sql/2/ndb_replaced_objects" | grep 'select 2'
+}
+
+@test "a RENAME that fails after it has swapped a shared and a local view changes neither" {
+  on 2 'CREATE VIEW v AS SELECT 1; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2'
+  fails 2 'RENAME TABLE v TO x, own TO v, x TO own, missing TO y' 1146
+  gives 1 'SHOW TABLES; SELECT * FROM v' 'v;1'
+  gives 2 'SELECT * FROM v, own' '1 2'
+}
+
+@test "a local view that takes a shared one's name stays local if the cluster learns of the RENAME only after a restart" {
+  on 2 'CREATE VIEW v AS SELECT 1 n; CREATE VIEW witness AS SELECT 1; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2 n'
+  begin_until statement.executed 2 'RENAME TABLE v TO w, own TO v; SHOW WARNINGS'
+  signal_cluster STOP
+  PATIENCE=90 until_true fails 2 'SELECT * FROM witness' 1296
+  resume 2
+  outcome
+  PATIENCE=90 until_true grep -aq "$DB" "$DIR/box/sql/2/ndb_unsent_objects"
+  kill_server sql/2
+  signal_cluster CONT
+  start_again
+  PATIENCE=90 until_true gives 1 'SELECT * FROM w' 1
+  fails 1 'SELECT * FROM v' 1146
+  PATIENCE=90 until_true gives 2 'SELECT * FROM v, w' '2 1'
 }
 
 @test "init_file changes shared accounts, views and triggers on all servers, and undoes no change that its server has missed" {
