@@ -88,7 +88,7 @@ class Aligner:
         self._timeout_s = timeout_s
         self._deadline = time.monotonic() + timeout_s
         self._has_run = False
-        self._keeper = ReplicaKeeper(replica_options, replica.label)
+        self._keeper = ReplicaKeeper(replica_options, replica.label, timeout_s)
 
     def align(self) -> Position | None:
         """None: somebody has stopped the replica, and it stays so."""

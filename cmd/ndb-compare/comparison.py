@@ -67,6 +67,7 @@ class Comparison:
         self._is_aligned = open_snapshots()
         followed = read_all(self._sessions[1 - leader], self._databases)
         source, target = (self._before, followed) if leader == 0 else (followed, self._before)
+        self._young = {name for side in (source, target) for name, definition in side.items() if definition.is_young}
         names = sorted(source | target if only is None else only.keys() | self._unseen_tables(source, target))
         undecided: dict[Name, str] = {}
         for number, name in enumerate(names, 1):
@@ -99,7 +100,7 @@ class Comparison:
 
     def _confirm(self, name: Name, is_of_one_moment: bool, seen: object) -> None:
         """Returns if a difference is real. Without a common moment, it must appear twice in the same form."""
-        if read_one(self._sessions[self._leader], name) != self._before.get(name):
+        if name in self._young or read_one(self._sessions[self._leader], name) != self._before.get(name):
             raise Undecided("its definition keeps changing")
         if is_of_one_moment or (name in self._last_seen and self._last_seen[name] == seen):
             return
@@ -108,7 +109,7 @@ class Comparison:
 
     def _compare(self, name: Name, source: Definition | None, target: Definition | None) -> None:
         if source is None or target is None:
-            self._confirm(name, False, (source, target))
+            self._confirm(name, self._is_aligned and source is target, (source, target))
             if source or target:
                 self._report.only_on(name, SIDES[source is None])
             return

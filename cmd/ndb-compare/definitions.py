@@ -1,5 +1,6 @@
 """The objects of a database, each as lines that do not depend on the storage engine."""
 import re
+import time
 from dataclasses import dataclass, field
 from typing import Iterator, NamedTuple
 
@@ -17,6 +18,7 @@ OPTIONS_OF_ENGINES = re.compile(rf" (?:/\* )?`\w+`=(?:{QUOTED}|\w+)(?: \*/)?|({Q
 PLACEMENT = re.compile(r" PARTITION BY (LINEAR )?(KEY|HASH)")
 ENGINES_WITH_SNAPSHOTS = ("innodb", "ndbcluster", "rocksdb")
 HELD_BY_REPLICA = "status: SLAVESIDE_DISABLED"
+YOUNG_S = 1.1  # a table's time has no fractions, so another table that takes its name so soon can look the same
 
 # For each kind: its source, and the columns of its database, its name and its attributes. The texts of information_schema
 # have lost characters and backslashes, so the bodies come from elsewhere.
@@ -58,6 +60,7 @@ class Definition:
     created: str = ""
     estimated_rows: int = field(default=0, compare=False)
     exact_defaults: dict[str, str] = field(default_factory=dict, compare=False)
+    is_young: bool = field(default=False, compare=False)
 
     def has_snapshots(self) -> bool:
         return self.engine.lower() in ENGINES_WITH_SNAPSHOTS
@@ -85,8 +88,9 @@ def table_lines(statement: str) -> list[str]:
 
 def read_tables(session: Session, database: str, only: str | None) -> Iterator[tuple[Name, Definition]]:
     chosen = "" if only is None else f"AND table_name = {literal(only)}"
-    for own, kind, engine, created, rows in session.rows(
-            "SELECT table_name, table_type, engine, create_time, coalesce(table_rows, 0) FROM information_schema.tables "
+    for own, kind, engine, created, rows, is_young in session.rows(
+            "SELECT table_name, table_type, engine, create_time, coalesce(table_rows, 0), "
+            f"abs(unix_timestamp(now(6)) - unix_timestamp(create_time)) < {YOUNG_S} FROM information_schema.tables "
             f"WHERE table_schema = {literal(database)} AND table_type NOT IN ('VIEW', 'TEMPORARY') {chosen}"):
         name = Name(database, "sequence" if kind == "SEQUENCE" else "table", own)
         try:
@@ -97,7 +101,7 @@ def read_tables(session: Session, database: str, only: str | None) -> Iterator[t
                 continue
             raise
         known = {column: default for column, default in defaults.items() if default is not None}
-        yield name, Definition(table_lines(statement), engine, created, int(rows), known)
+        yield name, Definition(table_lines(statement), engine, created, int(rows), known, is_young == "1")
 
 
 def shown_body(session: Session, name: Name) -> list[str]:
@@ -125,13 +129,22 @@ def read_list(session: Session, database: str, kind: str, only: str | None = Non
             yield name, Definition([*shown_body(session, name), *(f"{c}: {value}" for c, value in zip(columns, values))])
 
 
-def read_all(session: Session, databases: list[str]) -> dict[Name, Definition]:
+def read_now(session: Session, databases: list[str]) -> dict[Name, Definition]:
     found: dict[Name, Definition] = {}
     for database in databases:
         found.update(read_tables(session, database, None))
         for kind in LISTS:
             found.update(read_list(session, database, kind))
     return found
+
+
+def read_all(session: Session, databases: list[str]) -> dict[Name, Definition]:
+    """Only a table that keeps changing is young in the result."""
+    found = read_now(session, databases)
+    if not any(definition.is_young for definition in found.values()):
+        return found
+    time.sleep(YOUNG_S)
+    return read_now(session, databases)
 
 
 def read_one(session: Session, name: Name) -> Definition | None:

@@ -10,6 +10,8 @@ from mariadb_session import Disconnected, Refusal, Row, Session
 
 PARENT_SILENT_MAX_S = 30
 RESUME_TRIED_S = 30
+ANSWER_GRACE_S = 10
+POLL_MAX_S = 2_000_000  # poll(2) counts milliseconds in 31 bits
 
 
 def resume(session: Session, options: list[str], statements: list[str]) -> bool:
@@ -54,7 +56,9 @@ class NotResumed(Exception):
 
 
 class ReplicaKeeper:
-    def __init__(self, options: list[str], label: str) -> None:
+    def __init__(self, options: list[str], label: str, timeout_s: float) -> None:
+        self._patience_s = min(timeout_s + ANSWER_GRACE_S, POLL_MAX_S)
+        self._is_blocked = False
         self._keeper, parent = Pipe()
         sys.stdout.flush()
         self._process = os.fork()
@@ -67,6 +71,7 @@ class ReplicaKeeper:
             for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGPIPE):
                 signal.signal(number, signal.SIG_IGN)
             self._keeper.close()
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # a pipeline must not wait for this process
             is_resumed = serve(parent, options, label)
         finally:
             os._exit(0 if is_resumed else 1)
@@ -75,6 +80,7 @@ class ReplicaKeeper:
         """The first one has the names of the columns."""
         try:
             self._keeper.send((statement, undo))
+            self._await_answer(statement)
             answer: list[Row] | tuple[int, str] = self._keeper.recv()
         except (EOFError, OSError) as error:
             raise Refusal(0, f"the replica was paused for {PARENT_SILENT_MAX_S} s in vain, and goes on") from error
@@ -82,10 +88,18 @@ class ReplicaKeeper:
             return answer
         raise Refusal(*answer) if answer[0] else Disconnected(answer[1])
 
+    def _await_answer(self, statement: str) -> None:
+        """Nothing interrupts a STOP SLAVE that waits for a blocked replica."""
+        if self._keeper.poll(self._patience_s):
+            return
+        self._is_blocked = True
+        raise Refusal(0, f"after {self._patience_s:g} s, the replica has not finished {statement}; "
+                         f"process {self._process} will resume it afterwards")
+
     def value(self, expression: str) -> str:
         return self.rows(f"SELECT {expression} AS value")[1][0]
 
     def close(self) -> None:
         self._keeper.close()
-        if os.waitpid(self._process, 0)[1] != 0:
+        if not self._is_blocked and os.waitpid(self._process, 0)[1] != 0:
             raise NotResumed()

@@ -115,6 +115,7 @@ END
   [ "$(compare -q --format=json "$DB" | jq -r .name | uniq | paste -sd ' ')" = 'members e f p t g v' ]
 }
 
+id_in() { at "$1" -e "SELECT id FROM information_schema.processlist WHERE state = '$2'" | grep -m 1 .; }
 is_paused() { [ "$(at two --column-names -e 'SHOW SLAVE STATUS\G' | grep -c 'Until_Condition: Master')" = 1 ]; }
 
 @test "the replica goes on after a timeout, a signal and a kill, and a stopped one stays so" {
@@ -142,6 +143,22 @@ END
   [ "$status" = 1 ]
 }
 
+@test "the timeout holds for a replica that waits for a lock, which goes on afterwards" {
+  both 'CREATE TABLE t (n INT)'
+  second 'LOCK TABLES t READ; DO sleep(600)' 2>/dev/null 3>&- &
+  until_true id_in two 'User sleep'
+  at one "$DB" -e 'INSERT INTO t VALUES (1)'
+  until_true id_in two 'Waiting for table metadata lock'
+  local status=0
+  timeout 120 ndb-compare --source="$DIR/one.cnf" --target="$DIR/two.cnf" --timeout=1 "$DB" 2>notes 3>&- || status=$?
+  at two -e "KILL $(id_in two 'User sleep')"
+  [ "$status" = 4 ]
+  grep 'the replica has not finished STOP SLAVE' notes
+  says 0 </dev/null
+  grep 'comparing at' notes
+  is_replicating two
+}
+
 @test "writers in one domain or two cause no difference, whichever server is named first" {
   both 'CREATE TABLE a (n INT PRIMARY KEY); CREATE TABLE b (n INT PRIMARY KEY); CREATE SEQUENCE s NOCACHE'
   first() { echo 'INSERT INTO a VALUES (nextval(s));'; }
@@ -159,18 +176,33 @@ END
 @test "a damaged table is found under the name that it gets during the run" {
   both 'CREATE TABLE a (n INT) SELECT 1 n; CREATE TABLE slow (n INT); CREATE TABLE z (n INT) SELECT 2 n'
   second 'UPDATE z SET n = 3'
-  id_in() { at one -e "SELECT id FROM information_schema.processlist WHERE state = '$1'" | grep -m 1 .; }
   for step in 'z TO y:y' 'a TO x, y TO a, x TO y:a'; do
-    sleep 1 # a table's time has no fractions
     at one "$DB" -e 'LOCK TABLES slow WRITE; DO sleep(600)' 2>/dev/null 3>&- &
-    until_true id_in 'User sleep'
+    until_true id_in one 'User sleep'
     compare -q --format=json "$DB" >said 3>&- &
-    until_true id_in 'Waiting for table metadata lock'
+    until_true id_in one 'Waiting for table metadata lock'
     both "SET lock_wait_timeout = 60; RENAME TABLE ${step%:*}"
-    at one -e "KILL $(id_in 'User sleep')"
+    at one -e "KILL $(id_in one 'User sleep')"
     wait $! || true
     [ "$(jq -r .name said | uniq)" = "${step#*:}" ]
   done
+}
+
+@test "tables that are swapped, created and dropped many times a second cause no difference" {
+  both 'CREATE TABLE a (n INT) SELECT 1 n; CREATE TABLE b (n INT) SELECT 2 n'
+  churn() {
+    if (($1 % 2)); then echo 'DROP TABLE c;'; else echo 'CREATE TABLE c (n INT); RENAME TABLE a TO x, b TO a, x TO b;'; fi
+    if (($1 % 20 == 19)); then both 'DO 1'; fi # the replica must not fall far behind
+  }
+  write_to one "$DB" churn
+  for _ in 1 2 3; do
+    run compare -q --format=json "$DB"
+    echo "$output"
+    [[ $status == [04] ]]
+    [ "$(jq -r 'select(.finding != "undecided")' <<<"$output")" = '' ]
+  done
+  stop_writers
+  says 0 </dev/null
 }
 
 @test "a parallel replica whose position has passed a slow commit causes no difference" {
