@@ -92,7 +92,7 @@ class Aligner:
 
     def align(self) -> Position | None:
         """None: somebody has stopped the replica, and it stays so."""
-        with closing(self._keeper):
+        with self._keeper:
             if self._keeper.value(f"GET_LOCK('ndb-compare', {self._timeout_s})") != "1":
                 raise NotAligned("another ndb-compare is pausing the replica")
             channel = self._channel()

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from itertools import chain, islice
 from typing import Callable
 
+from activity import Activity
 from alignment import release_tables
 from definitions import HELD_BY_REPLICA, Definition, Name, read_all, read_one
 from mariadb_session import Refusal, Session
@@ -39,6 +40,8 @@ class Comparison:
         self._rows: dict[Name, int] = {}
         self._compared: dict[Name, tuple[Definition, Definition]] = {}  # the tables, as they were then
         self._objects = 0
+        self._settled: set[Name] = set()
+        self._has_whole_lists = True  # a list can lack a table that is being renamed
 
     def summary(self) -> str:
         return f"{len(self._rows)} tables with {sum(self._rows.values())} rows, and {self._objects} other objects"
@@ -58,6 +61,7 @@ class Comparison:
         self._leader = leader
         for session in self._sessions:
             session.rows("ROLLBACK AND NO CHAIN NO RELEASE")
+        self._activities = [Activity(self._sessions[leader])]
         self._before = read_all(self._sessions[leader], self._databases)
         self._sequences: dict[Name, SequenceState] = {}
         for name in self._before:
@@ -65,11 +69,16 @@ class Comparison:
                 if name.kind == "sequence":
                     self._sequences[name] = state_of(self._sessions[leader], name)
         self._is_aligned = open_snapshots()
+        self._activities.append(Activity(self._sessions[1 - leader]))
         followed = read_all(self._sessions[1 - leader], self._databases)
         source, target = (self._before, followed) if leader == 0 else (followed, self._before)
         self._young = {name for side in (source, target) for name, definition in side.items() if definition.is_young}
-        names = sorted(source | target if only is None else only.keys() | self._unseen_tables(source, target))
+        names = sorted(source | target if only is None else only.keys() | self._unseen(source, target))
         undecided: dict[Name, str] = {}
+        self._has_whole_lists = not self._may_have_changed("table")
+        if not self._has_whole_lists:
+            undecided = {Name(database, "database", ""): "the servers keep renaming or altering tables"
+                         for database in self._databases}
         for number, name in enumerate(names, 1):
             self._place = f"{number} of {len(names)}: {name}"
             self._report.progress(self._place)
@@ -77,6 +86,7 @@ class Comparison:
                 if only is None:
                     self._warn_of(name, source.get(name), target.get(name))
                 self._compare(name, source.get(name), target.get(name))
+                self._settled |= {name} if name in source or name in target else set()
             except (Refusal, Undecided) as error:
                 undecided[name] = str(error)
             try:
@@ -86,10 +96,14 @@ class Comparison:
                 return dict.fromkeys(names[number - 1:], "a snapshot has ended") | undecided
         return undecided
 
-    def _unseen_tables(self, source: dict[Name, Definition], target: dict[Name, Definition]) -> set[Name]:
-        """A table that an earlier round has missed may have got any of these names."""
-        return {name for name in source.keys() & target.keys() if name.kind == "table"
-                and name not in self._report.differing and self._compared.get(name) != (source[name], target[name])}
+    def _unseen(self, source: dict[Name, Definition], target: dict[Name, Definition]) -> set[Name]:
+        """What an earlier round has missed may have got any of these names."""
+        unlisted = set() if self._has_whole_lists else (source | target).keys() - self._settled
+        return unlisted | {name for name in source.keys() & target.keys() if name.kind == "table"
+                           and name not in self._report.differing and self._compared.get(name) != (source[name], target[name])}
+
+    def _may_have_changed(self, kind: str) -> bool:
+        return any(activity.may_have_changed(kind) for activity in self._activities)
 
     def _warn_of(self, name: Name, *definitions: Definition | None) -> None:
         for side, definition in zip(SIDES, definitions):
@@ -102,6 +116,8 @@ class Comparison:
         """Returns if a difference is real. Without a common moment, it must appear twice in the same form."""
         if name in self._young or read_one(self._sessions[self._leader], name) != self._before.get(name):
             raise Undecided("its definition keeps changing")
+        if self._may_have_changed(name.kind):
+            raise Undecided("it differs, but the servers keep changing definitions")
         if is_of_one_moment or (name in self._last_seen and self._last_seen[name] == seen):
             return
         self._last_seen[name] = seen

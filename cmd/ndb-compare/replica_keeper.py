@@ -10,7 +10,7 @@ from mariadb_session import Disconnected, Refusal, Row, Session
 
 PARENT_SILENT_MAX_S = 30
 RESUME_TRIED_S = 30
-ANSWER_GRACE_S = 10
+ANSWER_GRACE_S, END_POLL_S = 10, 0.005
 POLL_MAX_S = 2_000_000  # poll(2) counts milliseconds in 31 bits
 
 
@@ -51,6 +51,12 @@ def serve(parent: Connection, options: list[str], label: str) -> bool:
     return session is None or resume(session, options, undo)
 
 
+def release_output() -> None:
+    """A pipeline must not wait for a process that its parent has left behind."""
+    for stream in (sys.stdout, sys.stderr):
+        os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
+
+
 class NotResumed(Exception):
     pass
 
@@ -58,7 +64,6 @@ class NotResumed(Exception):
 class ReplicaKeeper:
     def __init__(self, options: list[str], label: str, timeout_s: float) -> None:
         self._patience_s = min(timeout_s + ANSWER_GRACE_S, POLL_MAX_S)
-        self._is_blocked = False
         self._keeper, parent = Pipe()
         sys.stdout.flush()
         self._process = os.fork()
@@ -71,7 +76,7 @@ class ReplicaKeeper:
             for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGPIPE):
                 signal.signal(number, signal.SIG_IGN)
             self._keeper.close()
-            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # a pipeline must not wait for this process
+            signal.signal(signal.SIGUSR1, lambda *_: release_output())
             is_resumed = serve(parent, options, label)
         finally:
             os._exit(0 if is_resumed else 1)
@@ -90,16 +95,29 @@ class ReplicaKeeper:
 
     def _await_answer(self, statement: str) -> None:
         """Nothing interrupts a STOP SLAVE that waits for a blocked replica."""
-        if self._keeper.poll(self._patience_s):
-            return
-        self._is_blocked = True
-        raise Refusal(0, f"after {self._patience_s:g} s, the replica has not finished {statement}; "
-                         f"process {self._process} will resume it afterwards")
+        if not self._keeper.poll(self._patience_s):
+            raise Refusal(0, f"after {self._patience_s:g} s, the replica has not finished {statement}")
 
     def value(self, expression: str) -> str:
         return self.rows(f"SELECT {expression} AS value")[1][0]
 
-    def close(self) -> None:
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, error: type[BaseException] | None, *_: object) -> None:
         self._keeper.close()
-        if not self._is_blocked and os.waitpid(self._process, 0)[1] != 0:
+        status = self._await_end(ANSWER_GRACE_S if error else RESUME_TRIED_S + ANSWER_GRACE_S)
+        if status is None:
+            os.kill(self._process, signal.SIGUSR1)
+            print(f"ndb-compare: the replica is still busy; process {self._process} will resume it", file=sys.stderr)
+        if status or (status is None and not error):
             raise NotResumed()
+
+    def _await_end(self, seconds: float) -> int | None:
+        deadline = time.monotonic() + seconds
+        while time.monotonic() < deadline:
+            ended, status = os.waitpid(self._process, os.WNOHANG)
+            if ended:
+                return status
+            time.sleep(END_POLL_S)
+        return None

@@ -143,20 +143,26 @@ END
   [ "$status" = 1 ]
 }
 
-@test "the timeout holds for a replica that waits for a lock, which goes on afterwards" {
+@test "a replica that waits for a lock holds up neither the run nor its pipeline, and goes on afterwards" {
   both 'CREATE TABLE t (n INT)'
-  second 'LOCK TABLES t READ; DO sleep(600)' 2>/dev/null 3>&- &
-  until_true id_in two 'User sleep'
-  at one "$DB" -e 'INSERT INTO t VALUES (1)'
-  until_true id_in two 'Waiting for table metadata lock'
-  local status=0
-  timeout 120 ndb-compare --source="$DIR/one.cnf" --target="$DIR/two.cnf" --timeout=1 "$DB" 2>notes 3>&- || status=$?
-  at two -e "KILL $(id_in two 'User sleep')"
-  [ "$status" = 4 ]
-  grep 'the replica has not finished STOP SLAVE' notes
-  says 0 </dev/null
-  grep 'comparing at' notes
-  is_replicating two
+  for delay in 0 3; do # it meets the lock before its first stop, or while it catches up
+    second 'LOCK TABLES t READ; DO sleep(600)' 2>/dev/null 3>&- &
+    until_true id_in two 'User sleep'
+    at two -e "STOP SLAVE; CHANGE MASTER TO master_delay = $delay; START SLAVE"
+    until_true is_replicating two
+    at one "$DB" -e 'INSERT INTO t VALUES (1)'
+    ((delay > 0)) || until_true id_in two 'Waiting for table metadata lock'
+    local status=0
+    timeout 120 bash -o pipefail -c '"$@" 2>&1 | cat' - ndb-compare --source="$DIR/one.cnf" --target="$DIR/two.cnf" \
+      --timeout=$((1 + 2 * delay)) "$DB" >notes 3>&- || status=$?
+    at two -e "KILL $(id_in two 'User sleep')"
+    [ "$status" = 4 ]
+    ((delay > 0)) || grep 'the replica is still busy' notes
+    says 0 </dev/null
+    grep 'comparing at' notes
+    is_replicating two
+  done
+  at two -e 'STOP SLAVE; CHANGE MASTER TO master_delay = 0; START SLAVE'
 }
 
 @test "writers in one domain or two cause no difference, whichever server is named first" {
@@ -188,21 +194,44 @@ END
   done
 }
 
-@test "tables that are swapped, created and dropped many times a second cause no difference" {
-  both 'CREATE TABLE a (n INT) SELECT 1 n; CREATE TABLE b (n INT) SELECT 2 n'
-  churn() {
-    if (($1 % 2)); then echo 'DROP TABLE c;'; else echo 'CREATE TABLE c (n INT); RENAME TABLE a TO x, b TO a, x TO b;'; fi
+# alternate EVEN ODD: runs the statements in turn, until stop_writers.
+alternate() {
+  TURNS=("$@")
+  turn() {
+    echo "${TURNS[$1 % 2]};"
     if (($1 % 20 == 19)); then both 'DO 1'; fi # the replica must not fall far behind
   }
-  write_to one "$DB" churn
+  write_to one "$DB" turn
+}
+
+@test "objects that change many times a second cause no difference" {
+  both 'CREATE TABLE a (n INT) SELECT 1 n; CREATE TABLE b (n INT) SELECT 2 n; CREATE TABLE p (n INT) PARTITION BY KEY (n);
+        CREATE SEQUENCE s NOCACHE'
+  finds_nothing_beside() {
+    alternate "$1" "${2:-$1}"
+    for _ in 1 2; do
+      run compare -q --format=json "$DB"
+      echo "$1: $output"
+      [[ $status == [04] ]]
+      [ "$(jq -r 'select(.finding != "undecided")' <<<"$output")" = '' ]
+    done
+    stop_writers
+    says 0 </dev/null
+  }
+  finds_nothing_beside 'ALTER TABLE p EXCHANGE PARTITION p0 WITH TABLE a'
+  finds_nothing_beside 'RENAME TABLE a TO x, b TO a, x TO b'
+  finds_nothing_beside 'CREATE TABLE c (n INT)' 'DROP TABLE c'
+  finds_nothing_beside 'CREATE VIEW v AS SELECT 1; DO nextval(s)' 'DROP VIEW v; ALTER SEQUENCE s RESTART'
+}
+
+@test "a damaged table that is renamed back and forth is never equal" {
+  both 'CREATE TABLE b (n INT) SELECT 2 n'
+  second 'UPDATE b SET n = 3'
+  alternate 'RENAME TABLE b TO c' 'RENAME TABLE c TO b'
   for _ in 1 2 3; do
-    run compare -q --format=json "$DB"
-    echo "$output"
-    [[ $status == [04] ]]
-    [ "$(jq -r 'select(.finding != "undecided")' <<<"$output")" = '' ]
+    run compare -q "$DB"
+    [[ $status == [14] ]]
   done
-  stop_writers
-  says 0 </dev/null
 }
 
 @test "a parallel replica whose position has passed a slow commit causes no difference" {
