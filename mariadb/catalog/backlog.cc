@@ -50,6 +50,16 @@ void Backlog::stop() {
 
 Failure Backlog::publish_database(THD* thd, const meta::Database& database) { return add_and_submit(thd, {database}); }
 
+Failure Backlog::retry_database(const std::string& name) {
+  std::unique_lock lock(mutex_);
+  const auto found = std::ranges::find_if(
+      changes_, [&](const Change& c) { return c.copy.empty() && same_name(c.database.name, name); });
+  if (found == changes_.end()) return {};
+  const Change change = *found;
+  lock.unlock();
+  return submit(nullptr, change);
+}
+
 Failure Backlog::settle_copy(const TableName& copy, const std::string& final_name) {
   NDB_CHECK(!copy.table.empty());
   return add_and_submit(nullptr, {{copy.database}, copy.table, final_name});

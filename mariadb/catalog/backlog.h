@@ -21,6 +21,7 @@ class Backlog {
 
   // Each tries at once, and returns the outcome. The change stays in the backlog after a temporary error.
   Failure publish_database(THD* thd, const meta::Database& database);
+  Failure retry_database(const std::string& name);  // if it is in the backlog, in any spelling
   // The copy of an ALTER TABLE gets its final name in the same database, or is dropped if that is empty.
   Failure settle_copy(const TableName& copy, const std::string& final_name);
 

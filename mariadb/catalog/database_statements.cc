@@ -75,6 +75,13 @@ void publish_defined_database(THD* thd) {
                 failure.sentence());
 }
 
+void publish_database_of_new_object(THD* thd, const std::string& name) {
+  if (is_listed_database(name)) return;
+  if (const Failure failure = backlog().retry_database(name))
+    warn(thd, "this object may stay local, because the cluster lacks its database; set ndb_share_existing later: " +
+                  failure.sentence());
+}
+
 Failure drop_database_first(THD* thd, const std::string& name) {
   if (!has_trait(*thd->lex, kMayDropDatabase)) return {};
   SchemaClient schema(thd);

@@ -13,6 +13,8 @@ meta::Database local_database(THD* thd, const std::string& name);  // with the o
 
 // Call it after any statement, once or more often. It acts on a CREATE or ALTER DATABASE that has succeeded.
 void publish_defined_database(THD* thd);
+// Call it before a statement creates an object that is to be shared. It warns if the database stays in the backlog.
+void publish_database_of_new_object(THD* thd, const std::string& name);
 // Call it when MariaDB lists the tables of a database. A DROP DATABASE commits there, with all of the cluster's
 // tables, because MariaDB has removed nothing yet and still takes an error.
 Failure drop_database_first(THD* thd, const std::string& name);

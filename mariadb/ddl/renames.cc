@@ -36,36 +36,43 @@ bool Renames::has_more_tables() const {
   return false;
 }
 
-// Whether MariaDB is about to refuse one of the remaining pairs. No other session must see the earlier ones then.
-bool Renames::is_bound_to_fail() const {
-  std::vector<TableName> changed;  // whether these exist depends on the pairs before
-  for (const auto& [from, to] : pairs_) changed.insert(changed.end(), {from, to});
-  const auto is_wrong = [&](const TABLE_LIST& named, bool must_exist) {
-    const TableName name = name_in(named);
-    const bool is_known = std::ranges::none_of(changed, [&](const TableName& other) { return name.is(other); });
-    changed.push_back(name);
-    return is_known && ha_table_exists(thd_, &named.db, &named.table_name) != must_exist;
+// Whether MariaDB will refuse one of the pairs behind this one. No other session must see the earlier ones then.
+bool Renames::is_bound_to_fail(const TableName& from, const TableName& to) const {
+  std::vector<std::pair<TableName, bool>> changes{{from, false}, {to, true}};  // whether each exists afterwards
+  const auto last_change = [&](const TableName& name) {
+    return std::find_if(changes.rbegin(), changes.rend(), [&](const auto& change) { return name.is(change.first); });
+  };
+  const auto exists = [&](const TABLE_LIST& named) {
+    const auto change = last_change(name_in(named));
+    return change != changes.rend() ? change->second : ha_table_exists(thd_, &named.db, &named.table_name);
   };
   for (const TABLE_LIST* pair = next_; pair != nullptr; pair = pair->next_local->next_local) {
-    if (pair->table != nullptr) return false;  // a temporary table, whose names are the session's own
-    const TableName source = name_in(*pair);
-    const bool leaves_database = !same_in_mariadb(source.database, name_in(*pair->next_local).database);
-    const auto is_source = [&](const TableName& other) { return source.is(other); };
-    if (leaves_database && std::ranges::none_of(changed, is_source) &&
-        standing().is_shared({"VIEW", source.database, source.table}))
+    if (pair->table != nullptr) continue;  // a temporary table, whose names are the session's own
+    const TableName source = name_in(*pair), target = name_in(*pair->next_local);
+    if (!exists(*pair)) {
+      if (thd_->lex->if_exists()) continue;
       return true;
-    const bool lacks_source = is_wrong(*pair, true), has_target = is_wrong(*pair->next_local, false);
-    if (lacks_source ? !thd_->lex->if_exists() : has_target) return true;
+    }
+    const bool is_shared_view =
+        last_change(source) == changes.rend() && standing().is_shared({"VIEW", source.database, source.table});
+    if (is_shared_view && !same_in_mariadb(source.database, target.database)) return true;
+    if (exists(*pair->next_local)) return true;
+    changes.insert(changes.end(), {{source, false}, {target, true}});
   }
   return false;
 }
 
-Failure Renames::submit() { return pairs_.empty() ? Failure{} : SchemaClient(thd_).rename(pairs_); }
+Failure Renames::submit() {
+  if (pairs_.empty()) return {};
+  has_submitted_ = true;
+  return SchemaClient(thd_).rename(pairs_);
+}
 
 Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   if (thd->lex->sql_command != SQLCOM_RENAME_TABLE) return SchemaClient(thd).rename({{from, to}});
   std::shared_ptr<Renames>& noted = notes_of(thd).renames;
-  if (noted == nullptr) {
+  const bool is_first = noted == nullptr;
+  if (is_first) {
     noted = std::make_shared<Renames>(thd);
     // A local table may hide what seemed to be the last table of the cluster.
     Statement::of(thd).finally([thd, &noted] {
@@ -88,7 +95,9 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   } else {
     all.pairs_.emplace_back(from, to);
   }
-  if (pair != nullptr ? all.has_more_tables() || all.is_bound_to_fail() : undoes_last) return {};
+  if (is_first) all.is_doomed_ = all.is_bound_to_fail(from, to);
+  const bool is_undoing = pair == nullptr && !is_first;
+  if (all.is_doomed_ || (is_undoing ? !all.has_submitted_ : all.has_more_tables())) return {};
   Failure failure = all.submit();
   all.pairs_.clear();
   all.is_refused_ = failure && pair != nullptr;

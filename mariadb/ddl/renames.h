@@ -21,12 +21,13 @@ class Renames {
 
  private:
   bool has_more_tables() const;
-  bool is_bound_to_fail() const;
+  bool is_bound_to_fail(const TableName& from, const TableName& to) const;
   Failure submit();
 
   THD* thd_;
   const TABLE_LIST* next_;  // the pair of the statement that is due next
   std::vector<std::pair<TableName, TableName>> pairs_;
+  bool is_doomed_ = false, has_submitted_ = false;
   bool is_refused_ = false;  // by the cluster. MariaDB then undoes each pair, also the one that has failed
 };
 

@@ -8,12 +8,14 @@
 #include "commands.h"
 #include "connections.h"
 #include "database_folders.h"
+#include "database_statements.h"
 #include "discovery.h"
 #include "errors.h"
 #include "local_objects.h"
 #include "local_tables.h"
 #include "object_statements.h"
 #include "os/files.h"
+#include "rename_pairs.h"
 #include "settings.h"
 #include "standing.h"
 #include "statement.h"
@@ -139,12 +141,16 @@ class NameClaim {
 
 NameClaim::NameClaim(THD* thd) : thd_(thd), lex_(*thd->lex) {
   const privilege_t needed = replaces_table() ? DROP_ACL : kind_of(lex_).claims_with;
+  if (is(SQLCOM_RENAME_TABLE)) {
+    for (const TABLE_LIST* source : lasting_renames(thd, false)) {
+      add(source->db, source->table_name, needed, &subjects_);
+      add(source->next_local->db, source->next_local->table_name, CREATE_ACL, &new_names_);
+    }
+    return;
+  }
   for (const TABLE_LIST* named = lex_.query_tables; named != nullptr; named = named->next_global) {
-    const TABLE_LIST& subject = *named;
-    if (is(SQLCOM_RENAME_TABLE)) named = named->next_global;
-    if (!is_temporary(subject)) {
-      add(subject.db, subject.table_name, needed, &subjects_);
-      if (is(SQLCOM_RENAME_TABLE)) add(named->db, named->table_name, CREATE_ACL, &new_names_);
+    if (!is_temporary(*named)) {
+      add(named->db, named->table_name, needed, &subjects_);
       if (is(SQLCOM_ALTER_TABLE)) add(lex_.first_select_lex()->db, lex_.name, CREATE_ACL, &new_names_);
     }
     if (!has_trait(lex_, kChangesAllNamed)) break;
@@ -278,6 +284,7 @@ Failure NameClaim::follow_trigger(const std::string& table) {
 
 Failure NameClaim::take() {
   if (subjects_.empty()) return {};
+  if (makes_shared_view()) publish_database_of_new_object(thd_, subjects_.front().database);
   if (!concerns_cluster()) return expect_unclaimed();
   if (thd_->locked_tables_mode != LTM_NONE) {
     // It has its subjects, or MariaDB refuses it. Nothing else stops it here, so a failure waits for its commit.

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "compat/mariadb_tokens.h"
 #include "meta/features.h"
+#include "rename_pairs.h"
 #include "settings.h"
 #include "trigger_files.h"
 #include "used_tables.h"
@@ -80,20 +81,20 @@ void report_accounts(THD* thd, ObjectReport* report) {
   }
 }
 
-void report_views(const THD& thd, ObjectReport* report) {
-  const LEX& lex = *thd.lex;
-  std::vector<ObjectName> views;
+void report_views(THD* thd, bool is_running, ObjectReport* report) {
+  const LEX& lex = *thd->lex;
+  const auto name_of = [](const TABLE_LIST& view) { return object_name("VIEW", view.db, view.table_name); };
   for (const TABLE_LIST* view = lex.query_tables; view != nullptr; view = view->next_global) {
-    views.push_back(object_name("VIEW", view->db, view->table_name));
-    report->named.insert(views.back().folded());
-    report->views.push_back(views.back());
+    report->named.insert(name_of(*view).folded());
+    report->views.push_back(name_of(*view));
     if (lex.sql_command != SQLCOM_CREATE_VIEW) continue;
     report->ties = ties_of(view->next_global);
     return;
   }
   report->shares_new = false;
-  for (std::size_t i = 0; lex.sql_command == SQLCOM_RENAME_TABLE && i + 1 < views.size(); i += 2)
-    report->renames.emplace_back(views[i], views[i + 1]);
+  if (lex.sql_command != SQLCOM_RENAME_TABLE) return;
+  for (const TABLE_LIST* source : lasting_renames(thd, !is_running))
+    report->renames.emplace_back(name_of(*source), name_of(*source->next_local));
 }
 
 // A local routine or event becomes shared only with a new body.
@@ -172,7 +173,7 @@ ObjectReport report_of(THD* thd, bool is_running) {
   } else if (report.families == kAccounts) {
     report_accounts(thd, &report);
   } else if ((report.families & kViews) != 0) {
-    report_views(*thd, &report);
+    report_views(thd, is_running, &report);
   } else if (command == SQLCOM_CREATE_TABLE || command == SQLCOM_ALTER_TABLE) {
     report_table(*thd, &report);
   } else if (is_running) {

@@ -4,6 +4,7 @@
 #include <sp_rcontext.h>
 
 #include "admission.h"
+#include "database_statements.h"
 #include "errors.h"
 #include "guard.h"
 #include "local_tables.h"
@@ -220,6 +221,8 @@ void prepare_object_change(THD* thd, std::string_view system_table) {
     return veto_statement(thd, server_error(ER_SPECIFIC_ACCESS_DENIED_ERROR, "CREATE USER"));
   const auto report = std::make_shared<ObjectReport>(report_of(thd, true));
   if (thd->bootstrap && !names_shared_object(*report)) return;
+  if (report->shares_new && report->ties.empty() && families != kAccounts && !report->named.empty())
+    publish_database_of_new_object(thd, report->named.begin()->database);
   const Failure failure = lock_beforehand(thd, report.get());
   if (failure && !must_go_on(*thd)) return fail_object_change(thd, failure);
   Statement::of(thd).end_promptly();

@@ -16,7 +16,7 @@ setup_file() {
   cp "$DIR/box/sql/servers.cnf" "$DIR/plain.cnf"
 }
 teardown_file() { stop_sql; }
-setup() { new_database; }
+setup() { until_ready && new_database; }
 teardown() {
   signal_cluster CONT
   resume 2 2>/dev/null || true
@@ -25,6 +25,13 @@ teardown() {
 }
 
 signal_cluster() { for id in 1 49; do kill "-$1" "$(head -n 1 "$DIR/box/ndb_$id.pid")"; done; }
+# After an outage, a server can have its lease a moment before it makes changes again.
+until_ready() {
+  for server in 1 2; do
+    DB='' PATIENCE=90 until_true gives $server "SHOW STATUS LIKE 'ndb_number_of_ready_data_nodes'" \
+      'Ndb_number_of_ready_data_nodes 1' >/dev/null || return
+  done
+}
 # as USER STATEMENTS: on server 2
 as() { mariadb --no-defaults --socket="$(socket_of 2)" --batch --skip-column-names --user="$1" -e "$2" 2>&1; }
 # restart_with OPTION: server 2
@@ -97,6 +104,7 @@ restart_with() {
     signal_cluster CONT
     resume 2
     outcome
+    until_ready
     PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
   done
 }
@@ -130,6 +138,7 @@ restart_with() {
     signal_cluster CONT
     resume 2
     outcome
+    until_ready
     PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
     on 2 'DROP EVENT IF EXISTS e'
   done
@@ -173,6 +182,43 @@ restart_with() {
   fails 2 'RENAME TABLE v TO x, own TO v, x TO own, missing TO y' 1146
   gives 1 'SHOW TABLES; SELECT * FROM v' 'v;1'
   gives 2 'SELECT * FROM v, own' '1 2'
+}
+
+@test "a RENAME that fails gives the cluster none of its pairs, however they look like MariaDB's way back" {
+  on 2 'CREATE TABLE t SELECT 1 n; CREATE TABLE s SELECT 2 n; CREATE TABLE u SELECT 3 n; CREATE VIEW v AS SELECT 4 n'
+  on 2 "SET GLOBAL ndb_pause_at = 'change.committed'" # a commit would never return
+  for pairs in 't TO x, x TO t, v TO x, t TO w, u TO y, missing TO z' 't TO x, s TO w, u TO y, missing TO z, y TO u' \
+    't TO x, u TO y, v TO u, t TO z'; do
+    run timeout 60 mariadb --no-defaults --socket="$(socket_of 2)" "$DB" -e "RENAME TABLE $pairs"
+    [[ $output == *'ERROR 1146'* ]]
+  done
+  resume 2
+  for server in 1 2; do gives $server 'SELECT * FROM t, s, u, v' '1 2 3 4'; done
+}
+
+@test "views stay shared or local in a RENAME that also moves their temporary namesakes" {
+  for n in 1 2 3 4; do on 2 "CREATE VIEW v$n AS SELECT 1 n; SET ndb_share_objects = OFF; CREATE VIEW own$n AS SELECT 2 n"; done
+  on 2 'CREATE TEMPORARY TABLE own1 (n INT); RENAME TABLE own1 TO a, v1 TO a'
+  on 2 'CREATE TEMPORARY TABLE v2 (n INT); RENAME TABLE v2 TO x, v2 TO b'
+  on 2 'CREATE TEMPORARY TABLE v3 (n INT); RENAME TABLE v3 TO c, own3 TO c'
+  on 2 'CREATE TEMPORARY TABLE t (n INT); RENAME TABLE t TO v4, v4 TO d, own4 TO d'
+  gives 1 'SHOW TABLES' 'a;b;v3;v4'
+  gives 2 'SELECT * FROM a, b, c, d, own1, own2, v3, v4' '1 1 2 2 2 2 1 1'
+}
+
+@test "an object in a database that was created in an outage is shared, or draws a warning" {
+  on 2 'CREATE VIEW witness AS SELECT 1'
+  signal_cluster STOP
+  PATIENCE=90 until_true fails 2 'SELECT * FROM witness' 1296
+  on 2 'CREATE DATABASE Late'
+  for object in 'VIEW Late.away AS SELECT 1' 'PROCEDURE Late.away() DO 1'; do
+    on 2 "CREATE $object" --show-warnings | grep 'may stay local'
+  done
+  signal_cluster CONT
+  run on 2 'CREATE VIEW Late.v AS SELECT 1; CREATE FUNCTION Late.f() RETURNS INT RETURN 1' --show-warnings
+  [ -n "$output" ] || gives 1 'SELECT *, Late.f() FROM Late.v' '1 1'
+  PATIENCE=90 until_true on 2 "SET GLOBAL ndb_share_existing = 'Late'"
+  gives 1 'CALL Late.away(); SELECT * FROM Late.away' 1
 }
 
 @test "a local view that takes a shared one's name stays local if the cluster learns of the RENAME only after a restart" {
