@@ -4,14 +4,14 @@ A server counts its statements only by kind, so those of other databases raise a
 """
 from mariadb_session import Session
 
-MOVES = ("com_rename_table", "com_alter_table")
+RENAME, ALTER = "com_rename_table", "com_alter_table"
 
 
-def counters_of(kind: str) -> tuple[str, ...]:
-    if kind == "table":  # a new table has a new time
-        return MOVES
+def counters_of(kind: str, has_partitions: bool) -> list[str]:
+    if kind == "table":  # a table that is created or altered has a new time, but an exchange of a partition gives it none
+        return [RENAME, ALTER] if has_partitions else [RENAME]
     word = "db" if kind == "database" else kind.replace(" ", "_")
-    return f"com_create_{word}", f"com_alter_{word}", *MOVES
+    return [RENAME, f"com_create_{word}", f"com_alter_{word}"]
 
 
 class Activity:
@@ -24,6 +24,6 @@ class Activity:
     def _read(self) -> dict[str, str]:
         return {name.lower(): count for name, count in self._session.rows("SHOW GLOBAL STATUS LIKE 'Com%'")}
 
-    def may_have_changed(self, kind: str) -> bool:
+    def has_counted(self, counters: list[str]) -> bool:
         now = self._read()
-        return any(now.get(counter) != self._counts.get(counter) for counter in counters_of(kind))
+        return any(now.get(counter) != self._counts.get(counter) for counter in counters)

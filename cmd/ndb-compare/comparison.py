@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from itertools import chain, islice
 from typing import Callable
 
-from activity import Activity
+from activity import ALTER, RENAME, Activity, counters_of
 from alignment import release_tables
 from definitions import HELD_BY_REPLICA, Definition, Name, read_all, read_one
 from mariadb_session import Refusal, Session
@@ -38,13 +38,11 @@ class Comparison:
         self._sessions, self._databases, self._keys_max, self._report = sessions, databases, keys_max, report
         self._last_seen: dict[Name, object] = {}
         self._rows: dict[Name, int] = {}
-        self._compared: dict[Name, tuple[Definition, Definition]] = {}  # the tables, as they were then
-        self._objects = 0
-        self._settled: set[Name] = set()
-        self._has_whole_lists = True  # a list can lack a table that is being renamed
+        self._compared: dict[Name, tuple[Definition | None, Definition | None]] = {}  # as they were then
+        self._objects: set[Name] = set()
 
     def summary(self) -> str:
-        return f"{len(self._rows)} tables with {sum(self._rows.values())} rows, and {self._objects} other objects"
+        return f"{len(self._rows)} tables with {sum(self._rows.values())} rows, and {len(self._objects)} other objects"
 
     def run(self, leader: int, open_snapshots: Callable[[], bool]) -> None:
         """`leader`: the side that the other may follow. `open_snapshots` says whether they are of one position."""
@@ -61,24 +59,21 @@ class Comparison:
         self._leader = leader
         for session in self._sessions:
             session.rows("ROLLBACK AND NO CHAIN NO RELEASE")
-        self._activities = [Activity(self._sessions[leader])]
-        self._before = read_all(self._sessions[leader], self._databases)
+        self._activities: list[Activity] = []
+        self._moved: set[Name] = set()
+        self._before = self._list(leader)
         self._sequences: dict[Name, SequenceState] = {}
         for name in self._before:
             with suppress(Refusal):
                 if name.kind == "sequence":
                     self._sequences[name] = state_of(self._sessions[leader], name)
         self._is_aligned = open_snapshots()
-        self._activities.append(Activity(self._sessions[1 - leader]))
-        followed = read_all(self._sessions[1 - leader], self._databases)
+        followed = self._list(1 - leader)
         source, target = (self._before, followed) if leader == 0 else (followed, self._before)
         self._young = {name for side in (source, target) for name, definition in side.items() if definition.is_young}
+        self._has_partitions = any(definition.is_partitioned for definition in [*source.values(), *target.values()])
         names = sorted(source | target if only is None else only.keys() | self._unseen(source, target))
-        undecided: dict[Name, str] = {}
-        self._has_whole_lists = not self._may_have_changed("table")
-        if not self._has_whole_lists:
-            undecided = {Name(database, "database", ""): "the servers keep renaming or altering tables"
-                         for database in self._databases}
+        undecided = dict.fromkeys(self._moved, "it keeps being renamed")
         for number, name in enumerate(names, 1):
             self._place = f"{number} of {len(names)}: {name}"
             self._report.progress(self._place)
@@ -86,7 +81,7 @@ class Comparison:
                 if only is None:
                     self._warn_of(name, source.get(name), target.get(name))
                 self._compare(name, source.get(name), target.get(name))
-                self._settled |= {name} if name in source or name in target else set()
+                self._compared[name] = source.get(name), target.get(name)
             except (Refusal, Undecided) as error:
                 undecided[name] = str(error)
             try:
@@ -96,14 +91,18 @@ class Comparison:
                 return dict.fromkeys(names[number - 1:], "a snapshot has ended") | undecided
         return undecided
 
+    def _list(self, side: int) -> dict[Name, Definition]:
+        activity = Activity(self._sessions[side])
+        self._activities.append(activity)
+        listing = read_all(self._sessions[side], self._databases)
+        if listing.lost and activity.has_counted([RENAME, ALTER]):
+            self._moved |= listing.lost
+        return listing.definitions
+
     def _unseen(self, source: dict[Name, Definition], target: dict[Name, Definition]) -> set[Name]:
         """What an earlier round has missed may have got any of these names."""
-        unlisted = set() if self._has_whole_lists else (source | target).keys() - self._settled
-        return unlisted | {name for name in source.keys() & target.keys() if name.kind == "table"
-                           and name not in self._report.differing and self._compared.get(name) != (source[name], target[name])}
-
-    def _may_have_changed(self, kind: str) -> bool:
-        return any(activity.may_have_changed(kind) for activity in self._activities)
+        return {name for name in (source | target).keys() - self._report.differing
+                if self._compared.get(name) != (source.get(name), target.get(name))}
 
     def _warn_of(self, name: Name, *definitions: Definition | None) -> None:
         for side, definition in zip(SIDES, definitions):
@@ -116,7 +115,7 @@ class Comparison:
         """Returns if a difference is real. Without a common moment, it must appear twice in the same form."""
         if name in self._young or read_one(self._sessions[self._leader], name) != self._before.get(name):
             raise Undecided("its definition keeps changing")
-        if self._may_have_changed(name.kind):
+        if any(activity.has_counted(counters_of(name.kind, self._has_partitions)) for activity in self._activities):
             raise Undecided("it differs, but the servers keep changing definitions")
         if is_of_one_moment or (name in self._last_seen and self._last_seen[name] == seen):
             return
@@ -124,11 +123,11 @@ class Comparison:
         raise Undecided("it differs, but keeps changing, and has no snapshots of one position")
 
     def _compare(self, name: Name, source: Definition | None, target: Definition | None) -> None:
-        if source is None or target is None:
-            self._confirm(name, self._is_aligned and source is target, (source, target))
-            if source or target:
-                self._report.only_on(name, SIDES[source is None])
+        if source is None and target is None:  # if it has only been renamed, _unseen() has found it
             return
+        if source is None or target is None:
+            self._confirm(name, False, (source, target))
+            return self._report.only_on(name, SIDES[source is None])
         lines = source.lines_beside(target), target.lines_beside(source)
         if name.kind == "table":
             return self._compare_table(name, source, target, lines)
@@ -137,7 +136,8 @@ class Comparison:
             self._report.definitions(name, *lines)
         elif name.kind == "sequence":
             self._compare_sequence(name)
-        self._objects += name.kind != "database"
+        if name.kind != "database":
+            self._objects.add(name)
 
     def _compare_sequence(self, name: Name) -> None:
         for _ in range(SEQUENCE_READINGS):  # the engine NDB reserves values ahead while it applies a change
@@ -170,7 +170,6 @@ class Comparison:
             self._confirm(name, self._is_aligned and has_snapshots and lines[0] == lines[1],
                           (lines, checksums if differing else None))
         self._rows[name] = rows[0]
-        self._compared[name] = source, target
         if lines[0] != lines[1]:
             self._report.definitions(name, *lines)
         if not differing:

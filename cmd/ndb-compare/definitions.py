@@ -60,6 +60,7 @@ class Definition:
     created: str = ""
     estimated_rows: int = field(default=0, compare=False)
     exact_defaults: dict[str, str] = field(default_factory=dict, compare=False)
+    is_partitioned: bool = field(default=False, compare=False)
     is_young: bool = field(default=False, compare=False)
 
     def has_snapshots(self) -> bool:
@@ -101,7 +102,8 @@ def read_tables(session: Session, database: str, only: str | None) -> Iterator[t
                 continue
             raise
         known = {column: default for column, default in defaults.items() if default is not None}
-        yield name, Definition(table_lines(statement), engine, created, int(rows), known, is_young == "1")
+        yield name, Definition(table_lines(statement), engine, created, int(rows), known,
+                               is_partitioned="\n PARTITION BY " in statement, is_young=is_young == "1")
 
 
 def shown_body(session: Session, name: Name) -> list[str]:
@@ -129,20 +131,30 @@ def read_list(session: Session, database: str, kind: str, only: str | None = Non
             yield name, Definition([*shown_body(session, name), *(f"{c}: {value}" for c, value in zip(columns, values))])
 
 
-def read_now(session: Session, databases: list[str]) -> dict[Name, Definition]:
-    found: dict[Name, Definition] = {}
+@dataclass
+class Listing:
+    definitions: dict[Name, Definition] = field(default_factory=dict)
+    lost: set[Name] = field(default_factory=set)  # the tables and views that went while it was made
+
+
+def read_now(session: Session, databases: list[str]) -> Listing:
+    listing = Listing()
     for database in databases:
-        found.update(read_tables(session, database, None))
+        # The server opens no table for this, so it sees each under some name, even during a RENAME.
+        present = session.rows(f"SELECT table_name FROM information_schema.tables WHERE table_schema = {literal(database)}")
+        listing.definitions.update(read_tables(session, database, None))
         for kind in LISTS:
-            found.update(read_list(session, database, kind))
-    return found
+            listing.definitions.update(read_list(session, database, kind))
+        listing.lost |= {Name(database, "table", own) for own, in present
+                         if not any(Name(database, kind, own) in listing.definitions for kind in ("table", "sequence", "view"))}
+    return listing
 
 
-def read_all(session: Session, databases: list[str]) -> dict[Name, Definition]:
+def read_all(session: Session, databases: list[str]) -> Listing:
     """Only a table that keeps changing is young in the result."""
-    found = read_now(session, databases)
-    if not any(definition.is_young for definition in found.values()):
-        return found
+    listing = read_now(session, databases)
+    if not any(definition.is_young for definition in listing.definitions.values()):
+        return listing
     time.sleep(YOUNG_S)
     return read_now(session, databases)
 

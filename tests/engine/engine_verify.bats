@@ -194,6 +194,20 @@ END
   done
 }
 
+@test "an object that only one server has, or that differs, is found under the name that it gets during the run" {
+  both 'CREATE TABLE slow (n INT); CREATE TABLE x (n INT); CREATE VIEW z AS SELECT 1 n'
+  second 'DROP TABLE x; CREATE TABLE y (n INT); ALTER VIEW z AS SELECT 2 n'
+  at one "$DB" -e 'LOCK TABLES slow WRITE; DO sleep(600)' 2>/dev/null 3>&- &
+  until_true id_in one 'User sleep'
+  compare -q --format=json "$DB" >said 3>&- &
+  until_true id_in one 'Waiting for table metadata lock'
+  both 'RENAME TABLE z TO c; SET sql_log_bin = OFF; RENAME TABLE x TO a'
+  second 'RENAME TABLE y TO b'
+  at one -e "KILL $(id_in one 'User sleep')"
+  wait $! || true
+  [ "$(jq -r .name said | paste -sd ' ')" = 'a b c' ]
+}
+
 # alternate EVEN ODD: runs the statements in turn, until stop_writers.
 alternate() {
   TURNS=("$@")
@@ -222,6 +236,15 @@ alternate() {
   finds_nothing_beside 'RENAME TABLE a TO x, b TO a, x TO b'
   finds_nothing_beside 'CREATE TABLE c (n INT)' 'DROP TABLE c'
   finds_nothing_beside 'CREATE VIEW v AS SELECT 1; DO nextval(s)' 'DROP VIEW v; ALTER SEQUENCE s RESTART'
+}
+
+@test "an application that keeps altering temporary tables does not prevent a verdict" {
+  both 'CREATE TABLE t (n INT PRIMARY KEY) SELECT 1 n'
+  alternate 'CREATE OR REPLACE TEMPORARY TABLE work (n INT)' 'ALTER TABLE work ADD m INT'
+  says 0 </dev/null
+  second 'DELETE FROM t'
+  run compare -q "$DB"
+  [ "$status" = 1 ]
 }
 
 @test "a damaged table that is renamed back and forth is never equal" {
