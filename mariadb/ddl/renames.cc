@@ -2,18 +2,11 @@
 
 #include "errors.h"
 #include "os/files.h"
+#include "rename_pairs.h"
 #include "schema_client.h"
 #include "statement.h"
-#include "standing.h"
 
 namespace ndb::mariadb {
-namespace {
-
-TableName name_in(const TABLE_LIST& named) {
-  return {std::string(view_of(named.db)), std::string(view_of(named.table_name))};
-}
-
-}  // namespace
 
 const Renames* Renames::pending() {
   Statement* statement = Statement::existing(current_thd);
@@ -32,32 +25,6 @@ bool Renames::has_more_tables() const {
   for (const TABLE_LIST* pair = next_; pair != nullptr; pair = pair->next_local->next_local) {
     const std::optional<TableName> name = present_name(name_in(*pair));
     if (name && pair->table == nullptr && dictionary().find(*name)) return true;
-  }
-  return false;
-}
-
-// Whether MariaDB will refuse one of the pairs behind this one. No other session must see the earlier ones then.
-bool Renames::is_bound_to_fail(const TableName& from, const TableName& to) const {
-  std::vector<std::pair<TableName, bool>> changes{{from, false}, {to, true}};  // whether each exists afterwards
-  const auto last_change = [&](const TableName& name) {
-    return std::find_if(changes.rbegin(), changes.rend(), [&](const auto& change) { return name.is(change.first); });
-  };
-  const auto exists = [&](const TABLE_LIST& named) {
-    const auto change = last_change(name_in(named));
-    return change != changes.rend() ? change->second : ha_table_exists(thd_, &named.db, &named.table_name);
-  };
-  for (const TABLE_LIST* pair = next_; pair != nullptr; pair = pair->next_local->next_local) {
-    if (pair->table != nullptr) continue;  // a temporary table, whose names are the session's own
-    const TableName source = name_in(*pair), target = name_in(*pair->next_local);
-    if (!exists(*pair)) {
-      if (thd_->lex->if_exists()) continue;
-      return true;
-    }
-    const bool is_shared_view =
-        last_change(source) == changes.rend() && standing().is_shared({"VIEW", source.database, source.table});
-    if (is_shared_view && !same_in_mariadb(source.database, target.database)) return true;
-    if (exists(*pair->next_local)) return true;
-    changes.insert(changes.end(), {{source, false}, {target, true}});
   }
   return false;
 }
@@ -84,7 +51,7 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   Renames& all = *noted;
   if (all.is_refused_) return {};
   const auto is_this_call = [&](const TABLE_LIST& pair) {
-    return from.is(name_in(pair)) && to.is(name_in(*pair.next_local));
+    return pair.table == nullptr && from.is(name_in(pair)) && to.is(name_in(*pair.next_local));
   };
   const bool undoes_last = !all.pairs_.empty() && from.is(all.pairs_.back().second) && to.is(all.pairs_.back().first);
   const TABLE_LIST* pair = all.next_;
@@ -95,7 +62,7 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
   } else {
     all.pairs_.emplace_back(from, to);
   }
-  if (is_first) all.is_doomed_ = all.is_bound_to_fail(from, to);
+  if (is_first) all.is_doomed_ = is_bound_to_fail(thd, all.next_, from, to);
   const bool is_undoing = pair == nullptr && !is_first;
   if (all.is_doomed_ || (is_undoing ? !all.has_submitted_ : all.has_more_tables())) return {};
   Failure failure = all.submit();

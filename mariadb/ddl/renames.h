@@ -21,7 +21,6 @@ class Renames {
 
  private:
   bool has_more_tables() const;
-  bool is_bound_to_fail(const TableName& from, const TableName& to) const;
   Failure submit();
 
   THD* thd_;

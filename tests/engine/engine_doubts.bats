@@ -192,7 +192,15 @@ restart_with() {
     run timeout 60 mariadb --no-defaults --socket="$(socket_of 2)" "$DB" -e "RENAME TABLE $pairs"
     [[ $output == *'ERROR 1146'* ]]
   done
+  on 2 "CREATE TABLE plain (n INT) ENGINE=MyISAM; CREATE TABLE fired LIKE plain; SET ndb_share_objects = OFF;
+        CREATE VIEW own AS SELECT 1; CREATE TRIGGER g BEFORE INSERT ON fired FOR EACH ROW DO 1"
+  for pair in 'a TO b' 'plain TO missing.plain' 'own TO main.own' 'fired TO main.fired'; do
+    run timeout 60 mariadb --no-defaults --socket="$(socket_of 2)" "$DB" \
+      -e "CREATE TEMPORARY TABLE a (n INT) ENGINE=MyISAM; CREATE TEMPORARY TABLE b LIKE a; RENAME TABLE t TO x, $pair"
+    [[ $output == *'RENAME TABLE'*ERROR* ]]
+  done
   resume 2
+  fails 2 'CREATE TEMPORARY TABLE t (n INT); RENAME TABLE t TO S, t TO S' 1050
   for server in 1 2; do gives $server 'SELECT * FROM t, s, u, v' '1 2 3 4'; done
 }
 
