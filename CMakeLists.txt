@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS lib/cli/version.h version REGEX kToolVersion)
 string(REGEX MATCH "[0-9]+[0-9.]+" version "${version}")
 project(ndb-tools VERSION ${version} LANGUAGES CXX)
@@ -10,9 +10,6 @@ option(NDB_BENCH "build the benchmarks" ON)
 include(cmake/compiler.cmake)
 
 find_package(Threads REQUIRED)
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)
-endif()
 find_package(Boost 1.81 REQUIRED)  # Asio, headers only
 find_package(SQLite3 REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -112,14 +109,14 @@ set(without_rows ndb_config ndb_info ndb_log ndb_mgmt ndb_objects ndb_sandbox nd
 ndb_optimise_lightly(${without_rows})
 ndb_keep_copies_private(${without_rows})
 target_link_libraries(ndb_base PUBLIC fmt xxhash)
-target_link_libraries(ndb_client PUBLIC SQLite::SQLite3)
+target_link_libraries(ndb_client PUBLIC SQLite3::SQLite3)
 target_link_libraries(ndb_disk PUBLIC uring)
 target_link_libraries(ndb_feed PUBLIC OpenSSL::Crypto zstd)
 target_link_libraries(ndb_load PUBLIC ZLIB::ZLIB zstd)
 target_link_libraries(ndb_log PUBLIC raft)
 target_link_libraries(ndb_native PUBLIC OpenSSL::Crypto ZLIB::ZLIB)
-target_link_libraries(ndb_os PUBLIC OpenSSL::SSL SQLite::SQLite3 Threads::Threads)
-target_link_libraries(ndb_sql PUBLIC SQLite::SQLite3)
+target_link_libraries(ndb_os PUBLIC OpenSSL::SSL SQLite3::SQLite3 Threads::Threads)
+target_link_libraries(ndb_sql PUBLIC SQLite3::SQLite3)
 
 include(GNUInstallDirs)
 add_custom_target(tools)  # the programs without the tests

@@ -1,10 +1,11 @@
 # The programs and MariaDB with its engine; docs/CONTAINERS.md says how to use the image.
 ARG BASE=debian:bookworm-slim
 
-# It takes the packages of scripts/package if they exist, and compiles them otherwise.
+# It takes the packages of scripts/package, because Debian's image lacks the compiler for them.
 FROM $BASE AS packages
 COPY . /source
-RUN cd /source && { ls build/packages/mariadb-plugin-ndb_*.deb || scripts/package; } && mkdir /packages && \
+RUN cd /source && { ls build/packages/mariadb-plugin-ndb_*.deb || { echo 'run scripts/package first' >&2 && false; }; } && \
+    mkdir /packages && \
     cp build/packages/ndb-server_*.deb build/packages/ndb-tools_*.deb build/packages/mariadb-plugin-ndb_*.deb /packages
 
 FROM $BASE

@@ -1,5 +1,10 @@
 # The options of the compiler and the linker, for this tree and for mariadb-plugin-ndb-source.
-set(CMAKE_CXX_STANDARD 20)
+# scripts/try-arm64 has only Debian's cross compiler.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "The build needs GCC 16, but ${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Remove ${CMAKE_BINARY_DIR}, and name another compiler in CXX.")
+endif()
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -22,18 +27,19 @@ if(NDB_LLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=lld)
 endif()
 add_link_options(-Wl,--as-needed)  # a tool loads only the libraries that it uses
+if(NOT NDB_SANITIZE)
+  add_link_options(-static-libstdc++)  # Debian's is older than the compiler's, and its MariaDB has loaded it before the engine
+endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror -fno-strict-aliasing)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 12 reports these falsely inside the standard library when it inlines.
+  # g++ reports these falsely inside the standard library when it inlines.
   add_compile_options(-Wno-error=restrict -Wno-error=stringop-overflow -Wno-error=array-bounds
                       -Wno-error=maybe-uninitialized -Wno-error=dangling-pointer -Wno-error=stringop-overread)
   # With the default of 40 %, g++ stops inlining half way through a library that is compiled as one file.
   add_compile_options(--param=inline-unit-growth=100)
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    # Later versions suspect every function that takes a temporary and returns a reference.
-    add_compile_options(-Wno-dangling-reference -Wno-error=free-nonheap-object)
-  endif()
+  # It suspects every function that takes a temporary and returns a reference.
+  add_compile_options(-Wno-dangling-reference -Wno-error=free-nonheap-object)
   if(NDB_SANITIZE STREQUAL "thread")
     add_compile_options(-Wno-tsan)  # Asio has fences
   endif()

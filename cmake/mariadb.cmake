@@ -25,6 +25,7 @@ target_link_libraries(ha_ndb PRIVATE ${engine_libraries} ZLIB::ZLIB ${services})
 # exports.map hides all functions, so the compiler may inline them.
 target_compile_options(ha_ndb PRIVATE -fno-semantic-interposition -fno-plt)
 target_link_options(ha_ndb PRIVATE -Wl,--version-script=${CMAKE_SOURCE_DIR}/mariadb/exports.map)
+set_target_properties(ha_ndb PROPERTIES LINK_DEPENDS ${CMAKE_SOURCE_DIR}/mariadb/exports.map)
 
 configure_file(mariadb/ndb.cnf mariadb/ndb.cnf COPYONLY)
 file(CREATE_LINK ${server}/root ${CMAKE_BINARY_DIR}/mariadb/server SYMBOLIC)

@@ -32,7 +32,7 @@ auto guarded(const Work& work, Failed... failed) -> decltype(work()) {
     return work();
   } catch (const std::exception& fault) {
     fail_statement(fault);
-    return decltype(work())(failed...);
+    return decltype(work())(std::move(failed)...);
   }
 }
 

@@ -27,6 +27,7 @@ compile() {
 build() { configure "$1" && compile "$@"; }
 
 # build_revision REVISION TARGET..: builds an earlier commit under build/previous, once, and prints the folder of its programs.
+# The releases up to 1.3 were written for Debian's compiler.
 build_revision() {
   local tree
   tree=build/previous/$(git rev-parse --short=8 "$1") || return
@@ -34,7 +35,7 @@ build_revision() {
     mkdir -p "$tree/build"
     [ ! -e build/mariadb ] || ln -sfn "$PWD/build/mariadb" "$tree/build/mariadb"
     git archive "$1" | tar -x -C "$tree" || return
-    (cd "$tree" && build release "${@:2}" && touch "built-${*:2}") || return
+    (cd "$tree" && CXX=/usr/bin/g++ build release "${@:2}" && touch "built-${*:2}") || return
   fi
   echo "$PWD/$tree/build/release"
 }

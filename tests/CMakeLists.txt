@@ -123,7 +123,7 @@ ndb_background_test(scenarios_matrix_long env NDB_STORY_SEEDS=1-2 $<TARGET_FILE:
 add_executable(ndb-count count/main.cc)
 target_link_libraries(ndb-count PRIVATE sim_runs)
 ndb_compile_together(ndb-count)
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12"
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16"
    AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   ndb_background_test(instructions ${CMAKE_SOURCE_DIR}/scripts/instructions --bin ${CMAKE_BINARY_DIR})
   ndb_test_needs(instructions ndb-count)

@@ -289,8 +289,7 @@ std::string sql_name(const meta::Table& t) {
 
 Result<std::vector<std::string>> statements_for(std::span<const feed::Event> events, const meta::Catalog& now) {
   Translation translation(now);
-  std::vector<feed::Event> declared(events.begin(), events.end());
-  for (feed::Event& e : declared) {
+  for (feed::Event e : events) {
     e.before = with_indexes_built(as_declared(e.before));
     e.after = with_indexes_built(as_declared(e.after));
     if (Failure f = translation.add(e)) return f;

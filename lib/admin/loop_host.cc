@@ -70,7 +70,8 @@ class LoopHost final : public client::Host {
     try {
       heartbeats.send(os::Loop::now(), loop_->outbox());
       loop_->send_only();
-    } catch (const std::exception&) {  // no memory: the next tick tries again, and half a frame ends the link
+    } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch)
+      // No memory: the next tick tries again, and half a frame ends the link.
     }
   }
 

@@ -76,6 +76,7 @@ std::optional<T> if_any(T value) {
 
 // By value, since members of packed structs are among them.
 template <class... Values>
+// NOLINTNEXTLINE(performance-unnecessary-value-param)
 void add_row(Contents* out, Values... values) {
   out->rows.push_back({value_of(values)...});
 }

@@ -115,7 +115,7 @@ std::string Shape::configuration(const std::string& directory) const {
     text += fmt::format("{}[{}{}]\n", text.empty() ? "" : "\n", config::kind_name(kind), defaults ? " default" : "");
     for (const auto& [name, value] : values) text += fmt::format("{}={}\n", name, value);
   }
-  for (NodeId id = 1; id <= nodes; id++) text += data_node_section(id);
+  for (std::uint64_t id = 1; id <= nodes; id++) text += data_node_section(static_cast<NodeId>(id));
   return text;
 }
 

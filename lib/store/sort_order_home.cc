@@ -24,6 +24,7 @@ bool take_indexed_text(Bytes* key, std::string* text) {
 // The key of a prefix has only the first level, which is all that the insensitive collation has.
 const Collator& reader_of_keys(const Collator& collator, std::size_t prefix) {
   using enum meta::Collation;
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): collators are never destroyed
   if (prefix == 0 || !collator.has_levels()) return collator;
   return Collator::of(collator.pads() ? utf8mb4_uca1400_ai_ci : utf8mb4_uca1400_nopad_ai_ci);
 }

@@ -55,6 +55,7 @@ Failure Backlog::retry_database(const std::string& name) {
   const auto found = std::ranges::find_if(
       changes_, [&](const Change& c) { return c.copy.empty() && same_name(c.database.name, name); });
   if (found == changes_.end()) return {};
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it outlasts the lock
   const Change change = *found;
   lock.unlock();
   return submit(nullptr, change);

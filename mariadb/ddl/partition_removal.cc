@@ -23,7 +23,8 @@ Failure PartitionRemoval::find(const Alter_info& statement) {
   partitions_ = std::move(*named);
   if (TableCopy::is_possible()) {
     const auto cluster = Session::of(thd).connection();
-    auto lock = cluster ? HeldLock::take(thd, *cluster, {{t_.name, meta::TableLockMode::read}}) : cluster.failure();
+    if (!cluster) return cluster.failure();
+    auto lock = HeldLock::take(thd, *cluster, {{t_.name, meta::TableLockMode::read}});
     if (!lock) return lock.failure();
     lock_ = std::move(*lock);
   }

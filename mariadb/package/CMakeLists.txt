@@ -1,5 +1,5 @@
 # The top of the tree in mariadb-plugin-ndb-source. It compiles only the engine; the libraries come ready-made.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(mariadb-plugin-ndb LANGUAGES CXX)
 include(cmake/compiler.cmake)
 add_compile_options(-Wno-error)  # new headers bring new warnings

@@ -2,7 +2,7 @@
 # scripts/lint, in a copy of the history: it finds faults in new files, and leaves those of release 1.0.1 alone.
 
 setup() {
-  command -v clang-tidy-14 || skip 'this system has no clang-tidy 14'
+  command -v clang-tidy-22 || skip 'this system has no clang-tidy 22'
   export NDB_CACHE=$BATS_TEST_TMPDIR/cache
   local root=$BATS_TEST_DIRNAME/../..
   git clone --quiet --shared --no-checkout "$root" "$BATS_TEST_TMPDIR/tree"
@@ -55,8 +55,8 @@ CPP
 
 @test "a verdict holds in another folder, until a header, a comment or the rules change" {
   mkdir ../bin
-  printf '#!/bin/sh\necho >>"%s"\nexec %s "$@"\n' "$BATS_TEST_TMPDIR/runs" "$(command -v clang-tidy-14)" >../bin/clang-tidy-14
-  chmod +x ../bin/clang-tidy-14
+  printf '#!/bin/sh\necho >>"%s"\nexec %s "$@"\n' "$BATS_TEST_TMPDIR/runs" "$(command -v clang-tidy-22)" >../bin/clang-tidy-22
+  chmod +x ../bin/clang-tidy-22
   lints() { # STATUS RUNS
     PATH=$BATS_TEST_TMPDIR/bin:$PATH run scripts/lint lib/base/fresh.cc
     [ "$status $(wc -l <../runs)" = "$*" ]

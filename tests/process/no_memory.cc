@@ -40,7 +40,8 @@ bool fails(const char* kind, std::size_t bytes, void* caller) {
   const bool read = ::read(file, text, sizeof text - 1) > 0;
   ::close(file);
   unsigned long count = 0, least = 0;
-  if (!read || std::sscanf(text, "%15s %lu %lu", wanted, &count, &least) != 3) return false;  // NOLINT(cert-err34-c)
+  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion)
+  if (!read || std::sscanf(text, "%15s %lu %lu", wanted, &count, &least) != 3) return false;
   return std::strcmp(kind, wanted) == 0 && bytes >= least && ++counted >= count && ::unlink(path) == 0;
 }
 

@@ -44,7 +44,6 @@ Result<TableSummary> summary_of(Cluster& cluster, const Table& t) {
   if (!scan) return scan.failure();
   TableSummary sum;
   std::map<std::uint64_t, std::vector<double>> seen;  // rows that were counted for each index and column
-  double fragments = 0;
   Bytes described;
   for (auto more = scan->next(&described);; more = scan->next(&described)) {
     if (!more) return more.failure();
@@ -52,7 +51,6 @@ Result<TableSummary> summary_of(Cluster& cluster, const Table& t) {
     Reader r(described);
     const auto rows = static_cast<double>(r.u64());
     sum.rows += rows;
-    fragments++;
     for (std::uint16_t indexes = r.u16(); indexes > 0 && !r.bad(); indexes--) {
       std::vector<double>& per_value = sum.rows_per_value[r.u64()];
       per_value.resize(std::max<std::size_t>(per_value.size(), r.u16()));

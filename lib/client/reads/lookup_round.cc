@@ -108,8 +108,11 @@ bool LookupRound::take(Bytes answer, Share& s) {
     Bytes rows = bytes == wire::kTooManyRows ? Bytes() : r.raw(bytes);
     if (r.bad() || s.done == s.keys.size() || !unpack(&rows)) return false;
     Rows& found = found_[s.keys[s.done]];
-    if (bytes == wire::kTooManyRows) found.reset();
-    if (found) found->append(rows);
+    if (bytes == wire::kTooManyRows) {
+      found.reset();
+    } else if (found) {
+      found->append(rows);
+    }
     bytes_ += rows.size();
   }
   return !answer.empty();

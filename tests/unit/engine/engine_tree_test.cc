@@ -244,8 +244,7 @@ TEST_CASE("a tree is told of rows that move, and can be dropped in pieces") {
     ref = moved;
   }
   m.check(random);
-  int pieces = 0;
-  while (m.tree.drop_some()) pieces++;
+  while (m.tree.drop_some()) continue;
   CHECK(m.tree.bytes() == 0);
   CHECK(m.tree.rows() == 0);
 }

@@ -21,6 +21,7 @@ struct RecordedLog {
 };
 
 std::string unpacked(const std::filesystem::path& file) {
+  // NOLINTNEXTLINE(bugprone-command-processor)
   FILE* pipe = ::popen(("xz -dc '" + file.string() + "'").c_str(), "r");
   REQUIRE(pipe != nullptr);
   std::string all;
