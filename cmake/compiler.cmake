@@ -27,6 +27,7 @@ if(NDB_LLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=lld)
 endif()
 add_link_options(-Wl,--as-needed)  # a tool loads only the libraries that it uses
+add_link_options(-Wl,--build-id=sha1)  # it leads a debugger to the packages of symbols
 if(NOT NDB_SANITIZE)
   add_link_options(-static-libstdc++)  # Debian's is older than the compiler's, and its MariaDB has loaded it before the engine
 endif()
