@@ -1,7 +1,7 @@
 #!/bin/bash
 # mariadb-update.sh OLD NEW: takes a host through an update of MariaDB with nothing but mariadb-plugin-ndb-source.
 # scripts/try-packages runs this in its throwaway system, where a cluster serves the table main.t and apt has both versions.
-set -euo pipefail
+set -Eeuo pipefail
 trap 'echo "failed: line $LINENO: $BASH_COMMAND" >&2; tail -n 20 /tmp/apt.log >&2; journalctl -n 50 -u ndb-mariadb-build >&2' ERR
 old=$1 new=$2
 [ -d /packages/mirror ] || { echo "only scripts/try-packages may run this" >&2 && exit 2; }
