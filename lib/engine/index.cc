@@ -65,7 +65,7 @@ bool HashIndex::place(Segment& s, std::uint32_t h, RowRef ref, unsigned reach) n
   Line& home = s.line[h % kLines];
   for (unsigned d = 0; d <= reach; d++) {
     Line& b = s.line[(h + d) % kLines];
-    const unsigned free = ~b.used & kFull;
+    const unsigned free = ~unsigned{b.used} & kFull;
     if (free == 0) continue;
     if (d > 0 && home.gone == UINT8_MAX) return false;  // only reached by hundreds of equal hashes
     fill(b, free, h, ref);
@@ -171,7 +171,7 @@ void HashIndex::pull_back(Segment& s, unsigned home) noexcept {
     for (unsigned m = from.used; m != 0; m &= m - 1) {
       const int i = std::countr_zero(m);
       if (from.hash[i] % kLines != home) continue;
-      fill(to, ~to.used & kFull, from.hash[i], from.ref[i]);
+      fill(to, ~unsigned{to.used} & kFull, from.hash[i], from.ref[i]);
       from.used = static_cast<std::uint8_t>(from.used & ~(1u << i));
       to.reach = static_cast<std::uint8_t>(d);
       if (--to.gone == 0) {

@@ -94,7 +94,7 @@ class HashIndex {
   // false = memory full, nothing changed. REQUIRES: the pair is not in the index; ref is not 0.
   bool insert(std::uint32_t h, RowRef ref) {
     Line& home = home_of(h);
-    const unsigned free = ~home.used & kFull;
+    const unsigned free = ~unsigned{home.used} & kFull;
     if (free == 0 || segments_ == 0) [[unlikely]]
       return insert_away(h, ref);
     fill(home, free, h, ref);
