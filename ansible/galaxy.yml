@@ -1,6 +1,6 @@
 namespace: ndb
 name: cluster
-version: 1.4.0
+version: 2.0.0
 readme: README.md
 authors:
   - The ndb-tools maintainers

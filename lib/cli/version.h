@@ -3,5 +3,5 @@
 #include <string_view>
 
 namespace ndb::cli {
-inline constexpr std::string_view kToolVersion = "1.4.0";
+inline constexpr std::string_view kToolVersion = "2.0.0";
 }  // namespace ndb::cli

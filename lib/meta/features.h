@@ -99,6 +99,6 @@ inline constexpr std::uint8_t kLevelWithMarkedRewrites = 12;  // feed::BlockKind
 
 inline constexpr std::uint8_t kLevelWithAwaitedAborts = 12;  // txn::kBranchAwaited
 
-inline constexpr std::uint8_t kNewestLevel = 12;
+inline constexpr std::uint8_t kNewestLevel = 13;
 
 }  // namespace ndb::meta
