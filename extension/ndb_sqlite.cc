@@ -134,6 +134,8 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   x.state.database = x.session->database();
   x.state.durable = x.session->durable();
   x.state.undoable = x.session->undoable();
+  x.state.transaction.end_snapshot();  // of an open cursor; the program's next query must see these changes
+  x.state.open_reads.end_transaction();
   x.state.transaction.check_foreign_keys(x.session->foreign_key_checks());
   if (x.session->in_transaction()) {
     FirstValue nothing;
@@ -186,8 +188,8 @@ void end(void* extension) {
 extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sqlite3* db, char** message,
                                                                              const sqlite3_api_routines* api) {
   SQLITE_EXTENSION_INIT2(api);
-  if (sqlite3_libversion_number() < 3038000) {
-    *message = sqlite3_mprintf("ndb_sqlite needs SQLite 3.38 or later");
+  if (sqlite3_libversion_number() < 3039000) {
+    *message = sqlite3_mprintf("ndb_sqlite needs SQLite 3.39 or later");
     return SQLITE_ERROR;
   }
   sqlite3_stmt* probe = nullptr;

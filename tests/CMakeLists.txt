@@ -139,6 +139,11 @@ add_executable(ndb-history history/main.cc)
 target_link_libraries(ndb-history PRIVATE ndb_sim)
 ndb_optimise_lightly(ndb-history)
 
+# A program with the C++ API, for tests/process/defaults.bats.
+add_executable(ndb-api-client process/api_client.cc)
+target_link_libraries(ndb-api-client PRIVATE ndb_admin ndb_handler)
+ndb_optimise_lightly(ndb-api-client)
+
 # tests/fuzz/fuzz_<what>.cc: one libFuzzer program each.
 if(NDB_FUZZ)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/fuzz_*.cc)

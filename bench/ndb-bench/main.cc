@@ -144,6 +144,7 @@ class Bench {
       w.operations = std::uint64_t{1} << 33;
     }
     w.inflight = o_.inflight;
+    w.durable = o_.durable;
     w.read_percent = o_.read_percent;
     w.rate = o_.rate / o_.threads;
     if (name == "half") {
@@ -190,7 +191,7 @@ class Bench {
     const Time start = os::Loop::now();
     const std::uint64_t transactions = whole.operations / whole.per_transaction;
     const std::size_t share =
-        whole.durable || whole.kind == Kind::snapshot ? 1 : drivers_.size();  // low load: one after the other
+        name == "durable" || whole.kind == Kind::snapshot ? 1 : drivers_.size();  // low load: one after the other
     for (std::size_t i = 0; i < share; i++) {
       Work w = whole;
       w.first = transactions * i / share;

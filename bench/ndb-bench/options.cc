@@ -38,6 +38,7 @@ void usage(FILE* to) {
       "  --mix=R/W           add a phase of R % reads and W % updates before the last one\n"
       "  --operations=N      in each phase but insert and delete (as many as rows)\n"
       "  --seconds=S         phases of reads and updates by key last so long instead\n"
+      "  --durable           every commit waits for the disks\n"
       "  --hold-snapshot     a snapshot is open during each phase 'update', and is read and checked afterwards\n"
       "  --rate=R            transactions a second in all, by the clock (as fast as possible)\n"
       "  --nodes=N --workers=W --memory=MB   of the cluster that --start starts (2, 1, enough)\n"
@@ -103,6 +104,7 @@ std::vector<Known> known(Options& o) {
       {"mix", true, [&o](const char* t) { read_mix(o, t); }},
       count("operations", o.operations, 1, 1u << 30),
       count("seconds", o.seconds, 1, 3600),
+      flag("durable", o.durable),
       flag("hold-snapshot", o.hold_snapshot),
       count("rate", o.rate, 1, 1u << 30),
       count("nodes", o.nodes, 2, 16),

@@ -13,7 +13,7 @@ constexpr std::uint32_t kOpenInflight = 4096;  // of a client, at a fixed rate
 struct Options {
   std::string connectstring;
   bool start = false, json = false, vs_redis = false, keep = false, histogram = false, keep_table = false,
-       existing = false, diskless = false, mix = false, by_thread = false, hold_snapshot = false;
+       existing = false, diskless = false, mix = false, by_thread = false, hold_snapshot = false, durable = false;
   std::uint64_t rows = 1024000;
   std::uint32_t threads = 4, inflight = 64, per_transaction = 1, read_percent = 95, nodes = 2, workers = 1;
   std::uint64_t operations = 0, memory_mb = 0, seconds = 0;

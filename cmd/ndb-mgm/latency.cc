@@ -82,7 +82,7 @@ std::optional<Time> LatencyProbe::median() {
     client::Transaction x = cluster_->begin();
     const auto read = x.read_key(table_, key, &image, client::Lock::exclusive);
     if (read.error() == Error::unreachable) return std::nullopt;
-    if (read && !x.commit()) took.push_back(os::monotonic_now() - began);
+    if (read && !x.commit(false)) took.push_back(os::monotonic_now() - began);
   }
   if (took.empty()) return std::nullopt;
   std::nth_element(took.begin(), took.begin() + static_cast<std::ptrdiff_t>(took.size() / 2), took.end());

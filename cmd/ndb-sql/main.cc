@@ -68,7 +68,7 @@ int run(int argc, char** argv) {
   cli::declare_search_path(app);
   std::vector<std::string> statements;
   std::string file, database, encoding, format = "table";
-  bool keep_going = false, durable = false, wait = false, dry_run = false, version = false;
+  bool keep_going = false, durable = true, wait = false, dry_run = false, version = false;
   app.set_help_flag("-h,--help", "print this help and exit");
   app.get_formatter()->column_width(36);
   app.add_option("-c,--connectstring,--ndb-connectstring", tool.connectstring,
@@ -84,7 +84,7 @@ int run(int argc, char** argv) {
       ->type_name("WORD")
       ->check(CLI::IsMember({"table", "csv", "tsv", "json"}));
   app.add_flag("--dry-run", dry_run, "print the plans of ALTER TABLE and CREATE INDEX; change nothing");
-  app.add_flag("--durable", durable, "commits wait until they are on disk");
+  app.add_flag("--durable,!--no-durable", durable, "whether commits wait until they are on disk, as by default");
   app.add_option("-f,--file,FILE", file, "run the statements of this file; without it and without -e: standard input")
       ->type_name("FILE");
   app.add_option("--encoding", encoding, "of the script, such as windows-1252, or binary (UTF-8)")->type_name("NAME");

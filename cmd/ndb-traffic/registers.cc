@@ -33,7 +33,7 @@ constexpr std::uint64_t kOperationsOfRows = 2000;  // then other rows are used
 struct Registers final : cli::Command {
   std::string table_name, stop_file, summary_file;
   std::uint64_t rows = 5, threads = 4, rate = 400, patience_s = 20, seconds = 0;
-  bool durable = false;
+  bool durable = true;
 
   void declare(cli::Options& o) override {
     o.text("--table", &table_name, "the table: a key and a value, both bigint; nothing else may use it", "NAME", true);
@@ -44,7 +44,7 @@ struct Registers final : cli::Command {
     o.number("--threads", &threads, "clients");
     o.number("--rate", &rate, "operations a second of all clients together");
     o.number("--patience", &patience_s, "seconds for which an operation is repeated", "SECONDS");
-    o.flag("--durable", &durable, "an operation is acknowledged when it is on the disks");
+    o.flag("--durable,!--no-durable", &durable, "whether operations wait until they are on disk, as by default");
   }
 
   int run(cli::Tool& tool) override {

@@ -33,7 +33,7 @@ std::string milliseconds(double ms) {
 struct Run final : cli::Command {
   std::string table_name, bank_name, journal_path, stop_file, marks_file, summary_file;
   std::uint64_t accounts = 1000, threads = 4, rate = 2000, first_id = 1'000'000'000, patience_s = 60, seconds = 0;
-  bool durable = false, totals = false;
+  bool durable = true, totals = false;
 
   void declare(cli::Options& o) override {
     o.text("--table", &table_name, "the table; its primary key is one column of type int or bigint", "NAME", true);
@@ -48,7 +48,7 @@ struct Run final : cli::Command {
     o.number("--threads", &threads, "clients");
     o.number("--rate", &rate, "operations a second of all clients together; 0: as many as possible");
     o.number("--first-id", &first_id, "the first id of the traffic's own rows");
-    o.flag("--durable", &durable, "an operation is acknowledged when it is on the disks");
+    o.flag("--durable,!--no-durable", &durable, "whether operations wait until they are on disk, as by default");
     o.number("--patience", &patience_s, "seconds for which an operation is repeated", "SECONDS");
   }
 
@@ -155,12 +155,9 @@ struct Run final : cli::Command {
                                      client::Value::of_int(kBalance)};
         batch.insert(s.bank, row, i);
       }
-      if (auto failed = batch.finish(); !failed.empty()) {
+      if (auto failed = batch.finish(durable); !failed.empty()) {
         return {failed.front().error, fmt::format("account {} cannot be opened", failed.front().number)};
       }
-      // The epochs before a durable one are durable.
-      const client::Value first[] = {client::Value::of_int(0), client::Value::of_int(kBalance)};
-      if (Failure f = run_patiently(s, [&](client::Transaction& x) { return x.replace(s.bank, first); })) return f;
     } else if (*count != accounts) {
       return {Error::row_exists, fmt::format("table '{}' has {} rows, not {}", bank_name, *count, accounts)};
     }

@@ -13,7 +13,8 @@ namespace ndb::client {
 
 namespace {
 constexpr std::size_t kBatchInFlight = 256;
-constexpr std::size_t kBatchGroup = 64;  // operations that are handed to the machine together
+constexpr std::size_t kBatchGroup = 64;                          // operations that are handed to the machine together
+constexpr std::size_t kBatchUndoableMax = std::size_t{1} << 20;  // then it waits for the disks, to bound its memory
 }  // namespace
 
 struct Batch::State {
@@ -35,6 +36,8 @@ struct Batch::State {
   std::vector<Sent> flying;
   std::vector<Failed> failed;
   std::uint64_t committed = 0;
+  std::vector<std::uint64_t> undoable;  // the numbers of those that may not be on disk yet
+  View undoable_since = 0;              // a restart after this view may have undone them
   Writer key, payload;
   Intent intent = Intent::write;
 
@@ -47,10 +50,13 @@ struct Batch::State {
         continue;
       }
       a.ready = false;
-      if (a.state == wire::TxnState::committed && a.error == Error::ok)
+      if (a.state == wire::TxnState::committed && a.error == Error::ok) {
         committed++;
-      else
+        undoable_since = undoable.empty() ? a.view : std::min(undoable_since, a.view);
+        undoable.push_back(flying[i].number);
+      } else {
         failed.push_back({flying[i].number, a.error == Error::ok ? Error::txn_aborted : a.error});
+      }
       core->machine().release(flying[i].handle);
       core->batched--;
       flying[i] = flying.back();
@@ -96,6 +102,14 @@ struct Batch::State {
           [&] { return std::ranges::any_of(flying, [&](const Sent& s) { return core->answer(s.handle).ready; }); });
     }
   }
+  void await_disks() {
+    drain(0);
+    if (!undoable.empty() && Cluster(core).wait_for_seen_commits(undoable_since)) {
+      for (const std::uint64_t number : undoable) failed.push_back({number, Error::outcome_unknown});
+      committed -= undoable.size();
+    }
+    undoable.clear();
+  }
 };
 
 Batch::Batch(std::shared_ptr<detail::Core> core) : state_(std::make_unique<State>()) { state_->core = std::move(core); }
@@ -123,6 +137,7 @@ void Batch::add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint
   o.end = s.bytes.size();
   s.waiting.push_back(o);
   if (s.waiting.size() >= kBatchGroup) s.drain(kBatchInFlight - kBatchGroup);
+  if (s.undoable.size() >= kBatchUndoableMax) s.await_disks();
 }
 
 void Batch::change(wire::Op op, const Table& t, Values row, std::uint64_t number) {
@@ -165,8 +180,10 @@ void Batch::check_foreign_keys(bool on) {
   state_->intent = on ? Intent::write : Intent::without_foreign_keys;
 }
 
-std::vector<Batch::Failed> Batch::finish() {
+std::vector<Batch::Failed> Batch::finish(bool durable) {
   state_->drain(0);
+  if (durable) state_->await_disks();
+  state_->undoable.clear();
   return std::move(state_->failed);
 }
 
@@ -175,6 +192,8 @@ std::uint64_t Batch::committed() const { return state_->committed; }
 Scan::Scan(Scan&& o) noexcept { *this = std::move(o); }
 Scan& Scan::operator=(Scan&& o) noexcept {
   std::swap(core_, o.core_);
+  std::swap(snapshot_, o.snapshot_);
+  std::swap(table_, o.table_);
   std::swap(scan_, o.scan_);
   std::swap(rows_, o.rows_);
   std::swap(at_, o.at_);
@@ -192,7 +211,11 @@ void Scan::keep_going() { core_->poll(); }
 Result<bool> Scan::next(Bytes* image) {
   while (rows_.size() - at_ < sizeof(std::uint32_t)) {
     Result<bool> more = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return await_batch(); });
+    // No new snapshot would help its owner.
+    const bool is_outdated = snapshot_ != nullptr && more.error() == Error::snapshot_table_changed;
+    if (is_outdated && Cluster(core_).catalog()->table(table_) == nullptr) more = Error::no_such_table;
     temporary_ = !more && is_temporary(more.error());
+    if (more && !*more) snapshot_.reset();
     if (!more || !*more) return more;
   }
   const std::uint32_t n = load<std::uint32_t>(rows_.data() + at_);

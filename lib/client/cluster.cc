@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "client/core.h"
 #include "client/reads/leased_read.h"
+#include "client/reads/snapshot.h"
 #include "client/reads/table_lock_wait.h"
 #include "client/replaced_columns.h"
 #include "client/retry.h"
@@ -254,7 +255,18 @@ Failure Cluster::run(const TransactionOptions& options, const std::function<Fail
 Batch Cluster::batch() { return Batch(core_); }
 
 Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
+  const bool reads_stored_rows = options.summary || options.flags != 0;  // which no snapshot has
+  if (!options.stable || reads_stored_rows || catalog()->feature_level < meta::kLevelWithIsolation)
+    return scan_fragments(t, std::move(options));
+  auto own = std::make_shared<Snapshot>(snapshot_on_demand());
+  Result<Scan> s = own->scan(t, std::move(options));
+  if (s) s->snapshot_ = std::move(own);
+  return s;
+}
+
+Result<Scan> Cluster::scan_fragments(const Table& t, ScanOptions options) {
   Scan s(core_);
+  s.table_ = t.id();
   std::uint32_t capacity = 0;
   Failure outdated;
   core_->with([&](ClientMachine& m) {
@@ -271,12 +283,20 @@ Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
 }
 
 Result<std::uint64_t> Cluster::count(const Table& t, std::string filter) {
-  return count_rows(t, {.filter = std::move(filter)});
+  if (catalog()->feature_level < meta::kLevelWithIsolation) return count_fragments(t, {.filter = std::move(filter)});
+  Retry retry(*this);
+  retry.also(Remedy::restart_snapshot).start_now();
+  for (;; retry.pause()) {
+    Result<std::uint64_t> rows = snapshot_on_demand().count(t, filter);
+    if (rows.error() == Error::snapshot_table_changed && catalog()->table(t.id()) == nullptr)
+      return Error::no_such_table;
+    if (!retry.allows(rows.failure())) return rows;
+  }
 }
 
-Result<std::uint64_t> Cluster::count_rows(const Table& t, ScanOptions options) {
+Result<std::uint64_t> Cluster::count_fragments(const Table& t, ScanOptions options) {
   options.count_only = true;
-  auto s = scan(t, std::move(options));
+  auto s = scan_fragments(t, std::move(options));
   if (!s) return s.failure();
   Bytes nothing;
   auto more = s->next(&nothing);

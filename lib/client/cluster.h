@@ -245,7 +245,7 @@ class Transaction {
   Bytes written() const { return written_.view(); }
   std::uint64_t rollbacks() const { return rollbacks_; }
 
-  Failure commit(bool durable = false);  // durable: answered when its epoch is on disk everywhere
+  Failure commit(bool durable = true);  // false: it returns before the disks have it, so a restart may undo it
   // The same, with the results of the collected operations as in execute(). There are none if the answer was lost.
   Failure commit(bool durable, const std::function<void(Error, Bytes image)>& each);
   // After commit() failed with outcome_unknown: asks again, by the transaction's id, until a deadline of the client.
@@ -322,7 +322,7 @@ class Transaction {
 
 // Many small transactions at once: each operation is a transaction. They are sent in groups of 64, with a bounded
 // number in flight; finish() sends the rest and waits, so call it before a pause. Operations on the same row take
-// effect in the order of their adding. No row stays locked between two calls.
+// effect in the order of their adding. No row stays locked between two calls. Only finish() waits for the disks.
 class Batch {
  public:
   Batch(Batch&&) noexcept;
@@ -334,12 +334,13 @@ class Batch {
   void remove(const Table& t, Values key, std::uint64_t number = 0);
   void add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint64_t number = 0);
   void check_foreign_keys(bool on);  // as in Transaction, for the operations that are added from now on
-  // Waits for all. The failed ones so far, in the order in which they became known.
+  // Waits for all. The failed ones so far, in the order in which they became known. If `durable`, the others are on
+  // disk; those that a restart of the cluster may have undone fail with outcome_unknown.
   struct Failed {
     std::uint64_t number;
     Error error;
   };
-  std::vector<Failed> finish();
+  std::vector<Failed> finish(bool durable = true);
   std::uint64_t committed() const;
 
  private:
@@ -351,8 +352,7 @@ class Batch {
 };
 
 // All rows of a table that pass a filter, in no order. With ScanOptions::range, those of a part of an ordered index, in
-// its order. Each fragment is read as of one moment, so a row that matches during the whole scan is seen exactly once.
-// client/reads/scans.h says when a scan goes on at a later moment, and when it fails with a temporary error.
+// its order. client/reads/snapshot.h and scans.h say when a scan fails with a temporary error.
 class Scan {
  public:
   Scan() = default;  // REQUIRES: another one is moved here before it is used
@@ -370,6 +370,8 @@ class Scan {
   explicit Scan(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
   Result<bool> await_batch();
   std::shared_ptr<detail::Core> core_;
+  std::shared_ptr<Snapshot> snapshot_;  // if the scan has one of its own
+  TableId table_ = 0;
   ScanHandle scan_ = kNoScan;
   std::string rows_;
   std::size_t at_ = 0;
@@ -439,12 +441,12 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // The same in one round trip, and settled. row_changed: another client is changing the row; read it in a snapshot.
   // REQUIRES: feature level 10.
   Result<bool> read_unique_settled(const Table& t, std::size_t index, Values values, std::string* image);
-  // Many rows in one round trip: an image for each encoded key, empty if there is no such row.
+  // Many rows in one round trip, each as of its own moment: an image for each encoded key, empty if it has no row.
   Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
   Transaction begin();
   Transaction begin(const TransactionOptions& options);
-  // Runs f and commits; starts again when that failed with a temporary error, until `deadline` has passed. A failure
-  // that has ended the transaction is returned even if f does not return it.
+  // Runs f and commits durably, unless f has committed; starts again when that failed with a temporary error, until
+  // `deadline` has passed. A failure that has ended the transaction is returned even if f does not return it.
   Failure run(const std::function<Failure(Transaction&)>& f, Time deadline = limits::kClientDeadline);
   Failure run(const TransactionOptions& options, const std::function<Failure(Transaction&)>& f,
               Time deadline = limits::kClientDeadline);
@@ -452,8 +454,12 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Result<Snapshot> snapshot();
   Snapshot snapshot_on_demand();  // the moment of its first read
   Batch batch();
+  // Both read a snapshot of their own, so they see each commit whole. ScanOptions::stable = false does without.
   Result<Scan> scan(const Table& t, ScanOptions options = {});
   Result<std::uint64_t> count(const Table& t, std::string filter = {});  // repeated while errors are temporary
+  // The same without a snapshot: each fragment has a moment of its own. For an owner that locks the rows.
+  Result<Scan> scan_fragments(const Table& t, ScanOptions options = {});
+  Result<std::uint64_t> count_fragments(const Table& t, ScanOptions options = {});
   Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
   Result<std::string> call(Call call);    // asks one data node (client/links/calls.h)
   // Whether this client's certificate allows it to change and lock the table's rows. Nothing: no data node has told it,
@@ -498,7 +504,6 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   explicit Cluster(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
   Result<bool> read_row(const Table& t, Bytes key, std::string* image, std::uint8_t flags);
   Failure open_table(const meta::Catalog& c, TableId id, Table* t) const;
-  Result<std::uint64_t> count_rows(const Table& t, ScanOptions options);
   TableId nearest_copy(const meta::Catalog& c, const meta::Table& t) const;
   std::shared_ptr<detail::Core> core_;
 };

@@ -193,6 +193,7 @@ void Core::take_results() {
     a.findings = r->findings;
     a.postponed = r->postponed;
     a.obstacle = r->obstacle;
+    a.view = machine_.routing().catalog().view;
   }
 }
 

@@ -32,6 +32,7 @@ struct Answer {
   const Findings* findings = nullptr;  // the same
   Bytes postponed{};                   // the same
   const char* obstacle = nullptr;
+  View view = 0;  // of the catalog when it came
 };
 
 // What a transaction remembers of a request until its answer.

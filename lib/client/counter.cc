@@ -68,7 +68,7 @@ Result<std::uint64_t> Counter::after_rows() {
     options.range->wanted = 1;
   }
   std::uint64_t next = 1;
-  auto scan = cluster_.scan(table_, options);
+  auto scan = cluster_.scan_fragments(table_, options);
   for (Bytes image; next == 1 || !options.range;) {
     const auto more = scan ? scan->next(&image) : scan.failure();
     if (!more) return more.failure();
@@ -125,7 +125,7 @@ Failure Counter::grant(const CounterReply& request) {
   CounterRow row;
   const Result<bool> exists = lock_row(x, Wait::refuse, &row);
   if (!exists) return exists.error() == Error::row_locked ? Failure{Error::lock_timeout, {}} : exists.failure();
-  if (*exists && row.ceiling != request.ceiling) return (void)x.commit(), Failure{};  // another client was quicker
+  if (*exists && row.ceiling != request.ceiling) return (void)x.commit(false), Failure{};  // another was quicker
   const std::uint64_t from = row.holder == request.holder ? row.from : row.ceiling;
   return write_row(x, *exists, {std::max(row.ceiling, +request.wanted), request.holder, from}, false);
 }
@@ -134,7 +134,8 @@ Result<std::uint64_t> Counter::change_row(const CounterChange& change) {
   CounterRow row;
   const Failure failure = cluster_.run([&](Transaction& x) -> Failure {
     const Result<bool> exists = lock_row(x, Wait::wait, &row);
-    if (!exists || (*exists && change.after(row.ceiling) == row.ceiling)) return exists.failure();
+    if (!exists) return exists.failure();
+    if (*exists && change.after(row.ceiling) == row.ceiling) return x.commit(false);
     return write_row(x, *exists, {change.after(row.ceiling)}, !change.has(CounterChange::kVolatile));
   });
   if (failure) return failure.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : failure;

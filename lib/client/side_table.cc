@@ -93,9 +93,12 @@ Failure SideTable::append(LongValue* value, Bytes claim, Bytes parts, bool last)
   return failure;
 }
 
-// What is written here can be written again, and changes no row of the table.
+// What is written here can be written again, and changes no row of the table. The commit of the row waits for the disks.
 Failure SideTable::run(const std::function<Failure(Transaction&)>& work) {
-  const Failure f = cluster_.run(work);
+  const Failure f = cluster_.run([&](Transaction& x) {
+    const Failure failure = work(x);
+    return failure || !x.open() ? failure : x.commit(false);
+  });
   return f.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : f;
 }
 
@@ -104,7 +107,7 @@ void SideTable::sweep(std::uint64_t now_ms) {
   claims.compare(kPartColumn, store::Compare::eq, Value::of_int(0))
       .compare(0, store::Compare::ne, Value::of_int(0))
       .op_and();
-  auto scan = cluster_.scan(table_.side(), {.filter = std::string(claims.view())});
+  auto scan = cluster_.scan_fragments(table_.side(), {.filter = std::string(claims.view())});
   for (Bytes image; scan && *scan->next(&image);) {
     Reader data(table_.side().shape().stored(image, kDataColumn));
     data.u64();
@@ -116,7 +119,7 @@ Result<bool> SideTable::has_values() {
   if (!table_.definition().has_long_values()) return false;
   store::FilterWriter values;
   values.compare(0, store::Compare::ne, Value::of_int(0));
-  auto scan = cluster_.scan(table_.side(), {.filter = std::string(values.view())});
+  auto scan = cluster_.scan_fragments(table_.side(), {.filter = std::string(values.view())});
   if (!scan) return scan.failure();
   Bytes image;
   return scan->next(&image);
@@ -133,7 +136,7 @@ Failure SideTable::discard(std::uint64_t id) {
       if (Failure f = x.add(wire::Op::remove, table_.side(), side_key(id, part), {}, wire::kIfExists)) return f;
       if (Failure f = x.collected() >= limits::kScanBatchRows ? x.execute() : Failure{}) return f;
     }
-    return {};
+    return x.commit(false);
   });
 }
 

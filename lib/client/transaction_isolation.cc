@@ -51,7 +51,7 @@ Transaction::RowsOfRange rows_in(Bytes result) {
 Failure lock_rows_in_order(Transaction& x, Cluster& cluster, const Table& t, const RangeOptions& range, Lock lock) {
   ScanOptions options{.range = range};
   options.uses_directory = false;
-  Result<Scan> scan = cluster.scan(t, std::move(options));
+  Result<Scan> scan = cluster.scan_fragments(t, std::move(options));
   if (!scan) return {};  // the range lock alone is correct, too
   const wire::Op op = lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive;
   store::KeyBuffer buffer;

@@ -37,10 +37,10 @@ class CommittedRows {
     return lookups.find(keys, snapshot_.get());
   }
   Result<std::uint64_t> count(const client::Table& t) const {
-    return snapshot_ ? snapshot_->count(t) : cluster_->count(t);
+    return snapshot_ ? snapshot_->count(t) : cluster_->count_fragments(t);
   }
   Result<client::Scan> scan(const client::Table& t, const client::ScanOptions& options = {}) const {
-    return snapshot_ ? snapshot_->scan(t, options) : cluster_->scan(t, options);
+    return snapshot_ ? snapshot_->scan(t, options) : cluster_->scan_fragments(t, options);
   }
   // A TEXT or BLOB value of one of these rows, in pieces.
   Failure read_value(const client::Table& t, const store::Value& value, const std::function<void(Bytes)>& take) const {

@@ -57,9 +57,12 @@ Failure Scan::start(const client::Table& table, client::ScanOptions options, Loc
     return {Error::illegal_change, "a scan in a transaction returns rows, and neither a count nor a summary"};
   if (const auto filter = store::Filter::parse(options.filter, table.shape()); !filter) return filter.failure();
   s.table = table;
+  s.x.set_options({});
   s.x.follow(s.x.client());  // its level may give each scan another moment
   if (s.x.options().isolation == client::Isolation::serializable && locking.lock == client::Lock::none)
     locking.lock = client::Lock::shared;
+  if (!s.x.reads_moments() && locking.lock == client::Lock::none && options.stable)
+    s.x.set_options({.isolation = client::Isolation::read_committed});  // so it sees each commit whole
   if (Failure f = s.catch_up()) return f;
   s.waiting.emplace(std::move(options), locking);
   return {};

@@ -33,7 +33,7 @@ Result<bool> has_parts(client::Cluster& cluster, const client::Table& table) {
   constexpr std::uint16_t kPartColumn = 1;
   store::FilterWriter first_parts;
   first_parts.compare(kPartColumn, store::Compare::eq, store::Value::of_int(1));
-  const Result<std::uint64_t> values = cluster.count(table.side(), std::string(first_parts.view()));
+  const Result<std::uint64_t> values = cluster.count_fragments(table.side(), {std::string(first_parts.view())});
   if (!values) return values.failure();
   return *values != 0;
 }

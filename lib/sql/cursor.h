@@ -12,7 +12,9 @@ struct Cursor : sqlite3_vtab_cursor {
   explicit Cursor(VirtualTable& t) : sqlite3_vtab_cursor{}, table(t), rows(t.state->transaction, t.table) {}
   VirtualTable& table;
   handler::RowSource rows;
-  bool holds = false;  // it locks its rows while the cluster's transaction is open, whatever the statement does
+  bool holds = false;     // it locks its rows while the cluster's transaction is open, whatever the statement does
+  bool is_alone = false;  // its statement reads one row by a key, and nothing else
+  std::vector<WideNumbers::Use> uses;   // of its columns, by SQLite's numbers; empty unless that matters
   std::shared_ptr<LockingQuery> query;  // if the statement has a locking clause
   int plan = kScan;
   const char* plan_text = nullptr;     // its address tells the places of a statement apart

@@ -51,7 +51,7 @@ Failure read_database_options(TokenReader& w, DatabaseStatement* x) {
     const auto value = take_single_name(w, "the value of an option");
     if (!value) return value.failure();
     if (comment) context.warn("the comment of a database is not kept");
-    if (!comment && !same_name(*value, "N")) context.warn("ENCRYPTION has no effect; see EncryptedFileSystem");
+    if (Failure f = comment ? Failure{} : check_encryption(*value)) return f;
   }
   x->warnings = std::move(context.warnings);
   return {};

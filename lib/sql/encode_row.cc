@@ -36,6 +36,18 @@ static void warn_of_number(Session::State& s, const meta::Column& binary, sqlite
   if (s.embedded && is_new) sqlite3_log(SQLITE_WARNING, "%s", warning->c_str());
 }
 
+static Failure check_signs(const VirtualTable& t, const std::vector<store::Value>& values) {
+  for (const int number : t.unsigned_fractions) {
+    const auto i = static_cast<std::size_t>(number);
+    const meta::Column& column = t.table.definition().columns[i];
+    std::string text;
+    if (!values[i].is_null()) store::value_to_text(column, values[i], &text);
+    if (text.starts_with('-') && text.find_first_of("123456789") != std::string::npos)
+      return {Error::value_out_of_range, "column '" + column.name + "' is UNSIGNED, and takes no negative number"};
+  }
+  return {};
+}
+
 Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** columns, Writer* image) {
   const bool insert = old_key == nullptr;
   const auto& named = t.state->head.columns;
@@ -84,6 +96,7 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
                                          "' gets; use last_insert_rowid() or SELECT"};
   }
+  if (Failure f = check_signs(t, values)) return f;
   const Failure f = t.state->transaction.client().encode(t.table, values, insert, *image);
   return f || insert || !has_stamps(t.table) ? f : stamp_update(t, *old_key, image);
 }

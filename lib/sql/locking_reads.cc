@@ -2,7 +2,11 @@
 
 #include <algorithm>
 
+#include "sql/locking_clause.h"
+
 namespace ndb::sql {
+
+namespace {
 
 bool in_write_transaction(const Session::State& s) {
   if (sqlite3_get_autocommit(s.db) != 0 || s.only_locks) return false;
@@ -11,8 +15,6 @@ bool in_write_transaction(const Session::State& s) {
   const auto writes = [&](const char* schema) { return sqlite3_txn_state(s.db, schema) == SQLITE_TXN_WRITE; };
   return (writes("main") || sqlite3_db_readonly(s.db, "main") == 1) && (!s.embedded || writes("temp"));
 }
-
-namespace {
 
 // SQLite reports COMMIT and ROLLBACK only to tables that a statement has set out to change.
 Failure join_transaction(VirtualTable& t) {
@@ -23,32 +25,82 @@ Failure join_transaction(VirtualTable& t) {
   return {};
 }
 
-// A session that has chosen a level locks what InnoDB would lock. The extension also has to hear when its moment ends.
-Result<bool> prepare_read_at_level(VirtualTable& t) {
+bool has_default_level(const Session::State& s) { return !s.chosen_level && s.transaction.reads_moments(); }
+
+// Whether it locks the tables that it only reads.
+bool statement_locks_sources(const Session::State& s) {
+  if (!s.joined || s.reading_only || !s.transaction.locks_ranges()) return false;
+  if (s.chosen_level) return true;
+  return !s.head.inserts && !s.transaction.has_moment();  // a copy of a table holds up no writer
+}
+
+// The extension has to hear when the snapshot of a transaction ends. With PRAGMA query_only it cannot, and each
+// statement gets its own.
+void join_to_read(VirtualTable& t) {
   Session::State& s = *t.state;
-  if (!s.transaction.locks_ranges() || s.transaction.failed()) return false;
-  const bool in_transaction = sqlite3_get_autocommit(s.db) == 0;
-  const bool is_serializable = s.transaction.options().isolation == client::Isolation::serializable;
-  const bool locks = (in_transaction && is_serializable) || (s.joined && !s.reading_only);
-  if (Failure f = in_transaction && (locks || s.embedded) ? join_transaction(t) : Failure{}) return f;
-  return locks;
+  if (!s.embedded || s.joined || !s.transaction.locks_ranges() || sqlite3_get_autocommit(s.db) != 0) return;
+  const bool has_joined = !join_transaction(t);
+  s.only_locks = s.only_reads = has_joined;
+}
+
+// An OR or an IN may position one cursor several times.
+std::string only_table_read(std::string_view sql) {
+  const std::optional<PlainQuery> query = plain_query(sql);
+  if (!query || query->has_subquery) return {};
+  const auto repeats = [](const Token& t) { return same_name(t.text, "OR") || same_name(t.text, "IN"); };
+  return std::ranges::any_of(tokens(sql), repeats) ? std::string() : query->table;
 }
 
 }  // namespace
 
+bool transaction_locks_reads(const Session::State& s) {
+  if (s.transaction.has_snapshot() || sqlite3_get_autocommit(s.db) != 0) return false;
+  if (has_default_level(s)) return in_write_transaction(s) && !s.transaction.has_moment();
+  if (!s.transaction.reads_moments()) return in_write_transaction(s);
+  return s.chosen_level == client::Isolation::serializable;
+}
+
+bool expects_write(const Session::State& s) {
+  return !s.transaction.reads_moments() || (has_default_level(s) && s.reading_only);
+}
+
 Result<bool> prepare_locking_read(VirtualTable& t) {
   Session::State& s = *t.state;
-  if (s.transaction.has_snapshot()) return false;
-  if (s.transaction.reads_moments()) return prepare_read_at_level(t);
   // After a failure, COMMIT fails whatever the program has read.
-  if (!in_write_transaction(s) || s.transaction.failed()) return false;
-  if (Result<bool> may = s.transaction.may_lock(t.table); !may || !*may) return may;
-  if (Failure f = join_transaction(t)) return f;
-  return true;
+  if (s.transaction.has_snapshot() || s.transaction.failed()) return false;
+  if (transaction_locks_reads(s) || statement_locks_sources(s)) {
+    Result<bool> may = s.transaction.may_lock(t.table);
+    if (!may) return may;
+    if (*may) {
+      if (Failure f = join_transaction(t)) return f;
+      s.only_reads = false;
+      return true;
+    }
+    // It reads this table in a snapshot, whose end the extension has to hear of.
+    if (Failure f = s.transaction.reads_moments() ? join_transaction(t) : Failure{}) return f;
+  }
+  join_to_read(t);
+  return false;
+}
+
+bool reads_one_table_once(const VirtualTable& t) {
+  Session::State& s = *t.state;
+  if (!s.reading_only || !s.transaction.reads_moments() || sqlite3_get_autocommit(s.db) == 0) return false;
+  if (s.cursors.size() != 1 || s.views.contains(lowered(t.name))) return false;
+  const char* sql = nullptr;
+  for (sqlite3_stmt* p = sqlite3_next_stmt(s.db, nullptr); p != nullptr; p = sqlite3_next_stmt(s.db, p)) {
+    if (sqlite3_stmt_busy(p) == 0) continue;
+    if (sql != nullptr) return false;
+    sql = sqlite3_sql(p);
+  }
+  if (sql == nullptr) return false;
+  if (s.last_query.text != sql) s.last_query = {sql, only_table_read(sql)};
+  return same_name(s.last_query.only_table, t.name);
 }
 
 Failure prepare_locking_query(VirtualTable& t) {
   Session::State& s = *t.state;
+  s.only_reads = false;
   if (s.joined) return {};
   if (sqlite3_get_autocommit(s.db) != 0) {
     s.locks_alone = true;

@@ -6,11 +6,13 @@
 #include <new>
 
 #include "meta/declared.h"
+#include "schema/field_notes.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
 #include "sql/ddl/definition.h"
 #include "sql/encode_row.h"
 #include "sql/exact.h"
+#include "sql/local_files.h"
 #include "sql/locking_query.h"
 #include "sql/locking_reads.h"
 #include "sql/plan.h"
@@ -29,16 +31,25 @@ handler::Locking locking_of(const Cursor& c) {
   if (c.query) return c.query->locking();
   const VirtualTable& t = table_of(c.pVtab);
   const bool writes = t.written && !t.state->reading_only, holds = c.holds && t.state->transaction.open();
-  const client::Lock held = t.state->transaction.reads_moments() ? client::Lock::shared : client::Lock::exclusive;
+  const client::Lock held =
+      c.plan != kCount && expects_write(*t.state) ? client::Lock::exclusive : client::Lock::shared;
   return {.lock = writes  ? client::Lock::exclusive
                   : holds ? held
                           : client::Lock::none,
           .batch = handler::kLockedTogether,
           .reads_all = writes && t.state->lone_statement,
-          .to_end = writes && t.state->lone_statement};
+          .to_end = writes && t.state->lone_statement,
+          .alone = c.is_alone};
 }
 
 int failed(VirtualTable& t, Failure f) {
+  if (f.error == handler::kSnapshotConflict) {
+    f = {Error::row_changed,
+         "another transaction has changed a row of table '" + t.table.name() + "' since this one began to read"};
+    t.state->transaction.give_up();
+  }
+  const bool has_changed = f.error == Error::snapshot_table_changed && !t.state->transaction.has_snapshot();
+  if (has_changed && t.state->cluster->catalog()->table(t.table.id()) == nullptr) f = {Error::no_such_table, {}};
   // Another transaction has written the rival since OR IGNORE or OR REPLACE looked for one.
   if (t.resolves && (f.error == Error::row_exists || f.error == Error::unique_violation)) f = {Error::row_changed, {}};
   t.state->failure = f;
@@ -58,7 +69,8 @@ int failed(VirtualTable& t, Failure f) {
   const bool constraint =
       f.error == Error::row_exists || f.error == Error::unique_violation || (violation && !t.ignores);
   // Not SQLITE_BUSY, after which a program may repeat the COMMIT alone.
-  return constraint ? SQLITE_CONSTRAINT : is_temporary(f.error) ? SQLITE_LOCKED : SQLITE_ERROR;
+  if (constraint) return SQLITE_CONSTRAINT;
+  return is_temporary(f.error) || f.error == Error::lock_wait_timeout ? SQLITE_LOCKED : SQLITE_ERROR;
 }
 
 // For any PRIMARY KEY but an INTEGER one, SQLite invents an index with an arbitrary root page, which PRAGMA
@@ -102,6 +114,10 @@ int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_v
   v->name = argv[2];
   v->table = state->declared[key] = *t;
   v->declared = declared_columns(t->definition());
+  for (const schema::FieldNote& note : schema::field_notes(t->definition())) {
+    const int column = t->column(note.name);
+    if (column >= 0 && note.has(schema::FieldNote::kUnsigned)) v->unsigned_fractions.push_back(column);
+  }
   v->writer.emplace(state->transaction, *t);
   *out = v;
   return SQLITE_OK;
@@ -124,6 +140,7 @@ int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
   auto* cursor = new Cursor(table_of(v));
   s.cursors.add(cursor);
   cursor->query = std::move(*query);
+  if (s.embedded) cursor->uses = uses_of_wide_numbers(table_of(v));
   *out = cursor;
   return SQLITE_OK;
 }
@@ -131,11 +148,14 @@ int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
 int close(sqlite3_vtab_cursor* c) {
   Session::State& s = *table_of(c->pVtab).state;
   s.cursors.remove(static_cast<Cursor*>(c));
+  s.open_reads.remove(c);
   const bool had_clause = static_cast<Cursor*>(c)->query != nullptr;
   delete static_cast<Cursor*>(c);
   if (had_clause) end_locking_query(s);
-  if (s.embedded && s.cursors.empty() && s.transaction.reads_moments())
-    sqlite3_get_autocommit(s.db) != 0 ? s.transaction.end_snapshot() : s.transaction.end_statement();
+  if (s.embedded && s.cursors.empty() && s.transaction.reads_moments() && !s.own_statement) {
+    const bool hears_of_end = s.joined && sqlite3_get_autocommit(s.db) == 0;
+    hears_of_end ? s.transaction.end_statement() : s.transaction.end_snapshot();
+  }
   return SQLITE_OK;
 }
 
@@ -225,10 +245,19 @@ Failure follow_passes(Cursor& c) {
   return {};
 }
 
+void note_open_read(Cursor& c) {
+  Session::State& s = *c.table.state;
+  if (s.chosen_level || c.rows.locks() || c.rows.at_end()) return;
+  if (s.transaction.has_moment())
+    s.open_reads.add_snapshot(&c, c.table.table.id(), s.transaction.committed());
+  else if (c.is_alone)
+    s.open_reads.add_row(&c, c.table.table.id(), c.rows.image());
+}
+
 int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int argc, sqlite3_value** argv) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
-  if (!t.state->reading_only && !t.state->own_statement) t.state->only_locks = false;
+  if (!t.state->reading_only && !t.state->own_statement) t.state->only_locks = t.state->only_reads = false;
   if (Failure f = c.query ? prepare_locking_query(t) : Failure{}) return failed(t, f);
   if (Failure f = c.query ? c.query->prepare(t, {argv, static_cast<std::size_t>(argc)}) : Failure{})
     return failed(t, f);
@@ -245,17 +274,20 @@ int filter(sqlite3_vtab_cursor* cursor, int plan, const char* plan_text, int arg
   c.lock_ahead.forget();
   c.passes.reset();
   c.holds = *holds;
+  auto all = conditions(plan_text, argc, argv);
+  const bool by_key = (plan == kPoint || (plan >= kUnique && plan < kRange)) && std::ranges::none_of(all, is_list);
+  c.is_alone = by_key && !c.query && reads_one_table_once(t) && names_one_row(t.table, all);
   c.rows.set_locking(locking_of(c));
   c.rows.nothing();
-  auto all = conditions(plan_text, argc, argv);
   const auto is_null = [](const Condition& x) {
     return needs_value(x) && !is_list(x) && sqlite3_value_type(x.value) == SQLITE_NULL;
   };
   if (std::ranges::any_of(all, is_null)) return SQLITE_OK;  // null compares with nothing
   if (Failure f = ignore_doubtful(t, &all)) return failed(t, f);
   if (std::ranges::any_of(all, is_list)) c.passes.emplace(t.table, all);
-  const Failure f = c.passes ? follow_passes(c) : start(c, all);
-  return f ? failed(t, f) : SQLITE_OK;
+  if (Failure f = c.passes ? follow_passes(c) : start(c, all)) return failed(t, f);
+  if (t.state->embedded) note_open_read(c);
+  return SQLITE_OK;
 }
 
 int next(sqlite3_vtab_cursor* cursor) {
@@ -295,6 +327,12 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
     if (Failure f = c.rows.read_value(value, [&](Bytes piece) { whole += piece; })) return failed(t, f);
     value = store::Value::of_bytes(whole);
   }
+  if (!c.uses.empty()) {
+    const auto given =
+        give_wide_number(t.table.definition().columns[n], value, c.uses[static_cast<std::size_t>(i)], ctx);
+    if (!given) return failed(t, given.failure());
+    if (*given) return SQLITE_OK;
+  }
   (t.state->embedded ? to_sqlite_in_extension : to_sqlite)(t.table.definition().columns[n], value, ctx);
   return SQLITE_OK;
 }
@@ -311,6 +349,9 @@ int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   }
   *number = t.state->row_numbers[t.table.id()].of(t.table, c.rows.image());
   if (t.written && !t.state->reading_only && t.state->lone_statement) c.number = *number;
+  if (t.written && c.rows.locks() && !t.state->reading_only) {
+    if (Failure f = t.state->open_reads.check_unchanged(t.table, c.rows.image())) return failed(t, f);
+  }
   if (t.written) t.writer->will_change(c.rows.image());
   if (t.written && !t.state->reading_only) t.rows_to_change++;
   if (store::KeyBuffer buffer; t.written && has_stamps(t.table))
@@ -347,6 +388,16 @@ Result<bool> write_row(VirtualTable& t, bool in_place, Write write) {
   return write(options);
 }
 
+// OR REPLACE overwrites a row without reading it, although the program may have read an earlier version.
+Failure check_replaced_row(VirtualTable& t, Bytes image) {
+  Session::State& s = *t.state;
+  if (s.transaction.conflicts() == nullptr && s.open_reads.empty()) return {};
+  store::KeyBuffer buffer;
+  handler::RowSource row(s.transaction, t.table, {.lock = client::Lock::exclusive});
+  if (Failure f = row.by_key(t.table.shape().key_of(image, buffer))) return f;
+  return row.at_end() ? Failure{} : s.open_reads.check_unchanged(t.table, row.image());
+}
+
 // Inserts a row, or updates the one with `old_key`. False: OR IGNORE skips it.
 Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** argv, sqlite3_int64* inserted) {
   const bool sets_rowid = old_key != nullptr ? sqlite3_value_int64(argv[1]) != sqlite3_value_int64(argv[0])
@@ -357,6 +408,11 @@ Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** ar
   if (Failure f = encode_row(t, old_key, argv + 2, &image)) return f;
   if (t.ignores && t.state->returning)
     return {Error::illegal_change, "RETURNING would also show the rows that OR IGNORE skips; use changes() or SELECT"};
+  // Outside BEGIN, the statement's own source is the only thing that it has read.
+  const bool has_read_before = sqlite3_get_autocommit(t.state->db) == 0 || !t.state->lone_statement;
+  if (t.resolves && !t.ignores && has_read_before) {
+    if (Failure f = check_replaced_row(t, image.view())) return f;
+  }
   if (store::KeyBuffer buffer; old_key != nullptr) {
     return write_row(t, t.table.shape().key_of(image.view(), buffer) == *old_key,
                      [&](const auto& options) { return t.writer->update(*old_key, image.view(), options); });
@@ -374,7 +430,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   Session::State& s = *t.state;
   if (s.transaction.has_snapshot()) return failed(t, {Error::read_only_snapshot, {}});
   s.transaction.begin();
-  t.just_joined = s.only_locks = false;
+  t.just_joined = s.only_locks = s.only_reads = false;
   const int on_conflict = sqlite3_vtab_on_conflict(s.db);
   t.ignores = on_conflict == SQLITE_IGNORE;
   t.resolves = t.ignores || on_conflict == SQLITE_REPLACE;
@@ -414,13 +470,18 @@ int begin(sqlite3_vtab* v) {
   return SQLITE_OK;
 }
 
-// SQLite asks every table whether it can commit: the first one commits for all. If a local file is locked then,
+// SQLite asks every table whether it can commit: the first one commits for all. If a local file is locked,
 // SQLite's transaction goes on without another begin(), so `written` must stay.
 int sync(sqlite3_vtab* v) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
   if (!s.transaction.active()) return SQLITE_OK;
   Failure f = s.check_process();
+  if (!f && s.embedded && s.transaction.has_changes()) {
+    const Result<bool> is_ready = prepare_local_files(s.db);
+    if (is_ready && !*is_ready) return SQLITE_BUSY;  // the program may repeat the COMMIT
+    f = is_ready.failure();
+  }
   if (!f) f = handler::ConflictProbe(s.transaction, t.table).name_index(s.transaction.commit(s.durable));
   if (!f && s.durable) f = s.seen.await(s.transaction);
   if (!f && !s.durable && s.transaction.has_changes())
@@ -431,6 +492,7 @@ int sync(sqlite3_vtab* v) {
 
 int commit(sqlite3_vtab* v) {
   table_of(v).state->transaction.end_snapshot();
+  table_of(v).state->open_reads.end_transaction();
   table_of(v).state->joined = table_of(v).written = false;
   if (table_of(v).state->embedded) table_of(v).state->row_numbers.clear();
   return SQLITE_OK;
@@ -438,6 +500,7 @@ int commit(sqlite3_vtab* v) {
 
 int rollback(sqlite3_vtab* v) {
   table_of(v).state->transaction.end_snapshot();
+  table_of(v).state->open_reads.end_transaction();
   table_of(v).state->joined = table_of(v).written = false;
   table_of(v).state->end();
   return SQLITE_OK;

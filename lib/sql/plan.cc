@@ -121,7 +121,10 @@ int declared_place(const VirtualTable& t, int column) {
 }
 
 static int choose_plan(const VirtualTable& t, sqlite3_index_info* info) {
-  if (!t.state->own_statement) t.state->comparisons.clear();  // this statement may get the address of an old one
+  if (!t.state->own_statement) {  // this statement may get the address of an old one
+    t.state->comparisons.clear();
+    t.state->wide_numbers.clear();
+  }
   Usable usable = usable_conditions(t, info);
   if (plan_one_row(t, usable, info)) return SQLITE_OK;
   const Estimates estimates(t, info, usable);

@@ -235,6 +235,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     const bool may_run_again = f && alone && !gave_rows;
     if (may_run_again && retry.allows({outdated ? Error::stale_view : f.error, {}})) {
       sink.repeats(f);
+      state_->transaction.end_snapshot();
       retry.pause();
       continue;
     }

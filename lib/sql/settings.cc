@@ -18,7 +18,6 @@ constexpr const char* kSettingsWithoutEffect[] = {"character_set_client",
                                                   "sql_mode",
                                                   "sql_notes",
                                                   "storage_engine",
-                                                  "time_zone",
                                                   "unique_checks"};
 
 // The name of a system variable, in lower case, or "@name".
@@ -56,6 +55,14 @@ Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink
   const bool assigns = w.take("=") || w.take({":", "="});
   if (assigns && name.starts_with('@')) {
     variables_[name] = value_of(w, *checks);
+    if (is_utc(w))
+      holding_utc_.insert(name);
+    else
+      holding_utc_.erase(name);
+  } else if (assigns && name == "time_zone") {
+    if (!is_utc(w))
+      return {Error::bad_definition, "times are in UTC here, so time_zone cannot be " + w.rest() +
+                                         "; convert them with datetime(), or run the script in MariaDB"};
   } else if (assigns && (name == "foreign_key_checks" || name == kAggregatePushdown)) {
     const auto on = value_of(w, *checks);
     if (!on) return {Error::bad_definition, name + " is 0 or 1, not '" + w.rest() + "'"};
@@ -67,6 +74,15 @@ Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink
     sink.warning("SET " + name + " has no effect");
   }
   return {};
+}
+
+bool Settings::is_utc(TokenReader w) const {
+  if (w.is("@")) {
+    const std::string name = take_variable(w);
+    return name == "time_zone" || holding_utc_.contains(name);
+  }
+  constexpr std::string_view kNames[] = {"+00:00", "-00:00", "+0:00", "utc", "etc/utc", "gmt", "system", "default"};
+  return std::ranges::count(kNames, lowered(unquoted(w.rest()))) != 0;
 }
 
 std::optional<bool> Settings::value_of(TokenReader w, bool checks) const {

@@ -1,10 +1,11 @@
 // SET, as it surrounds the tables and rows in scripts for MySQL.
 //
 // Only foreign_key_checks and ndb_aggregate_pushdown have an effect. Variables of the user (@name) can save and restore
-// them.
+// them. The only time zone is UTC.
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/errors.h"
@@ -23,8 +24,10 @@ class Settings {
  private:
   Failure assign(TokenReader w, bool commented, bool* foreign_key_checks, Sink& sink);
   std::optional<bool> value_of(TokenReader w, bool foreign_key_checks) const;
+  bool is_utc(TokenReader w) const;
 
   std::map<std::string, std::optional<bool>> variables_;  // nothing: it holds something else
+  std::set<std::string> holding_utc_;
   bool pushes_aggregates_ = true;
 };
 

@@ -49,7 +49,6 @@ std::optional<std::string> isolation_in_statement(const std::string& statement) 
 }
 
 Result<bool> choose_isolation(Session::State& s, const std::string& level) {
-  constexpr Time kLockWait = 50 * kSecond;
   constexpr std::string_view kLevels[] = {"read uncommitted", "read committed", "repeatable read", "serializable"};
   const auto* found = std::ranges::find(kLevels, lowered(level));
   if (found == std::end(kLevels) && lowered(level) != "default")
@@ -57,15 +56,18 @@ Result<bool> choose_isolation(Session::State& s, const std::string& level) {
             "the levels are READ UNCOMMITTED, READ COMMITTED, REPEATABLE READ, SERIALIZABLE and DEFAULT"};
   if (sqlite3_get_autocommit(s.db) == 0 || s.transaction.active())
     return {Error::illegal_change, "the isolation level cannot change between BEGIN and COMMIT"};
-  if (found == std::end(kLevels)) return s.transaction.set_options({}), true;
-  s.transaction.set_options({static_cast<client::Isolation>(found - kLevels), kLockWait});
-  return s.transaction.options().lock_wait.has_value();
+  s.chosen_level.reset();
+  if (found != std::end(kLevels)) s.chosen_level = static_cast<client::Isolation>(found - kLevels);
+  s.transaction.end_snapshot();
+  s.apply_level();
+  return !s.chosen_level || s.transaction.options().isolation == s.chosen_level;
 }
 
 Result<Epoch> begin_snapshot(Session::State& s) {
   if (Failure f = s.check_process()) return f;
   if (s.transaction.has_snapshot()) return {Error::illegal_change, "this transaction has a snapshot already"};
-  if (s.joined || s.transaction.active())
+  const bool has_only_read = s.joined && s.only_reads;
+  if ((s.joined || s.transaction.active()) && !has_only_read)
     return {Error::illegal_change, "a snapshot cannot begin in a transaction that has changed or locked rows"};
   if (!s.embedded) {  // first: registering a table commits, and that would end the snapshot
     s.refresh_catalog();

@@ -141,6 +141,15 @@ const Comparisons& Session::State::comparisons_of(sqlite3_stmt* statement) {
   return known->second;
 }
 
+// As in the C++ API, only READ UNCOMMITTED leaves waits to TransactionDeadlockDetectionTimeout.
+void Session::State::apply_level() {
+  constexpr Time kLockWait = 50 * kSecond;
+  const client::Isolation level = chosen_level.value_or(client::Isolation::repeatable_read);
+  transaction.set_options(level == client::Isolation::read_uncommitted ? client::TransactionOptions{}
+                                                                       : client::TransactionOptions{level, kLockWait});
+  transaction.detect_conflicts(!chosen_level);
+}
+
 std::string Session::State::time_now() const {
   std::string now;
   sqlite3_stmt* s = nullptr;

@@ -12,10 +12,12 @@
 #include "handler/transaction.h"
 #include "sql/comparisons.h"
 #include "sql/open_cursors.h"
+#include "sql/open_reads.h"
 #include "sql/resolve.h"
 #include "sql/session.h"
 #include "sql/statistics.h"
 #include "sql/tokens.h"
+#include "sql/wide_numbers.h"
 
 namespace ndb::sql {
 
@@ -72,10 +74,11 @@ struct Session::State {
   std::optional<std::uint64_t> counted;
   std::map<sqlite3_stmt*, Comparisons> comparisons;  // of statements that have run since one was last prepared
   const Comparisons& comparisons_of(sqlite3_stmt* statement);
-  bool tolerates_rowid = false;      // the statement does not name it
+  std::map<sqlite3_stmt*, WideNumbers> wide_numbers;  // the same
+  bool tolerates_rowid = false;                       // the statement does not name it
   bool may_split_row_value = false;  // a plan was offered an equality that may be a part of a row-value IN on a text
   bool avoids_row_values = false;    // plans leave those to SQLite
-  bool durable = false;
+  bool durable = true;
   // When this session last committed without waiting for the disk, by client::last_restart() at that time.
   std::map<View, Time> undoable;
   bool interrupted = false;
@@ -87,10 +90,14 @@ struct Session::State {
   // ends.
   bool embedded = false;
   OpenCursors cursors;
+  OpenReads open_reads;
   bool lone_statement =
       true;  // no other one has run since the first of these cursors was opened: copies serve one only
-  bool commits_later = false;    // a statement with RETURNING runs or pauses; the commit waits for its last row
-  std::string head_text;         // the statement that `head` is of
+  bool commits_later = false;  // a statement with RETURNING runs or pauses; the commit waits for its last row
+  std::string head_text;       // the statement that `head` is of
+  struct {
+    std::string text, only_table;
+  } last_query;                  // locking_reads.h
   std::string time_now() const;  // UTC, as SQLite prints it, with milliseconds
   void watch_statements();       // REQUIRES: embedded. Whenever SQLite begins to read or write a table
   void refresh_catalog();
@@ -101,9 +108,12 @@ struct Session::State {
   // The transaction of the cluster: from the first changing statement or locking read (locking_reads.h) to COMMIT,
   // ROLLBACK or the statement's end.
   handler::Transaction transaction;
+  std::optional<client::Isolation> chosen_level;  // nothing: the default (locking_reads.h)
+  void apply_level();                             // REQUIRES: no transaction is active
   handler::SeenCommits seen;
   bool joined = false;       // a table takes part in SQLite's transaction, and will hear of its end
   bool only_locks = false;   // it has done so for a locking clause, and no statement has set out to write since
+  bool only_reads = false;   // the same for a read without locks, and no statement has locked rows since
   bool locks_alone = false;  // the transaction is that of queries with locking clauses outside BEGIN
   std::optional<handler::Locking> locking_clause;            // of the statement that a session runs
   std::vector<std::weak_ptr<LockingQuery>> locking_queries;  // whose cursors are open
@@ -123,6 +133,7 @@ struct Session::State {
     cluster = std::move(to);
     cluster->follow_rebuilds(false);  // a statement is prepared again instead
     transaction.attach(*cluster);
+    apply_level();
     transaction.interrupted = [this] { return interrupted; };
   }
   void forget_fetched_rows() {
@@ -133,7 +144,7 @@ struct Session::State {
     transaction.end();
     seen.forget();
     unread.clear();
-    only_locks = locks_alone = false;
+    only_locks = only_reads = locks_alone = false;
   }
 };
 

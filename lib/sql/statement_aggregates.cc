@@ -26,8 +26,7 @@ Failure Statement::push_aggregates() {
   const bool explained = sqlite3_stmt_isexplain(stmt_) != 0, writes = !read_only();
   const std::string written = writes ? only_table_written(s, sql) : "";
   if (writes && (written.empty() || sqlite3_get_autocommit(s.db) == 0)) return {};
-  if (!s.transaction.has_snapshot() && in_write_transaction(s)) return {};
-  if (s.transaction.reads_moments() && (s.embedded || sqlite3_get_autocommit(s.db) == 0)) return {};  // cursors know
+  if (transaction_locks_reads(s)) return {};
   auto queries = aggregate_queries(s.db, sql, [&](const std::string& name) {
     const auto known = std::ranges::find_if(s.declared, [&](const auto& t) { return same_name(t.first, name); });
     const bool may = known != s.declared.end() && !same_name(name, written) && !s.is_temporary(name) &&

@@ -227,10 +227,12 @@ WriteHead write_head(std::string_view sql) {
   while (at < w.size() && !names_table(at)) at++;
   if (at + 2 >= w.size() || (at != 0 && w[0] != "INSERT" && w[0] != "REPLACE" && w[0] != "WITH")) return {};
   const bool updates = w[at] == "UPDATE";
+  const bool inserts = w[at] == "INTO";
   at += w[at] == "DELETE" ? 1 : w[at + 1] == "OR" ? 2 : 0;  // DELETE FROM, UPDATE OR IGNORE
   if (at + 1 >= w.size()) return {};
   const bool qualified = at + 3 < w.size() && w[at + 2] == ".";
   WriteHead head;
+  head.inserts = inserts;
   if (qualified) head.schema = lowered(unquoted(w[at + 1]));
   at += qualified ? 3 : 1;
   head.table = lowered(unquoted(w[at++]));

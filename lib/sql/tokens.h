@@ -29,6 +29,7 @@ struct WriteHead {
   std::string schema, table;
   std::optional<std::set<std::string>> columns;  // nothing = all; DEFAULT VALUES names an empty list
   std::set<std::string> assigned{};              // by an UPDATE
+  bool inserts = false;
 };
 WriteHead write_head(std::string_view sql);
 std::string unquoted(const std::string& word);

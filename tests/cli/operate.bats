@@ -205,7 +205,7 @@ CASES
   until_total '[48, 48]'
 }
 
-@test "a statement that waits for a row of another session ends with 266 after TransactionDeadlockDetectionTimeout, as configured and as told" {
+@test "at READ UNCOMMITTED, a statement that waits for a row ends with 266 after TransactionDeadlockDetectionTimeout, as configured and as told" {
   ndb-sql -e 'CREATE TABLE w (id INT PRIMARY KEY, n INT)' -e 'INSERT INTO w VALUES (1, 0)'
   mkfifo "$DIR/holder.in"
   ndb-sql --format=csv <"$DIR/holder.in" >"$DIR/holder.out" 2>&1 3>&- &
@@ -216,7 +216,7 @@ CASES
   ends_after() { # MS: the second statement of a transaction waits so long at least, and takes the first one with it
     local from
     from=$(date +%s%3N)
-    run ndb-sql <<<'BEGIN; INSERT INTO w VALUES (2, 2); UPDATE w SET n = 2 WHERE id = 1; COMMIT;'
+    run ndb-sql <<<'SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; BEGIN; INSERT INTO w VALUES (2, 2); UPDATE w SET n = 2 WHERE id = 1; COMMIT;'
     echo "$output"
     [ "$status" -eq 1 ]
     [[ $output == *"error 266: "*"time-out while waiting for a row lock"*"the transaction was rolled back"* ]]

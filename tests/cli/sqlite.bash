@@ -16,8 +16,8 @@ python() {
   { cat <<'EOF'
 import os, sqlite3, sys, time
 from decimal import Decimal
-def connect():
-    db = sqlite3.connect(":memory:")
+def connect(file=":memory:"):
+    db = sqlite3.connect(file)
     db.enable_load_extension(True)
     db.load_extension(os.environ["NDB_BIN"] + "/ndb_sqlite")
     db.execute("SELECT ndb_connect(?)", (os.environ["NDB_CONNECTSTRING"],))

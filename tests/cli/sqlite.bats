@@ -282,10 +282,10 @@ EOF
 @test "loading and connecting again keep what the program has; other statements do not disturb an INSERT" {
   python <<'EOF'
 def sql(text): return rows("SELECT ndb_sql(?)", text)[0][0]
-sql("PRAGMA durable = on")
+sql("PRAGMA durable = off")
 db.load_extension(os.environ["NDB_BIN"] + "/ndb_sqlite")
 rows("SELECT ndb_connect(?)", os.environ["NDB_CONNECTSTRING"])
-assert sql("PRAGMA durable") == 1
+assert sql("PRAGMA durable") == 0
 db.executescript("CREATE TEMP TABLE mine (a); INSERT INTO mine VALUES (1)")
 sql("CREATE TABLE mine (a INT PRIMARY KEY)")
 sql("DROP TABLE mine")

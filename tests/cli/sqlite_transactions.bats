@@ -10,10 +10,11 @@ rows("SELECT ndb_sql('CREATE TABLE l (id INT PRIMARY KEY, u INT UNIQUE, k INT, n
 rows("SELECT ndb_sql('INSERT INTO l VALUES (1, 1, 1, 1), (2, 2, 2, 2), (3, 3, 3, 3)')")
 other = connect()
 db.isolation_level = other.isolation_level = None
+other.execute("SELECT ndb_isolation('READ UNCOMMITTED')")  # its waits are short
 db.execute("CREATE TABLE main.own (x)")
 def locked(row):
     other.execute("BEGIN")
-    other.execute("UPDATE l SET n = n WHERE id = 3")  # a client repeats the first request of a transaction for 30 s
+    other.execute("INSERT INTO log VALUES (3)")  # a client repeats the first request of a transaction for 30 s
     try:
         return other.execute("UPDATE l SET n = n WHERE id = ?", (row,)).rowcount != 1
     except sqlite3.OperationalError as e:
@@ -27,7 +28,8 @@ for begin, column, end, locks in [
     for sql in begin: db.execute(sql)
     assert rows(f"SELECT n FROM l WHERE {column} = 1") == [(1,)]
     print(begin, column, end)
-    soon(lambda: (locked(1), locked(2)) == (locks, False))
+    soon(lambda: locked(1) == locks)
+    if column in ("id", "u") or not locks: soon(lambda: not locked(2))
     db.execute(end)
     soon(lambda: not locked(1))
 EOF
@@ -52,6 +54,7 @@ def add(_):
 with ThreadPoolExecutor(2) as pool: done = sum(pool.map(add, range(2)))
 assert done > 0 and rows("SELECT n FROM counter") == [(done,)]
 other = connect()
+rows("SELECT ndb_isolation('READ UNCOMMITTED')")  # which cannot lock a row that is not there
 for row, write in enumerate(["REPLACE INTO counter VALUES ({}, 1)", "UPDATE counter SET n = 1 WHERE id = {}"], 2):
     db.execute("BEGIN IMMEDIATE")
     assert rows("SELECT n FROM counter WHERE id = ?", row) == []
@@ -97,5 +100,113 @@ db.executescript("CREATE TABLE own (id UNIQUE); CREATE TEMP TABLE mine (id UNIQU
 for check in "integrity_check", "quick_check":
     assert rows("PRAGMA " + check) == rows("SELECT ndb_sql(?)", "PRAGMA " + check) == [("ok",)]
 assert rows("SELECT name FROM pragma_table_info('k1') WHERE pk") == [("id",)]
+EOF
+}
+
+@test "no update is lost that SQLite would refuse" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE stock (id INT PRIMARY KEY, code INT UNIQUE, n INT)')")
+other = connect()
+db.isolation_level = other.isolation_level = None
+def reset():
+    other.execute("DELETE FROM stock")
+    other.execute("INSERT INTO stock VALUES (1, 1, 10), (2, 2, 10), (3, 3, 10), (4, 4, 10)")
+def is_refused(write):
+    refused(db, write, "changed")
+    if db.in_transaction: db.rollback()
+writes = ["UPDATE stock SET n = 9 WHERE id = 3", "UPDATE stock SET n = 9 WHERE code = 3", "UPDATE stock SET n = 9",
+          "REPLACE INTO stock VALUES (3, 3, 9)", "DELETE FROM stock WHERE id = 3"]
+for write in writes + ["REPLACE INTO stock VALUES (5, 3, 9)"]:
+    for read in ["SELECT n FROM stock WHERE id = 3", "SELECT sum(n) FROM stock"]:
+        reset()
+        db.execute("BEGIN")
+        before = rows(read)
+        other.execute("UPDATE stock SET n = 5 WHERE id = 3")
+        assert rows(read) == before
+        is_refused(write)
+        assert rows("SELECT n FROM stock WHERE id = 3") == [(5,)]
+# A cursor that is still open protects its rows, also after the program's own commits.
+for write in writes:
+    reset()
+    cursor = db.execute("SELECT id, n FROM stock")
+    for n in 7, 8: db.execute("UPDATE stock SET n = ? WHERE id = 1", (n,))
+    assert rows("SELECT n FROM stock WHERE id = 1") == [(8,)]
+    db.execute("UPDATE stock SET n = 6 WHERE id = 1")
+    other.execute("UPDATE stock SET n = 5 WHERE id = 3")
+    is_refused(write)
+    cursor.close()
+    db.execute(write)
+# Rows that nobody else has changed take their writes, and the next transaction sees the present.
+reset()
+db.execute("BEGIN")
+rows("SELECT * FROM stock")
+other.execute("UPDATE stock SET n = 5 WHERE id = 3")
+db.execute("UPDATE stock SET n = 1 WHERE id = 1")
+db.executescript("COMMIT; BEGIN")
+assert rows("SELECT sum(n) FROM stock") == [(26,)]
+db.commit()
+db.execute("PRAGMA query_only = ON")
+for n in 6, 7:
+    db.execute("BEGIN")
+    other.execute("UPDATE stock SET n = ? WHERE id = 3", (n,))
+    assert rows("SELECT n FROM stock WHERE id = 3") == [(n,)]
+    db.commit()
+EOF
+}
+
+@test "a commit over the cluster and a local file is refused, and one that only reserves the file is whole" {
+  cd "$BATS_TEST_TMPDIR"
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE sent (id INT PRIMARY KEY)')")
+def count(): return rows("SELECT count(*) FROM sent")[0][0]
+for mode in "DELETE", "WAL":
+    db.executescript("DELETE FROM sent")
+    mine = connect(mode + ".db")
+    mine.isolation_level = None
+    mine.executescript(f"PRAGMA journal_mode = {mode}; PRAGMA busy_timeout = 0; CREATE TABLE done (id); CREATE TEMP TABLE seen (id)")
+    for begin in "BEGIN", "BEGIN IMMEDIATE":
+        for writes in ["done", "sent"], ["sent", "done"]:
+            mine.execute(begin)
+            for table in writes: mine.execute(f"INSERT INTO {table} VALUES (1)")
+            refused(mine, "COMMIT", "local file")
+            assert not mine.in_transaction and count() == 0 and rows("SELECT * FROM done", of=mine) == []
+    mine.executescript("BEGIN; INSERT INTO seen VALUES (1); INSERT INTO sent VALUES (1); COMMIT")
+    mine.executescript("BEGIN; INSERT INTO done SELECT id FROM sent; COMMIT")
+    reader = sqlite3.connect(mode + ".db", isolation_level=None)
+    reader.executescript("BEGIN; SELECT * FROM done")
+    mine.executescript("BEGIN IMMEDIATE; INSERT INTO sent VALUES (2)")
+    if mode == "DELETE":
+        refused(mine, "COMMIT", "locked")
+        assert count() == 1
+    reader.rollback()
+    mine.execute("COMMIT")
+    assert count() == 2
+    reader.execute("INSERT INTO done VALUES (2)")
+EOF
+}
+
+@test "a wide DECIMAL is a number in every expression, or the statement is refused" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE debt (id INT PRIMARY KEY, amount DECIMAL(20,2), big BIGINT UNSIGNED)')")
+db.executescript("INSERT INTO debt VALUES (1, 9, 1), (2, 5000, 2), (3, NULL, 3); CREATE TEMP TABLE model (id INT, amount REAL, big INT)")
+db.executescript("INSERT INTO model VALUES (1, 9, 1), (2, 5000, 2), (3, NULL, 3)")
+queries = ["SELECT id FROM {0} GROUP BY id HAVING max(amount) > 1000", "SELECT id FROM {0} WHERE coalesce(amount, 0) > 10",
+           "SELECT id FROM {0} WHERE +amount < 10", "SELECT id FROM {0} WHERE CASE WHEN id < 3 THEN amount ELSE 1 END > 10",
+           "SELECT id FROM {0} GROUP BY id ORDER BY max(amount), id", "SELECT id FROM {0} ORDER BY ifnull(amount, 100) DESC LIMIT 2",
+           "SELECT id FROM {0} WHERE max(1, 2, amount) = 9", "SELECT id FROM {0} WHERE nullif(amount, 9) IS NULL ORDER BY id",
+           "SELECT id FROM {0} WHERE (SELECT min(amount) FROM {0}) < 10 AND id = 1", "SELECT sum(amount) + 1 FROM {0}",
+           "SELECT id FROM (SELECT id, min(amount) m FROM {0} GROUP BY id) WHERE m BETWEEN 5 AND 10",
+           "SELECT id FROM {0} GROUP BY id HAVING max(amount) IN (8, 9, 10, 11)", "SELECT max(coalesce(amount, 0)) > 100 FROM {0}",
+           "SELECT id FROM (SELECT id, max(amount) OVER (ORDER BY id) m FROM {0}) WHERE m > 10 ORDER BY id",
+           "SELECT id FROM {0} WHERE amount > 10 OR amount < id ORDER BY amount", "SELECT id FROM {0} GROUP BY id HAVING max(big) > 2"]
+for query in queries: assert rows(query.format("debt")) == rows(query.format("model")), query
+assert rows("SELECT amount FROM debt WHERE amount > 1 ORDER BY amount") == [("9.00",), ("5000.00",)]
+assert rows("SELECT max(amount), coalesce(min(amount), 0) FROM debt") == [("5000.00", "9.00")]
+db.executescript("INSERT INTO debt VALUES (4, '123456789012345678.91', '18446744073709551615')")
+for query in [queries[0].format("debt"), "UPDATE debt SET amount = amount + 1", "SELECT sum(amount) FROM debt", "SELECT big - 1 FROM debt"]:
+    refused(db, "CREATE TEMP TABLE result AS " + query if query.startswith("SELECT") else query, "would round")
+db.rollback()
+assert rows("SELECT amount, big FROM debt ORDER BY amount DESC LIMIT 1") == [("123456789012345678.91", "18446744073709551615")]
+assert rows("SELECT id FROM debt GROUP BY id HAVING max(CAST(amount AS REAL)) > 1e17") == [(4,)]
 EOF
 }

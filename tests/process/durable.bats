@@ -39,7 +39,7 @@ start_again() {
   load_rows 1000
   for statement in 'TRUNCATE t' 'DROP TABLE copy1'; do
     n=$((${n:-0} + 1))
-    ndb-sql -e "CREATE TABLE copy$n AS SELECT * FROM $([ $n = 1 ] && echo t || echo copy1)"
+    ndb-sql --no-durable -e "CREATE TABLE copy$n AS SELECT * FROM $([ $n = 1 ] && echo t || echo copy1)"
     ndb-sql -e "$statement"
     kill_all node1 node2
     for id in 1 2; do start_node $id; done
@@ -55,7 +55,7 @@ start_again() {
   sqlite3 -cmd ".load $BIN/ndb_sqlite" <"$DIR/statements" >"$DIR/said" 2>&1 3>&- &
   program=$!
   exec 7>"$DIR/statements"
-  echo "SELECT ndb_connect(); INSERT INTO copy SELECT id FROM t; SELECT 'copied';" >&7
+  echo "SELECT ndb_connect(); SELECT ndb_sql('PRAGMA durable = off'); INSERT INTO copy SELECT id FROM t; SELECT 'copied';" >&7
   until_true grep -q copied "$DIR/said"
   kill_all node1 node2
   for id in 1 2; do start_node $id 7>&-; done
@@ -131,7 +131,7 @@ start_again() {
 @test "a shutdown waits until a silent node is declared dead, and loses nothing" {
   DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2
   ndb-sql --durable -e 'INSERT INTO t VALUES (1, 1, NULL)'
-  ndb-sql -e 'INSERT INTO t VALUES (2, 2, NULL)'
+  ndb-sql --no-durable -e 'INSERT INTO t VALUES (2, 2, NULL)'
   freeze "$(cat "$DIR/node2.started")"
   ndb-mgm shutdown
   kill_all node2

@@ -47,6 +47,14 @@ serves_mariadb() {
 ROWS
   if grep -q 'USE press' "$DIR/mariadb.sql"; then uses_shared_objects; fi
   if has_level_11; then uses_level_11; fi
+  if grep -q 'USE depot' "$DIR/mariadb.sql"; then uses_level_12; fi
+}
+# Rows of all ages take new values, and the foreign key still joins numbers.
+uses_level_12() {
+  refused_with 1452 "INSERT INTO depot.marks VALUES (3, 'maybe')"
+  [ "$(through_mariadb depot -e "UPDATE crates SET label = CONCAT(origin, ' and more'), size = 'l' WHERE id < 4; OPTIMIZE TABLE crates" | tail -n 1 | cut -f 4)" = OK ]
+  [ "$(through_mariadb depot -e "DELETE FROM grades WHERE grade = 'good'; SELECT id FROM marks;
+    SELECT sum(weight) FROM crates WHERE label = 'home and more' AND size = 'l'" | xargs)" = '2 30' ]
 }
 # New rows meet the release's keys, digests and stop words, and take their places among its ties.
 uses_level_11() {

@@ -111,7 +111,7 @@ Result<bool> Cluster::read_unique(const Table& t, std::size_t index, Values valu
   // Another client is changing it at this moment.
   Failure failed = run([&](Transaction& x) -> Failure {
     found = x.read_unique(t, index, values, image, Lock::shared);
-    return found ? Failure{} : found.failure();
+    return found ? x.commit(false) : found.failure();
   });
   if (failed) return failed;
   return found;

@@ -4,7 +4,7 @@
 //   auto days = client::aggregate(*cluster, orders, o);
 //   for (std::size_t g = 0; g < days->size(); g++) print(days->key(g, 0).i, days->count(g, 0), *days->text(g, 1));
 //
-// They cover the rows that a scan with the same filter and range would return (scans.h): the committed ones, each once,
+// They cover the rows that a scan with the same filter and range would return in a snapshot, each once,
 // also across a failover or a reorganisation. Sums of integers and decimals are exact and cannot overflow. Below
 // meta::kLevelWithAggregates, the client reads the rows and computes the same result.
 #pragma once

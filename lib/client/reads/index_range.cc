@@ -40,7 +40,7 @@ Error set_range(const store::SortOrder& order, Values equal, const std::optional
 Result<TableSummary> summary_of(Cluster& cluster, const Table& t) {
   ScanOptions o;
   o.summary = true;
-  auto scan = cluster.scan(t, std::move(o));
+  auto scan = cluster.scan_fragments(t, std::move(o));
   if (!scan) return scan.failure();
   TableSummary sum;
   std::map<std::uint64_t, std::vector<double>> seen;  // rows that were counted for each index and column

@@ -184,12 +184,12 @@ Result<Scan> Snapshot::scan(const Table& t, ScanOptions options) {
   return read_early([&] {
     options.snapshot = number_;
     if (options.groups && options.groups->size() != 0) options.groups->clear();  // of a proposal that has failed
-    return Cluster(core_).scan(t, epoch_ != 0 ? std::move(options) : options);
+    return Cluster(core_).scan_fragments(t, epoch_ != 0 ? std::move(options) : options);
   });
 }
 
 Result<std::uint64_t> Snapshot::count(const Table& t, std::string filter) {
-  return read_early([&] { return Cluster(core_).count_rows(t, {.filter = filter, .snapshot = number_}); });
+  return read_early([&] { return Cluster(core_).count_fragments(t, {.filter = filter, .snapshot = number_}); });
 }
 
 Failure Snapshot::read_value(const Table& t, const Value& value, const std::function<void(Bytes)>& take) {

@@ -269,6 +269,7 @@ Failure AlterParser::drop(TokenReader& w) {
     const auto number = column(w.name());
     if (!number && if_exists) return end(w);
     if (t_.columns.size() == (t_.hidden_key() >= 0 ? 2 : 1)) return cannot("a table needs a column; write DROP TABLE");
+    if (number) drop_unsigned_check(*number, &t_);
     if (Failure f = number ? drop_column(*number, &t_) : number.failure()) return f;
     if (*number < origins_.size()) origins_.erase(origins_.begin() + *number);
   }
@@ -304,6 +305,7 @@ Failure AlterParser::define_column(std::string definition, bool is_new) {
     c.nullable = c.nullable && std::ranges::count(t_.primary_key, *number) == 0;
     const bool retyped = t_.columns[*number].type != c.type;
     t_.columns[*number] = c;
+    drop_unsigned_check(*number, &t_);  // the new type decides
     if (Failure f = retyped ? review_checks(t_, *number) : Failure{}) return f;
   } else if (c.auto_increment) {
     return cannot("add the column, fill it, and then MODIFY it to be AUTO_INCREMENT");

@@ -118,12 +118,18 @@ class ColumnReader {
   meta::Column& c_ = result_.column;
 };
 
+constexpr std::string_view kUnsignedSuffix = "_unsigned";
+
 Result<ColumnDefinition> ColumnReader::read(const meta::Table& t) {
   if (w_.at_end() || w_.peek().kind > Token::Kind::string)
     return bad_definition("syntax error: '" + w_.rest() + "' is neither a column nor a constraint");
   c_.name = unquoted(w_.item());
   if (Failure f = type_.read(w_, context_, &c_)) return f;
   if (type_.serial()) make_serial();
+  if (type_.unsigned_fraction()) {
+    result_.constraints.push_back(
+        fmt::format("CONSTRAINT {} CHECK ({} >= 0)", quoted(c_.name + std::string(kUnsignedSuffix)), quoted(c_.name)));
+  }
   while (!w_.at_end()) {
     if (Failure f = attribute()) return f;
   }
@@ -207,6 +213,13 @@ bool ColumnReader::storage() {
 Result<ColumnDefinition> parse_column(const std::string& definition, const meta::Table& t, DefinitionContext& context) {
   if (Failure f = meta::check_column_name(TokenReader(definition).name())) return f;
   return ColumnReader(definition, context).read(t);
+}
+
+void drop_unsigned_check(std::uint16_t column, meta::Table* t) {
+  std::erase_if(t->checks, [&](const meta::Check& check) {
+    return check.name.ends_with(kUnsignedSuffix) && check.expression.ends_with(" >= 0") &&
+           check.columns == std::vector{column};
+  });
 }
 
 Failure read_default(TokenReader& w, meta::Column* c) {

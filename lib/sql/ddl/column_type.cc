@@ -186,8 +186,10 @@ Failure TypeReader::read(TokenReader& w, DefinitionContext& context, meta::Colum
   c->size_limit = found->second.size_limit;
   c->domain = found->second.domain;
   serial_ = name == "serial";
-  if (is_unsigned && !is_integer(c->type))
-    context.warn("column '" + c->name + "': UNSIGNED has no effect on its type; write a CHECK");
+  const bool is_fraction = c->type == Type::decimal || c->type == Type::float32 || c->type == Type::float64;
+  unsigned_fraction_ = is_unsigned && is_fraction;
+  if (is_unsigned && !is_fraction && !is_integer(c->type) && c->type != Type::year)
+    return wrong_type(*c, "only a number can be UNSIGNED");
   return name == "enum" || name == "set" ? read_members(group, c) : read_arguments(name, group, c);
 }
 

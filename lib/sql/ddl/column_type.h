@@ -30,6 +30,7 @@ class TypeReader {
   Failure read(TokenReader& w, DefinitionContext& context, meta::Column* c);
   CharsetClauses& charset() { return charset_; }
   bool serial() const { return serial_; }
+  bool unsigned_fraction() const { return unsigned_fraction_; }  // its type cannot say that
   Failure finish(const meta::Table& t, DefinitionContext& context, meta::Column* c) const;
 
  private:
@@ -38,6 +39,7 @@ class TypeReader {
   CharsetClauses charset_;
   bool plain_medium_ = false;  // MEDIUMTEXT or MEDIUMBLOB, which scripts of release 1.0 use for values of any size
   bool serial_ = false;
+  bool unsigned_fraction_ = false;
   std::optional<std::uint64_t> long_length_;  // of TEXT and BLOB; 0 = not given
 };
 

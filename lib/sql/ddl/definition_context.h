@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/errors.h"
+#include "base/text.h"
 #include "meta/catalog.h"
 
 namespace ndb::sql {
@@ -32,5 +33,11 @@ struct DefinitionContext {
 };
 
 inline Failure bad_definition(std::string why) { return {Error::bad_definition, std::move(why)}; }
+
+// For the value of ENCRYPTION or ENCRYPTED.
+inline Failure check_encryption(const std::string& value) {
+  if (same_name(value, "N") || same_name(value, "NO") || same_name(value, "DEFAULT")) return {};
+  return bad_definition("only EncryptedFileSystem encrypts tables, and all of them; set it, and leave out this option");
+}
 
 }  // namespace ndb::sql

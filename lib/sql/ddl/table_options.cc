@@ -10,20 +10,14 @@ namespace ndb::sql {
 namespace {
 
 // They tune MySQL's storage of rows, and each takes one value.
-constexpr const char* kOptionsWithoutEffect[] = {"AUTOEXTEND_SIZE",    "AVG_ROW_LENGTH",
-                                                 "CHECKSUM",           "COMPRESSION",
-                                                 "CONNECTION",         "DELAY_KEY_WRITE",
-                                                 "ENCRYPTED",          "ENCRYPTION",
-                                                 "ENCRYPTION_KEY_ID",  "ENGINE_ATTRIBUTE",
-                                                 "INSERT_METHOD",      "KEY_BLOCK_SIZE",
-                                                 "MAX_ROWS",           "MIN_ROWS",
-                                                 "PACK_KEYS",          "PAGE_CHECKSUM",
-                                                 "PAGE_COMPRESSED",    "PAGE_COMPRESSION_LEVEL",
-                                                 "PASSWORD",           "ROW_FORMAT",
-                                                 "SECONDARY_ENGINE",   "SECONDARY_ENGINE_ATTRIBUTE",
-                                                 "STATS_AUTO_RECALC",  "STATS_PERSISTENT",
-                                                 "STATS_SAMPLE_PAGES", "TABLE_CHECKSUM",
-                                                 "TRANSACTIONAL"};
+constexpr const char* kOptionsWithoutEffect[] = {
+    "AUTOEXTEND_SIZE",   "AVG_ROW_LENGTH",   "CHECKSUM",           "COMPRESSION",
+    "CONNECTION",        "DELAY_KEY_WRITE",  "ENCRYPTION_KEY_ID",  "ENGINE_ATTRIBUTE",
+    "INSERT_METHOD",     "KEY_BLOCK_SIZE",   "MAX_ROWS",           "MIN_ROWS",
+    "PACK_KEYS",         "PAGE_CHECKSUM",    "PAGE_COMPRESSED",    "PAGE_COMPRESSION_LEVEL",
+    "PASSWORD",          "ROW_FORMAT",       "SECONDARY_ENGINE",   "SECONDARY_ENGINE_ATTRIBUTE",
+    "STATS_AUTO_RECALC", "STATS_PERSISTENT", "STATS_SAMPLE_PAGES", "TABLE_CHECKSUM",
+    "TRANSACTIONAL"};
 
 std::string option_value(TokenReader& w) {
   w.take("=");
@@ -66,7 +60,7 @@ Failure set_ndb_option(const std::string& name, const std::string& value, Defini
   } else if (same_name(name, "READ_BACKUP")) {
     if (value != "0") context.warn("READ_BACKUP has no effect: the primary replica answers reads");
   } else if (same_name(name, "TTL")) {
-    context.warn("TTL has no effect: rows do not expire");
+    return bad_definition("rows do not expire here, so leave out TTL, and delete them with an event or a job");
   } else {
     return bad_definition("NDB_TABLE= has no option '" + name + "'");
   }
@@ -124,6 +118,8 @@ Failure read_option(TokenReader& w, DefinitionContext& context, meta::Table* t) 
     if (engine.empty()) return bad_definition("ENGINE needs a name");
     if (!same_name(engine, "NDB") && !same_name(engine, "NDBCLUSTER"))
       context.warn("ENGINE=" + engine + " has no effect: every table is a table of the cluster");
+  } else if (w.take("ENCRYPTION") || w.take("ENCRYPTED") || w.take("`ENCRYPTED`")) {
+    return check_encryption(option_value(w));
   } else if (!w.take(",") && !take_option_without_effect(w, context)) {
     return bad_definition("'" + w.rest() + "' has no meaning here; see ndb-sql(1)");
   }

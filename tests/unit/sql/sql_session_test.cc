@@ -134,14 +134,14 @@ TEST_CASE("transactions: their own changes are seen, ROLLBACK undoes, a failure 
   CHECK(w.sql("select count(*) from t") == "4\n");
 }
 
-TEST_CASE("PRAGMA durable makes the commits that follow wait, and can be asked") {
+TEST_CASE("commits wait for the disks unless PRAGMA durable is off, and it can be asked") {
   World w;
   w.sql("create table t(a int primary key)");
-  CHECK(w.sql("pragma durable") == "0\n");
+  CHECK(w.sql("pragma durable") == "1\n");
   CHECK(w.header == std::vector<std::string>{"durable"});
   w.sql("insert into t values (1)");
-  CHECK_FALSE(w.fake.last_durable);
-  CHECK(w.sql("PRAGMA durable = on; insert into t values (2); pragma durable;") == "1\n");
+  CHECK(w.fake.last_durable);
+  CHECK(w.sql("PRAGMA durable = off; PRAGMA durable = on; insert into t values (2); pragma durable;") == "1\n");
   CHECK(w.fake.last_durable);
   CHECK(w.sql("pragma durable(0)") == "");
   w.sql("insert into t values (3)");
