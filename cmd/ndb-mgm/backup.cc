@@ -176,7 +176,7 @@ struct BackupCommand final : Command {
       return tool.refuse(
           fmt::format("this archive uploads to '{}' in another working directory; give --remote", o.remote));
     o.remote = archive::Remote::normalised(o.remote);
-    if (!o.remote.empty()) keep_files_private();
+    keep_files_private();
     if (const int status = read_seal(tool, &o.seal, &o.passphrases)) return status;
     if (subject == "start" && !encrypt) {
       const auto read = read_config(tool);

@@ -189,13 +189,15 @@ int greet_like_ndb(Tool& tool) {
   if (!servers) return print_line("ERROR: " + servers.failure().sentence()), kExitRefused;
   Failure failure;
   std::string tried;
+  const auto is_refusal = [](const Failure& f) {
+    return f.error == Error::tls_failed || f.error == Error::not_authorised;
+  };
   for (const client::Endpoint& server : servers->servers) {
     ConnectString one = *servers;
     one.servers = {server};
     failure = Management(one).ask("check connection", {}, 3 * kSecond).failure();
     tried += fmt::format(",{}:{}", server.host, server.port);
-    if (failure.error == Error::unreachable || failure.error == Error::timed_out || failure.error == Error::tls_failed)
-      continue;
+    if (failure.error == Error::unreachable || failure.error == Error::timed_out || is_refusal(failure)) continue;
     if (ndb_arguments().number("verbose", 1) > 0) {
       print_line(fmt::format("Connected to management server at {} port {} (using {})", server.host, server.port,
                              os::Credentials::of_process() ? "TLS" : "cleartext"));
@@ -203,7 +205,7 @@ int greet_like_ndb(Tool& tool) {
     return kExitDone;
   }
   print_line(fmt::format("ERROR: Unable to connect with connect string: nodeid={}{}", servers->node_id, tried));
-  if (failure.error == Error::tls_failed) tool.note(failure.sentence());
+  if (is_refusal(failure)) tool.note(failure.sentence());
   return kExitUnreachable;
 }
 

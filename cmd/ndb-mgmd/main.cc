@@ -26,12 +26,16 @@
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/own_directory.h"
+#include "os/private_files.h"
 #include "os/resolver.h"
 #include "os/rotating_log.h"
+#include "os/sandbox.h"
 #include "os/scratch_directory.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
+#include "text/http.h"
+#include "wire/access.h"
 #include "earlier_log.h"
 #include "plan.h"
 
@@ -234,6 +238,38 @@ void warn_unused(const Options& o, os::Loop& loop) {
   }
 }
 
+std::string access_denied_page(std::string_view sentence) {
+  return text::http_bytes({.status = 403, .body = fmt::format("{}\n", sentence)}, true);
+}
+
+// Notes the ports that the system has chosen in the plan.
+Failure open_ports(const Options& o, Plan& p, os::Loop& loop) {
+  const os::EncodeRefusal refusal = o.security.checks_users() ? wire::access_denied_text : nullptr;
+  auto port = loop.listen(p.bind, p.port != 0 ? p.port : earlier_port(o.port_file), true, 0, refusal);
+  if (!port.ok() && p.port == 0) port = loop.listen(p.bind, 0, true, 0, refusal);
+  if (!port.ok()) return port.failure();
+  p.port = *port;
+  if (!p.web) return {};
+  const bool is_private = o.private_metrics && o.security.checks_users();
+  const auto web =
+      loop.listen(p.web->first, p.web->second, true, mgmt::kWebTag, is_private ? access_denied_page : nullptr);
+  if (!web.ok()) return web.failure();
+  p.web->second = *web;
+  return {};
+}
+
+// An earlier release, or a copy, may have left them open.
+Failure make_files_private(const Plan& p) {
+  if (Failure f = os::make_server_files_private(p.directory, p.node)) return f;
+  if (Failure f = p.store.empty() ? Failure{} : os::make_private(p.store + "/.")) return f;  // it may be a link
+  const auto log = parse_log_destination(p.log_destination, p.directory);
+  if (!log || log->path.empty()) return {};
+  Failure failure = os::make_private(log->path);
+  for (unsigned n = 1; !failure && os::exists(fmt::format("{}.{}", log->path, n)); n++)
+    failure = os::make_private(fmt::format("{}.{}", log->path, n));
+  return failure;
+}
+
 // Runs one server. `rejoining`: what the previous one has left, and what this one leaves if it ends with kExitJoin.
 int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rejoining>& rejoining) {
   auto fail = [&](const Failure& f) { return daemon.failed(1, f) ? 1 : complain(f); };
@@ -245,14 +281,8 @@ int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rej
   loop_options.bind_addresses = p.servers.bind_addresses;
   if (o.verbose) loop_options.log_from = env::Severity::debug;
   os::Loop loop(machine, loop_options);
-  auto port = loop.listen(p.bind, p.port != 0 ? p.port : earlier_port(o.port_file), true);
-  if (!port.ok() && p.port == 0) port = loop.listen(p.bind, 0, true);
-  if (!port.ok()) return fail(port.failure());
-  p.port = *port;
-  Result<std::uint16_t> web = std::uint16_t{0};
-  if (p.web) web = loop.listen(p.web->first, p.web->second, true, mgmt::kWebTag);
-  if (!web.ok()) return fail(web.failure());
-  if (p.web) p.web->second = *web;
+  if (Failure f = open_ports(o, p, loop)) return fail(f);
+  if (Failure f = make_files_private(p)) return fail(f);
   StoreDirectory directory(p.store);
   if (Failure f = directory.make()) return fail(f);
   os::SqliteLogStore store(directory.path() + "/" + os::kMetaFileName,
@@ -267,7 +297,7 @@ int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rej
   std::uint64_t raft_id = store.load().raft_id;
   while (raft_id == 0) raft_id = os::random_seed() >> 1;
   Files files;
-  mgmt::ServerOptions options = server_options(o, p, raft_id, *port);
+  mgmt::ServerOptions options = server_options(o, p, raft_id, p.port);
   options.rejoining = &rejoining;
   if (rejoining) options.follow(*rejoining);
   if (rejoining) options.reload = o.reload || options.initial;  // else its file may be outdated
@@ -282,15 +312,15 @@ int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rej
   machine.server = std::make_unique<mgmt::Server>(store, files, std::move(options));
   loop.stop_on_signals();
   if (!o.port_file.empty()) {
-    if (Failure f = os::write_file_atomically(o.port_file, fmt::format("{}\n", *port))) return fail(f);
+    if (Failure f = os::write_file_atomically(o.port_file, fmt::format("{}\n", p.port))) return fail(f);
   }
   const std::string fault = os::arm_fault();
   if (!fault.empty()) loop.log(env::Severity::warning, "this process will kill itself at '" + fault + "' (NDB_FAULT)");
   daemon.detach();
   if (o.no_wait) daemon.ready(fmt::format("management server {} is starting", p.node));
   if (daemon.awaited()) machine.daemon = &daemon;
-  loop.log(env::Severity::info, fmt::format("management server {} listens on port {}", p.node, *port));
-  if (p.web) loop.log(env::Severity::info, fmt::format("pages and metrics on port {}", *web));
+  loop.log(env::Severity::info, fmt::format("management server {} listens on port {}", p.node, p.port));
+  if (p.web) loop.log(env::Severity::info, fmt::format("pages and metrics on port {}", p.web->second));
   loop.log(env::Severity::info, o.security.notice());
   warn_unused(o, loop);
   int status = loop.run();
@@ -345,6 +375,7 @@ int run(Options o, char** argv) {
   }
   secure(o, &p);
   check_files(o, p);
+  if (Failure f = o.security.checks_users() ? os::check_restart_in_unit() : Failure{}) refuse(f);
   os::DaemonOptions daemon_options;
   daemon_options.pid_path = os::pid_path(p.directory, p.node);
   daemon_options.out_path = os::out_path(p.directory, p.node);
@@ -385,6 +416,7 @@ void declare(CLI::App& app, Options& o) {
   app.add_option("--metrics-address", o.metrics_address,
                  "serve metrics and a status page over HTTP on HOST:PORT; without certificates, to anyone")
       ->type_name("HOST:PORT");
+  app.add_flag("--private-metrics", o.private_metrics, "serve them only to the users that the management port admits");
   app.add_option("--nowait-nodes,--no-wait-nodes", o.nowait_nodes,
                  "management servers that the first start does not wait for: 1,3-5");
   app.add_flag("--initial", o.initial,

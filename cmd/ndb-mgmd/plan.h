@@ -42,6 +42,7 @@ struct Options {
   bool config_cache = true;
   bool default_logic = true;
   bool node_id_checks = true;
+  bool private_metrics = false;
   bool no_wait = false;
   bool nodaemon = false;
   bool interactive = false;

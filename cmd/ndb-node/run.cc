@@ -30,6 +30,7 @@
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/own_directory.h"
+#include "os/private_files.h"
 #include "os/real_time.h"
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
@@ -38,6 +39,7 @@
 #include "os/memory_limit.h"
 #include "os/sandbox.h"
 #include "os/waiting.h"
+#include "wire/access.h"
 #include "earlier_files.h"
 #include "failed_start.h"
 #include "node_id.h"
@@ -185,6 +187,7 @@ struct Process {
   node::NodeOptions n;
 
   Failure listen(const admin::ConnectString& servers);
+  Failure make_files_private() const;
   Failure open_files();
   Failure open_data_files();
   Failure begin(const admin::ConnectString& servers);
@@ -208,13 +211,29 @@ Failure Process::listen(const admin::ConnectString& servers) {
   loop = std::make_unique<os::Loop>(machine, o);
   const bool everywhere = os::is_loopback_alias(settings.host) && !options.security.check_address({});
   const std::string host = options.bind_address.empty() && !everywhere ? settings.host : options.bind_address;
-  auto port = loop->listen(host, settings.port, false);
+  const os::EncodeRefusal refusal = options.security.checks_users() ? wire::access_denied_frame : nullptr;
+  auto port = loop->listen(host, settings.port, false, 0, refusal);
   if (!port.ok() && options.nostart && settings.port != 0) {  // a stopped cluster needs its vote to correct ServerPort
     loop->log(env::Severity::warning, port.failure().sentence() + "; the system chooses a port instead");
-    port = loop->listen(host, 0, false);
+    port = loop->listen(host, 0, false, 0, refusal);
   }
   if (!port.ok()) return port.failure();
   n.port = *port;
+  return {};
+}
+
+// An earlier release, or a copy, may have left them open. "/." follows a link to another disk.
+Failure Process::make_files_private() const {
+  const bool has_one_place = !options.data_dir.empty();
+  if (Failure f = os::make_server_files_private(has_one_place ? options.data_dir : settings.data_dir, id)) return f;
+  for (const std::string& place : {dir, file_system_of(settings.data_files_path, id)}) {
+    if (Failure f = os::make_private(place + "/.")) return f;
+    for (WorkerId w = 0; w < settings.workers(); w++) {
+      if (Failure f = os::make_private(fmt::format("{}/w{}/.", place, w))) return f;
+    }
+  }
+  // Every release has closed the parts of a backup to other users, and a node must start without its backups' disk.
+  (void)os::make_private((has_one_place ? options.data_dir : settings.backup_dir) + "/BACKUP");
   return {};
 }
 
@@ -281,6 +300,7 @@ Failure Process::open_data_files() {
 
 Failure Process::begin(const admin::ConnectString& servers) {
   if (Failure f = listen(servers)) return f;
+  if (Failure f = make_files_private()) return f;
   if (Failure f = open_files()) return f;
   if (Failure f = options.force_quorum ? log::force_quorum(*store) : Failure{}) return f;
   n.raft_id = store->load().raft_id;
@@ -416,12 +436,18 @@ int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> n
     cli::on_interrupt("ndb-node", fmt::format("node {} is still starting; 'ndb-mgm wait {}' waits for it", id, id));
   }
   daemon_options.awaited = fmt::format("for node {} to serve; 'ndb-mgm status' shows how far it is", id);
+  // The unit's command line would start a node that has to wait.
+  const Failure hidden_users = o.security.checks_users() && !o.nostart ? os::check_restart_in_unit() : Failure{};
   auto daemon = os::daemonise(daemon_options);
   if (!daemon.ok()) return complain(reported(daemon.failure()));
   if (daemon->is_caller()) return cli::report_start("ndb-node", *daemon, id);
   if (Failure f = process.begin(servers)) {
     process.end();
     return daemon->failed(1, reported(f)) ? 1 : complain(f);
+  }
+  if (hidden_users) {  // only now, when --initial has had its effect
+    process.end();
+    return complain(hidden_users);
   }
   const int status = serve(process, *daemon);
   if ((status & (node::kExitRestart | node::kExitRestartInitial)) == 0) return status;

@@ -36,6 +36,7 @@ int SandboxCommand::run(Tool& tool) {
   }
   options_.note = [&tool](std::string_view sentence) { tool.note(sentence); };
   sandbox::Sandbox box(options_, interruption());
+  if (Failure f = box.directory().check_access()) return fail(tool, f);
   return act(tool, box);
 }
 

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstdlib>
+#include <utility>
 
 #include "admin/settings.h"
 #include "base/text.h"
@@ -13,6 +14,7 @@
 #include "os/loop.h"
 #include "os/source_address.h"
 #include "os/waiting.h"
+#include "wire/access.h"
 
 namespace ndb::admin {
 
@@ -210,6 +212,7 @@ struct Management::Impl : env::Machine {
         return give_up(out);
       case text::GotAnswer::whole:
         state = State::answered;
+        if (wire::denies_access(reply.header)) out.close(std::exchange(link, 0));  // it would answer nothing more
     }
   }
   void give_up(env::Outbox& out) {

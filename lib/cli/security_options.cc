@@ -11,6 +11,7 @@
 #include "config/config.h"
 #include "os/file_key.h"
 #include "os/files.h"
+#include "os/private_files.h"
 #include "os/resolver.h"
 
 namespace ndb::cli {
@@ -46,6 +47,7 @@ Failure ServerSecurity::begin() const {
     os::FileKey::set_password(*password);
   }
   if (Failure f = user.empty() ? Failure{} : become(user)) return f;
+  os::create_files_privately();
   ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   if (secret) forbid_core_files();
   return {};
@@ -69,8 +71,10 @@ Failure ServerSecurity::use_certificate(NodeId id, bool management, bool require
   return {};
 }
 
+bool ServerSecurity::checks_users() const { return !insecure && !os::Credentials::of_process(); }
+
 Failure ServerSecurity::check_address(const std::string& host) const {
-  if (insecure || os::Credentials::of_process()) return {};
+  if (!checks_users()) return {};
   const auto is_loopback = [](const os::SocketAddress& a) { return config::loopback_host(os::host_text(a)); };
   if (!host.empty()) {
     const auto found = os::look_up(host, 0);
@@ -87,7 +91,8 @@ std::string ServerSecurity::notice() const {
   if (const auto credentials = os::Credentials::of_process())
     return "all links use TLS, with certificate '" + credentials->current()->own.name + "'";
   return insecure ? "--insecure: whoever reaches this server can read and change everything"
-                  : "there is no certificate: this server listens on loopback only";
+                  : "there is no certificate: this server listens on loopback only, for its own user, root and the "
+                    "group 'ndb'";
 }
 
 Failure lock_memory() {

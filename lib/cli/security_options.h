@@ -22,7 +22,7 @@ struct ServerSecurity {
   void declare(App& app) {
     declare_search_path(app);
     app.add_option("--ndb-mgm-tls", tls_mode, "relaxed (default), or strict: do not start without a certificate");
-    app.add_flag("--insecure", insecure, "without a certificate, listen on more than loopback")
+    app.add_flag("--insecure", insecure, "without a certificate, admit every user, and listen on more than loopback")
         ->envname("NDB_INSECURE");
     app.add_option("--user", user, "started by root: run as this user");
     app.add_option("--filesystem-password-file", password_file, "file with the password of encrypted files");
@@ -31,10 +31,11 @@ struct ServerSecurity {
         ->disable_flag_override();
   }
 
-  Failure begin() const;  // reads the password, and gives up privileges
+  Failure begin() const;  // reads the password, gives up privileges, and narrows the umask
   // Finds and checks the server's certificate. `id` 0: it is not known yet.
   Failure use_certificate(NodeId id, bool management, bool required) const;
   Failure check_address(const std::string& host) const;  // that the server wants to listen on
+  bool checks_users() const;                             // instead of certificates (os/users.h)
   std::string notice() const;                            // for its log: how it is protected
 };
 

@@ -242,7 +242,7 @@ Result<bool> Scan::await_batch() {
       more = false;
     } else if (scans.state(scan_) == ScanState::failed) {
       const ClientMachine& m = core_->machine();
-      more = blame_node_id({scans.error(scan_), {}}, m.catalog().get(), m.options().node);
+      more = blame_node_id({scans.error(scan_), {}}, m.catalog().get(), m.options().node, m.trouble());
     } else if (scans.take_refusal(scan_)) {
       more = Error::lock_timeout;
     } else {

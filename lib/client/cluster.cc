@@ -10,6 +10,7 @@
 #include "meta/declared.h"
 #include "meta/rights.h"
 #include "store/domain.h"
+#include "wire/access.h"
 #include "wire/client_rights.h"
 
 namespace ndb::client {
@@ -20,13 +21,14 @@ Result<std::shared_ptr<Cluster>> Cluster::connect(ClientOptions options, const M
   std::string trouble;
   const auto connected = [&] {
     trouble = core->machine().trouble();
-    return core->machine().catalog() != nullptr;
+    return core->machine().catalog() != nullptr || wire::denies_access(trouble);
   };
   bool ok = core->wait(deadline, connected);
   // An attempt that has not failed by now still looks its host up, and the first name server is down.
   constexpr Time kSecondNameServer = 6 * kSecond;
   if (!ok && trouble.empty() && timeout > limits::kConnectTimeout)
     ok = core->wait(deadline + kSecondNameServer, connected);
+  if (wire::denies_access(trouble)) return Failure{Error::not_authorised, trouble};
   if (!ok) return Failure{Error::unreachable, trouble.empty() ? "nobody answers" : trouble};
   core->with([](ClientMachine& m) { m.follow_rebuilds(!m.options().replays); });
   return std::shared_ptr<Cluster>(new Cluster(std::move(core)));

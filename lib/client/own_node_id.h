@@ -7,6 +7,7 @@
 namespace ndb::client {
 
 // `failure`, with a sentence about the node id if that is why no node could be reached. `catalog` may be null.
-Failure blame_node_id(Failure failure, const meta::Catalog* catalog, NodeId own);
+// If a node has refused the client's user instead, `trouble` (Context::trouble) says so, and becomes the sentence.
+Failure blame_node_id(Failure failure, const meta::Catalog* catalog, NodeId own, const std::string& trouble = {});
 
 }  // namespace ndb::client

@@ -365,8 +365,10 @@ Failure Transaction::finish(const detail::Answer& a, const detail::Sent& sent,
                   a.findings != nullptr && a.findings->refusal.error == a.error ? a.findings->refusal.text : ""};
   if (a.obstacle != nullptr && wire::is_loss(failure.error)) failure.text = failure.sentence() + ": " + a.obstacle;
   if (failure.error == Error::tablespace_full) failure.text = full_sentence(*Cluster(core_).catalog(), sent.on_disk);
-  if (failure.error == Error::unreachable)
-    failure = blame_node_id(std::move(failure), Cluster(core_).catalog().get(), core_->machine().options().node);
+  if (failure.error == Error::unreachable) {
+    core_->with(
+        [&](ClientMachine& m) { failure = blame_node_id(failure, m.catalog().get(), m.options().node, m.trouble()); });
+  }
   if (a.undone) {
     written_.truncate(sent.written_before);
     return failure;

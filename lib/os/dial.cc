@@ -13,7 +13,8 @@ constexpr Time kLookUpPatience = 200 * kMillisecond;  // if an earlier answer ca
 constexpr int kPortAttempts = 8;                      // to find one that is free on all addresses
 }  // namespace
 
-Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag) {
+Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag,
+                                         EncodeRefusal refusal) {
   std::vector<SocketAddress> addresses;
   if (host.empty()) {  // every address: one socket for both families, or, without IPv6, for IPv4
     addresses.resize(2);
@@ -40,7 +41,7 @@ Result<std::uint16_t> Loop::Impl::listen(const std::string& host, std::uint16_t 
     if (error == EADDRINUSE) acceptors.clear();
   }
   for (Acceptor& acceptor : acceptors) {
-    listeners.push_back(std::make_unique<Listener>(Listener{std::move(acceptor), text, tag}));
+    listeners.push_back(std::make_unique<Listener>(Listener{std::move(acceptor), text, tag, refusal}));
     listeners.back()->acceptor.on_caller([this, &listener = *listeners.back()] {
       if (!exited) on_listener(listener);
     });
@@ -116,7 +117,7 @@ void Loop::Impl::on_listener(Listener& listener) {
           fmt::format("turned a connection from {} away: {} are open, and in use", address_text(a), link_count));
       continue;
     }
-    adopt(std::move(socket), {}, listener.text, address_text(a), listener.tag);
+    adopt(std::move(socket), {}, listener.text, address_text(a), listener.tag, listener.refusal);
   }
 }
 

@@ -1,5 +1,5 @@
-// The thread on which a server computes TLS handshakes, so that strangers cannot use up the time of its loop. It has
-// a low priority, and serves the hosts that wait in turn.
+// The thread on which a server computes TLS handshakes or looks up users, so that strangers cannot use up the time of
+// its loop. It has a low priority, and serves the hosts or users that wait in turn.
 #pragma once
 #include <condition_variable>
 #include <deque>

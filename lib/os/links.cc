@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "base/text.h"
+#include "os/guarded_channel.h"
 #include "os/loop_impl.h"
 
 namespace ndb::os {
@@ -29,8 +30,23 @@ void set_option(int fd, int level, int option, int value) { ::setsockopt(fd, lev
 
 // --- the beginning
 
-void Loop::Impl::adopt(TcpSocket socket, const std::string& dialled, bool text, std::string peer, std::uint64_t tag) {
+std::unique_ptr<Channel> Loop::Impl::channel_for(TcpSocket socket, const std::string& dialled, bool text,
+                                                 EncodeRefusal refusal) {
   const bool accepted = dialled.empty();
+  if (options.make_channel) return options.make_channel(std::move(socket), accepted);
+  if (credentials) {
+    return make_tls_channel(std::move(socket), {credentials->current(), text, dialled, accepted ? &handshakes : nullptr,
+                                                options.answer_stranger});
+  }
+  if (refusal == nullptr) return std::make_unique<PlainChannel>(std::move(socket));
+  return make_guarded_channel(std::move(socket), handshakes, [this, refusal](std::string_view sentence) {
+    warn_sometimes(std::string(sentence));
+    return refusal(sentence);
+  });
+}
+
+void Loop::Impl::adopt(TcpSocket socket, const std::string& dialled, bool text, std::string peer, std::uint64_t tag,
+                       EncodeRefusal refusal) {
   const int fd = socket.fd();
   set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
   set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
@@ -38,12 +54,8 @@ void Loop::Impl::adopt(TcpSocket socket, const std::string& dialled, bool text, 
   set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, kProbeEvery_s);
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
   set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kStuck_ms);
-  auto l = std::make_unique<Link>(
-      options.make_channel ? options.make_channel(std::move(socket), accepted)
-      : credentials        ? make_tls_channel(std::move(socket), {credentials->current(), text, dialled,
-                                                           accepted ? &handshakes : nullptr, options.answer_stranger})
-                           : std::make_unique<PlainChannel>(std::move(socket)));
-  l->accepted = accepted;
+  auto l = std::make_unique<Link>(channel_for(std::move(socket), dialled, text, refusal));
+  l->accepted = dialled.empty();
   l->text = text;
   l->peer = std::move(peer);
   l->tag = tag;

@@ -321,8 +321,9 @@ Loop::Loop(env::Machine& machine, LoopOptions options) : impl_(std::make_unique<
 }
 Loop::~Loop() = default;
 
-Result<std::uint16_t> Loop::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag) {
-  return impl_->listen(host, port, text, tag);
+Result<std::uint16_t> Loop::listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag,
+                                   EncodeRefusal refusal) {
+  return impl_->listen(host, port, text, tag, refusal);
 }
 
 int Loop::run() {

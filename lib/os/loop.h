@@ -60,6 +60,9 @@ struct LoopOptions {
   std::map<std::string, std::string> bind_addresses;  // of outgoing connections (os/source_address.h)
 };
 
+// Puts the sentence for a user who is turned away into the protocol of a port.
+using EncodeRefusal = std::string (*)(std::string_view sentence);
+
 class Loop {
  public:
   Loop(env::Machine& machine, LoopOptions options = {});
@@ -69,8 +72,10 @@ class Loop {
 
   // Accepts connections on this address; host empty = every address of this machine. The answer is the port, chosen
   // by the system when 0 was asked for. `text`: accepted links start as text links. `tag`: of their link_up events.
+  // With `refusal`, the port admits only the users of os/users.h; that is for loopback, in a process without TLS.
   // Fails with Error::in_use or os_failed.
-  Result<std::uint16_t> listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag = 0);
+  Result<std::uint16_t> listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag = 0,
+                               EncodeRefusal refusal = nullptr);
 
   // Runs until the machine asks to exit; the answer is its exit status. The first round delivers EventKind::start.
   // Feeds the watchdog of systemd, if there is one.

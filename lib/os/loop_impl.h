@@ -36,6 +36,7 @@ struct Listener {
   Acceptor acceptor;
   bool text;
   std::uint64_t tag;
+  EncodeRefusal refusal;  // null: it admits every user
 };
 
 // A connect() under way: looking up (no socket yet), or trying addresses[next - 1].
@@ -125,7 +126,9 @@ struct Loop::Impl {
   void count_places();  // for links, when all files are open
   void make_room();     // the machine may close links for newcomers
   // The socket is connected. `dialled`: the host that this side has called; empty: the peer has called.
-  void adopt(TcpSocket socket, const std::string& dialled, bool text, std::string peer, std::uint64_t tag);
+  void adopt(TcpSocket socket, const std::string& dialled, bool text, std::string peer, std::uint64_t tag,
+             EncodeRefusal refusal = nullptr);
+  std::unique_ptr<Channel> channel_for(TcpSocket socket, const std::string& dialled, bool text, EncodeRefusal refusal);
   void follow_credentials(Time now);
   void greet(Link& l);                         // as far as the channel's handshake gets
   void refuse(Link& l);                        // its handshake has failed
@@ -153,7 +156,8 @@ struct Loop::Impl {
   void put(std::vector<std::unique_ptr<Link>>& into, std::unique_ptr<Link> link, Time patience);
 
   // --- dial.cc
-  Result<std::uint16_t> listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag);
+  Result<std::uint16_t> listen(const std::string& host, std::uint16_t port, bool text, std::uint64_t tag,
+                               EncodeRefusal refusal);
   void on_listener(Listener& l);
   void connect(env::Outbox::Connect wish);
   void try_next(Dial& d);

@@ -10,6 +10,8 @@
 
 #include "base/shell_word.h"
 #include "base/text.h"
+#include "os/daemon.h"
+#include "os/users.h"
 
 namespace ndb::os {
 namespace {
@@ -53,6 +55,14 @@ std::string sandbox_advice(const std::string& path, int error, const std::string
   return fmt::format("the systemd unit {}; run 'systemctl edit {}' and add {}={} under [Service]",
                      hidden ? "hides it" : "makes it read-only", shell_word(unit),
                      hidden ? "BindPaths" : "ReadWritePaths", shell_word((hidden ? p.whole : p.existing).string()));
+}
+
+Failure check_restart_in_unit() {
+  const char* unit = std::getenv("NDB_UNIT");
+  if (unit == nullptr || !is_started_again() || !are_users_hidden()) return {};
+  return {Error::os_failed,
+          fmt::format("PrivateUsers hides the group '{}' from this process; it ends, so that systemd starts {} anew",
+                      kServerGroup, unit)};
 }
 
 }  // namespace ndb::os

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -9,6 +10,7 @@
 #include "base/text.h"
 #include "env/limits.h"
 #include "os/daemon.h"
+#include "os/private_files.h"
 #include "sandbox/sql_servers.h"
 
 namespace ndb::sandbox {
@@ -64,6 +66,11 @@ Result<os::Fd> Directory::lock() const {
 
 bool Directory::holds_sandbox() const { return os::exists(file(kMarker)); }
 
+Failure Directory::check_access() const {
+  if (!holds_sandbox() || ::access(file(kMarker).c_str(), R_OK) == 0) return {};
+  return {Error::os_failed, fmt::format("the sandbox in '{}' belongs to another user; run this as that user", path_)};
+}
+
 Failure Directory::make(const Shape& completed) {
   const auto names = os::list_directory(path_);
   if (!names) return names.failure();
@@ -73,8 +80,13 @@ Failure Directory::make(const Shape& completed) {
   }
   std::string marker = data_dir() + "\n";
   for (const std::string& option : completed.options()) marker += option + "\n";
-  if (Failure f = os::write_file_atomically(file(kMarker), marker)) return f;
-  return os::write_file_atomically(file(kConfiguration), completed.configuration(data_dir()));
+  if (Failure f = os::write_file_atomically(file(kMarker), marker, kFileMode)) return f;
+  return os::write_file_atomically(file(kConfiguration), completed.configuration(data_dir()), kFileMode);
+}
+
+Failure Directory::make_private() const {
+  if (Failure f = os::make_private(file(kMarker))) return f;
+  return os::make_private(file(kConfiguration));
 }
 
 Failure Directory::check(const Shape& given) const {

@@ -16,6 +16,7 @@ class Directory {
   static constexpr const char* kConfiguration = "config.ini";
   static constexpr const char* kProposal = "config.new.ini";  // while it is applied
   static constexpr const char* kPort = "port";
+  static constexpr unsigned kFileMode = 0600;
 
   explicit Directory(const std::string& path);
   const std::string& path() const { return path_; }  // absolute
@@ -24,7 +25,9 @@ class Directory {
   // Only one command at a time changes a sandbox. Error::in_use: another one does. The directory must exist.
   Result<os::Fd> lock() const;
   bool holds_sandbox() const;
+  Failure check_access() const;          // refuses the sandbox of another user
   Failure make(const Shape& completed);  // in an empty directory
+  Failure make_private() const;          // its own files; the servers see to theirs
   // Refuses a sandbox that was made elsewhere, or otherwise than the options that were given say.
   Failure check(const Shape& given) const;
   // Removes the sandbox's files, and the directory unless it holds others.

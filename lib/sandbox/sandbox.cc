@@ -107,8 +107,12 @@ Failure Sandbox::launch(const std::vector<NodeId>& servers, Refusals refusals) {
   for (const NodeId id : servers) {
     std::vector<std::string> words;
     if (id == kServerId) {
-      words = {"ndb-mgmd", "--config-file=" + directory_.file(Directory::kConfiguration), "--bind-address=127.0.0.1",
-               "--port-file=" + directory_.file(Directory::kPort), "--metrics-address=127.0.0.1:0"};
+      words = {"ndb-mgmd",
+               "--config-file=" + directory_.file(Directory::kConfiguration),
+               "--bind-address=127.0.0.1",
+               "--port-file=" + directory_.file(Directory::kPort),
+               "--metrics-address=127.0.0.1:0",
+               "--private-metrics"};
       if (directory_.servers().empty() && !directory_.nodes_with_files().empty())
         words.emplace_back("--no-wait");  // it cannot serve before they run
     } else {
@@ -215,6 +219,7 @@ Result<Sandbox::Started> Sandbox::start(const Shape& given, std::uint64_t sql_se
   made_ = !directory_.holds_sandbox();
   if (made_ && !completed) return completed.failure();
   if (Failure f = made_ ? directory_.make(*completed) : directory_.check(given)) return f;
+  if (Failure f = directory_.make_private()) return f;
   Failure failure = start_servers(&started);
   if (!failure) failure = start_sql_servers(static_cast<unsigned>(sql_servers), &started);
   if (!failure) return started;
@@ -228,10 +233,11 @@ Failure Sandbox::configure(const std::vector<NodeId>& nodes) {
   if (!text) return text.failure();
   for (const NodeId id : nodes) *text += data_node_section(id) + fmt::format("NodeGroup={}\n", kNoGroup);
   const std::string proposal = directory_.file(Directory::kProposal);
-  if (Failure f = os::write_file_atomically(proposal, *text)) return f;
+  if (Failure f = os::write_file_atomically(proposal, *text, Directory::kFileMode)) return f;
   const Failure refusal = ask({"ndb-config", "apply", proposal, "--message=ndb-sandbox add"}).failure();
   (void)os::remove_file(proposal);
-  return refusal ? refusal : os::write_file_atomically(directory_.file(Directory::kConfiguration), *text);
+  return refusal ? refusal
+                 : os::write_file_atomically(directory_.file(Directory::kConfiguration), *text, Directory::kFileMode);
 }
 
 Result<Sandbox::Started> Sandbox::add(std::uint64_t nodes, std::uint64_t sql_servers) {

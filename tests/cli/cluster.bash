@@ -95,6 +95,16 @@ say_to_server() {
   { printf '%s\n' "$@" '' >&5 && timeout 60 sed '/^$/q' <&5; } 5<>"/dev/tcp/127.0.0.1/$PORT"
 }
 
+# send_to PORT: standard input, and its end. It waits until the server closes, because a closed socket has no user to admit.
+send_to() {
+  python3 -S -c 'import contextlib, socket, sys
+link = socket.create_connection(("127.0.0.1", int(sys.argv[1])), timeout=60)
+with contextlib.suppress(ConnectionError):
+    link.sendall(sys.stdin.buffer.read())
+    with contextlib.suppress(OSError): link.shutdown(socket.SHUT_WR)
+    link.makefile("rb").read()' "$1"
+}
+
 start_mgmd() {
   DIR=$(mktemp -d)
   PORT=$(free_port)

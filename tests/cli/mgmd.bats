@@ -241,9 +241,9 @@ stop_mgmd() {
 @test "garbage closes its own connection only" {
   run_mgmd
   before=$(ask 'ndb get config')
-  head -c 2000 /dev/urandom >"/dev/tcp/127.0.0.1/$(cat "$DIR/port")" || true
-  printf 'transporter connect\n\nNDBFgarbagegarbagegarbagegarbage' >"/dev/tcp/127.0.0.1/$(cat "$DIR/port")" || true
-  printf 'ndb apply config\nContent-Length: 5000\n\n[ndbd]' >"/dev/tcp/127.0.0.1/$(cat "$DIR/port")" || true
+  head -c 2000 /dev/urandom | send_to "$(cat "$DIR/port")"
+  printf 'transporter connect\n\nNDBFgarbagegarbagegarbagegarbage' | send_to "$(cat "$DIR/port")"
+  printf 'ndb apply config\nContent-Length: 5000\n\n[ndbd]' | send_to "$(cat "$DIR/port")"
   ask 'check connection' | grep -q '^result: Ok$'
   [ "$(ask 'ndb get config')" = "$before" ]
 }

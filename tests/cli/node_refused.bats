@@ -80,7 +80,7 @@ refused() {
 }
 
 @test "a data directory that is missing, or without permission" {
-  start_mgmd 1 2
+  MGMD_OPTIONS=--insecure start_mgmd 1 2 # another user asks it
   refused 1 "ndb-node: data directory '$DIR/none' does not exist; create it, or give another with --datadir" \
     --ndb-nodeid=1 --datadir="$DIR/none"
   mkdir -m 500 "$DIR/place"

@@ -104,9 +104,9 @@ end_transaction() {
 @test "garbage on a data node's port closes its own connection, is logged, and that is all" {
   local port
   port=$(cat "$DIR/port1")
-  head -c 2000 /dev/urandom >"/dev/tcp/127.0.0.1/$port" || true
-  printf 'GET / HTTP/1.0\r\n\r\n' >"/dev/tcp/127.0.0.1/$port"
-  printf 'NDBF\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377' >"/dev/tcp/127.0.0.1/$port"
+  head -c 2000 /dev/urandom | send_to "$port"
+  printf 'GET / HTTP/1.0\r\n\r\n' | send_to "$port"
+  printf 'NDBF\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377\377' | send_to "$port"
   three_are_logged() { [ "$(grep -c 'it sent a damaged frame' "$DIR/node1.log")" -ge 3 ]; }
   until_true three_are_logged
   ndb-mgm status 1

@@ -75,7 +75,7 @@ teardown() { finish; }
   await_sync
   dd if=/dev/zero of="$DIR/pipe" oflag=nonblock bs=1 count=1M 2>/dev/null || true
   port=$(ss -Hltnp | sed -n "s/.*127.0.0.1:\([0-9]*\) .*pid=$(cat "$DIR/node1.started"),.*/\1/p")
-  printf '%064d' 0 >"/dev/tcp/127.0.0.1/$port" # garbage, which it logs
+  printf '%064d' 0 | send_to "$port" # garbage, which it logs
   kill_all node2
   timeout 20 ndb-sql -e "INSERT INTO t VALUES (1, 1, 'one')"
   exec 7>&-

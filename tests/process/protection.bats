@@ -306,7 +306,7 @@ END
 
 @test "a start by root locks out neither the owner of a named directory nor a group" {
   [ "$(id -u)" -eq 0 ] || skip "needs root"
-  start_with_remote
+  NDB_INSECURE=1 start_with_remote # it admits nobody, the user
   mkdir "$DIR/bin" "$SPOOL" "$REMOTE"
   cp "$BIN/ndb-mgm" "$DIR/bin"
   printf '[store]\ntype = alias\nremote = %s\n' "$REMOTE" >"$RCLONE_CONFIG"

@@ -55,7 +55,7 @@ void Calls::peer_lost(const Peer& p) {
 
 void Calls::give_up(Open& o) {
   const Failure silent{Error::node_failure, fmt::format("node {} does not answer", o.call.node)};
-  o.answer.emplace(blame_node_id(silent, context_.catalog.get(), context_.options.node));
+  o.answer.emplace(blame_node_id(silent, context_.catalog.get(), context_.options.node, context_.trouble));
   answers_++;
 }
 

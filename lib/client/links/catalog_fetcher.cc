@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "text/answer.h"
+#include "wire/access.h"
 #include "wire/messages.h"
 
 namespace ndb::client {
@@ -170,6 +171,11 @@ void CatalogFetcher::on_first_catalog(Time now, const env::Event& e, env::Outbox
   bool damaged = false;
   while (wire::next_message(payload, &m, &damaged)) {
     if (m.type == static_cast<std::uint16_t>(wire::Type::catalog)) on_catalog(now, m.body, out);
+    if (m.type == static_cast<std::uint16_t>(wire::Type::refused)) {
+      Reader refusal(m.body);
+      refusal.u16();
+      return finish_management(now, out, refusal.text());
+    }
   }
   if (damaged)
     finish_management(now, out, "a data node sends malformed messages");
@@ -207,7 +213,7 @@ void CatalogFetcher::on_management_text(Time now, Bytes text, env::Outbox& out) 
     std::string why = "the management server answered: " + result;
     if (result.empty() || result.starts_with("Unknown command"))
       why = "the management server is NDB's own, or older than this program";
-    if (answer.failure().error == Error::tls_failed) why = answer.failure().text;
+    if (answer.failure().error == Error::tls_failed || wire::denies_access(answer.header)) why = answer.failure().text;
     finish_management(now, out, why);
     return;
   }

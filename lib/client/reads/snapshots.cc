@@ -153,7 +153,8 @@ void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
                      now - s.reached_at < context_.options.node_patience;
   if (f.error == Error::too_many_open) f.text = "too many snapshots are open";
   s.stage = again && pause(s.retries, now) ? Stage::pausing : Stage::failed;
-  if (s.stage == Stage::failed) s.failure = blame_node_id(std::move(f), context_.catalog.get(), context_.options.node);
+  if (s.stage == Stage::failed)
+    s.failure = blame_node_id(std::move(f), context_.catalog.get(), context_.options.node, context_.trouble);
 }
 
 void Snapshots::talk_to_keeper(Time now, env::Outbox& out) {
