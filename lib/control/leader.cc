@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/layout.h"
+#include "wire/read_lease.h"
 #include "wire/trouble.h"
 
 namespace ndb::control {
@@ -23,8 +24,10 @@ const char* disk_fault_in(const wire::Heartbeat& h) {
 
 }  // namespace
 
-void Leader::begin(Time now) {
+void Leader::begin(Time now, const meta::Catalog& catalog) {
   since_ = now;
+  first_version_ = catalog.version;
+  earlier_reads_end_ = now + 2 * limits::kMetaElection + wire::with_drift(wire::read_lease_of(catalog.longest_lease()));
   watched_.clear();
   forget_suspicions();
 }
@@ -57,6 +60,8 @@ std::uint64_t Leader::heard(Time now, wire::Heartbeat h, const Member& member) {
       refused_.erase(h.node);
       const Time given = lease_to_give(*catalog);
       w.lease_end = std::max(w.lease_end, now + given + given / 10);
+      w.read_lease_end = std::max(w.read_lease_end, now + wire::with_drift(wire::read_lease_of(given)));
+      w.knows_leader = h.version >= first_version_;
       lease = static_cast<std::uint64_t>(given);
     }
   }
@@ -98,7 +103,9 @@ void Leader::on_change(Time now, const Peers::Change& change) {
   }
   if (change.peer != wire::PeerKind::data || change.node == 0) return;
   if (change.kind == Peers::Change::Kind::up) {
-    refused_.erase(change.node);
+    // The link of a new process does not save its predecessor.
+    const auto refused = refused_.find(change.node);
+    if (refused != refused_.end() && refused->second == change.incarnation) refused_.erase(refused);
   } else if (change.kind == Peers::Change::Kind::port_refused) {
     refused_[change.node] = change.incarnation;
   }
@@ -115,7 +122,7 @@ void Leader::step(Time now, Member& member, const Peers& peers, env::Outbox& out
   }
   const std::uint64_t number = member.catalog()->leader_number;
   if (since_ == kNever || number != number_) {
-    begin(now);
+    begin(now, *member.catalog());
     restart_since_ = kNever;
     number_ = number;
     unconfirmed_ = 0;
@@ -263,11 +270,14 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
       w.incarnation = node.incarnation;
       w.seen = now;
     }
-    auto refused = refused_.find(id);
     if (!w.verdict.none() && !member.proposing(w.verdict)) w.verdict = {};  // refused, or its outcome is unknown
     if (!w.verdict.none()) continue;
-    if (refused != refused_.end() && refused->second == node.incarnation) {
-      declare(now, member, node, "its port refuses connections", true, out);
+    if (refuses(node)) {
+      if (const Time until = may_read_until(member, node, w); now < until) {
+        out.wake_at(until);
+      } else {
+        declare(now, member, node, "its port refuses connections", true, out);
+      }
       continue;
     }
     Time until = silent_from(w);
@@ -352,7 +362,13 @@ void Leader::watch_cuts(Time now, const meta::Catalog& catalog) {
   }
 }
 
+bool Leader::refuses(const meta::Node& node) const {
+  const auto refused = refused_.find(node.id);
+  return refused != refused_.end() && refused->second == node.incarnation;
+}
+
 bool Leader::heard_lately(Time now, const meta::Node& node) const {
+  if (refuses(node)) return false;
   auto w = watched_.find(node.id);
   return w != watched_.end() && w->second.incarnation == node.incarnation && w->second.heard &&
          now < silent_from(w->second);
@@ -369,6 +385,7 @@ bool Leader::speaks(Time now, NodeId id) const {
 bool Leader::all_heard(Time now, const meta::Catalog& catalog) const {
   return std::all_of(catalog.nodes.begin(), catalog.nodes.end(), [&](const auto& n) {
     if (n.second.type != meta::NodeType::data || n.second.state != meta::NodeState::in_sync) return true;
+    if (refuses(n.second)) return false;
     auto w = watched_.find(n.first);
     const bool heard = w != watched_.end() && w->second.heard && w->second.incarnation == n.second.incarnation;
     return heard && (heard_lately(now, n.second) || last_in_sync(catalog, n.second));
@@ -409,7 +426,7 @@ bool Leader::last_in_sync(const meta::Catalog& catalog, const meta::Node& node) 
     const meta::Node* other = catalog.node(id);
     auto w = watched_.find(id);
     const bool condemned = w != watched_.end() && !w->second.verdict.none();
-    return other != nullptr && other->state == meta::NodeState::in_sync && !condemned &&
+    return other != nullptr && other->state == meta::NodeState::in_sync && !condemned && !refuses(*other) &&
            last_sign(*other) > last_sign(node);
   });
 }

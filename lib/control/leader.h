@@ -16,8 +16,9 @@
 // is short of processor time is not declared dead. A silent member in sync is declared dead: its group's writers wait
 // for it, and after its lease has run out it serves no requests either.
 //
-// A node whose port refuses connections is declared dead at once: its process is gone. A group's last member in sync
-// that is merely silent is awaited, until a peer has restored its rows from disk and StartPartialTimeout has passed.
+// A node whose port refuses connections is declared dead as soon as its short read lease has ended (node/read_lease.h).
+// Its process is probably gone, but a firewall looks the same. A group's last member in sync that is merely silent is
+// awaited, until a peer has restored its rows from disk and StartPartialTimeout has passed.
 // Of two nodes that reach the leader but not each other, one gets no more leases, and so is declared dead. So is a node
 // whose disk is full or has timed out (node/disk_watch.h), unless its group has no member with a better disk.
 //
@@ -117,16 +118,18 @@ class Leader {
  private:
   struct Watch {
     std::uint32_t incarnation = 0;
-    Time seen = 0;            // first, by this leader
-    bool heard = false;       // by this leader, in this incarnation
-    Time heard_at = 0;        // last
-    Time lease_end = 0;       // when its last lease from this leader has run out, with the margin
-    Time alone_at = 0;        // last, without a peer that waits for it
-    Time disk_late_at = 0;    // when it last reported a disk that does not answer
-    bool disk_lost = false;   // it gets no lease for that reason
-    meta::RequestId verdict;  // NodeDown, proposed
+    Time seen = 0;              // first, by this leader
+    bool heard = false;         // by this leader, in this incarnation
+    Time heard_at = 0;          // last
+    Time lease_end = 0;         // when its last lease from this leader has run out, with the margin
+    Time read_lease_end = 0;    // the same for its read lease
+    bool knows_leader = false;  // it takes no read lease from an earlier leader any more
+    Time alone_at = 0;          // last, without a peer that waits for it
+    Time disk_late_at = 0;      // when it last reported a disk that does not answer
+    bool disk_lost = false;     // it gets no lease for that reason
+    meta::RequestId verdict;    // NodeDown, proposed
   };
-  void begin(Time now);
+  void begin(Time now, const meta::Catalog& catalog);
   void forget_suspicions();
   void confirm(Time now, Member& member);
   void discount_silence(Time now, Time deaf);
@@ -138,6 +141,7 @@ class Leader {
   // --- leader_lease.cc
   Time lease_to_give(const meta::Catalog& catalog) const { return std::min({lease_, catalog.longest_lease(), cap_}); }
   void agree_on_lease(Time now, Member& member, env::Outbox& out);
+  Time may_read_until(const Member& member, const meta::Node& node, const Watch& w) const;
 
   void watch_nodes(Time now, Member& member, const Peers& peers, env::Outbox& out);
   Time silent_from(const Watch& w) const;
@@ -145,6 +149,7 @@ class Leader {
   bool peer_waits(Time now, const meta::Catalog& catalog, const meta::Node& node) const;
   bool heard_lately(Time now, const meta::Node& node) const;
   bool serves(Time now, const meta::Catalog& catalog, const meta::Group& group) const;
+  bool refuses(const meta::Node& node) const;  // its port does, so the verdict is only a matter of time
   bool speaks(Time now, NodeId id) const;
   bool all_heard(Time now, const meta::Catalog& catalog) const;
   bool last_in_sync(const meta::Catalog& catalog, const meta::Node& node) const;
@@ -180,6 +185,8 @@ class Leader {
                                  // that a majority still follows this leader
   Time since_ = kNever;          // leading since; kNever = not leading
   std::uint64_t number_ = 0;     // Catalog::leader_number of this term
+  Version first_version_ = 0;    // of the catalog in this term
+  Time earlier_reads_end_ = 0;   // when the read leases of earlier leaders have run out
   Time lease_ = limits::kLease;  // as configured, like the next three
   Time no_group_wait_ = kNever, partial_wait_ = kNever, partitioned_wait_ = kNever;
   Time longest_ = limits::kLease;  // of the catalog

@@ -12,6 +12,7 @@
 
 #include "base/probe.h"
 #include "control/leader.h"
+#include "wire/read_lease.h"
 
 namespace ndb::control {
 
@@ -54,6 +55,15 @@ void Leader::agree_on_lease(Time now, Member& member, env::Outbox& out) {
   meta::Command c;
   c.body = meta::AllowLease{static_cast<std::uint32_t>(wanted / kMillisecond), number_};
   lease_request_ = member.propose(now, std::move(c));
+}
+
+// No leader's answer lets the node serve after that time. The node's peers see to their own grants.
+Time Leader::may_read_until(const Member& member, const meta::Node& node, const Watch& w) const {
+  if (member.catalog()->feature_level < wire::kLevelWithReadLeases) return 0;
+  // A joining node serves nothing, unless an entry ahead of the verdict puts it in sync.
+  const bool all_is_applied = member.log().last_applied() == member.log().last_index() && !member.late();
+  if (node.state == meta::NodeState::joining && all_is_applied) return 0;
+  return w.knows_leader ? w.read_lease_end : std::max(w.read_lease_end, earlier_reads_end_);
 }
 
 }  // namespace ndb::control

@@ -5,6 +5,7 @@
 
 #include "base/fault.h"
 #include "base/hash.h"
+#include "base/probe.h"
 #include "env/limits.h"
 #include "base/work.h"
 #include "meta/apply/apply_rules.h"
@@ -77,6 +78,7 @@ log::Stored Member::load() {
 
 void Member::tick(Time now) {
   if (failed) return;
+  now_ = now;
   paused_ = false;
   applied_units_ = 0;
   log_.tick(now);
@@ -93,7 +95,10 @@ void Member::tick(Time now) {
   }
 }
 
-Time Member::wake() const { return failed ? kNever : late() ? 0 : log_.next_tick(); }
+Time Member::wake() const {
+  if (failed) return kNever;
+  return late() ? std::min(deferred_until_, log_.next_tick()) : log_.next_tick();
+}
 
 void Member::receive(Time now, std::uint64_t from_raft_id, Bytes bytes) {
   if (failed || bytes.empty()) return;
@@ -151,6 +156,7 @@ meta::RequestId Member::propose(Time now, meta::Command command, Time deadline) 
 // Ends every call. A proposal may be applied at once (not that of a lone voter whose store completes later, but the
 // order must not depend on that), hence the loop.
 void Member::after(Time now) {
+  now_ = now;
   for (;;) {
     apply_entries();
     if (log_.failure()) {
@@ -172,13 +178,40 @@ void Member::after(Time now) {
   log_.sends.clear();
 }
 
+bool Member::defer_verdict(NodeId node, std::uint32_t incarnation, Time until) {
+  const meta::Node* known = catalog_->node(node);
+  if (late() || known == nullptr) return false;
+  if (known->incarnation != incarnation || known->state == meta::NodeState::down) return false;
+  no_verdict_before_[node] = std::max(no_verdict_before_[node], until);
+  return true;
+}
+
+// A node that announces its own stop, without a leader's number, has given its leases back.
+Time Member::earliest_for(const meta::Command& command) const {
+  const auto* down = std::get_if<meta::NodeDown>(&command.body);
+  if (down == nullptr || down->leader_number == 0) return 0;
+  const auto promise = no_verdict_before_.find(down->node);
+  return promise == no_verdict_before_.end() ? 0 : promise->second;
+}
+
+bool Member::defers_until(Time earliest) {
+  if (now_ >= earliest) return false;
+  NDB_PROBE("meta.verdict_is_deferred");
+  deferred_until_ = earliest;
+  return true;
+}
+
 // Replaces the catalog by a snapshot, some tables a step. Later entries wait meanwhile.
 void Member::restore() {
   if (!log_.restored.empty()) {
     restoring_ = std::make_unique<Restoring>(std::exchange(log_.restored, {}), catalog_->tables);
     std::erase_if(log_.applied, [&](const log::Log::Applied& e) { return e.index <= log_.restored_index; });
   }
-  if (restoring_ == nullptr || !restoring_->decoder.step(restoring_->reader, limits::kMetaTablesAtOnce / 4)) return;
+  if (restoring_ == nullptr) return;
+  for (const auto& [node, earliest] : no_verdict_before_) {
+    if (defers_until(earliest)) return;  // the snapshot may hold any verdict
+  }
+  if (!restoring_->decoder.step(restoring_->reader, limits::kMetaTablesAtOnce / 4)) return;
   const std::unique_ptr<Restoring> whole = std::move(restoring_);
   if (whole->decoder.malformed() || !whole->reader.done()) {
     failed = true;
@@ -194,20 +227,22 @@ void Member::restore() {
 void Member::apply_entries() {
   if (paused_) return;
   work::Doing doing("applying the metadata log");
+  deferred_until_ = 0;
   restore();
   const std::uint64_t before = work::meter.units;
   const std::uint64_t full = before + kApplyUnits - std::min(applied_units_, kApplyUnits);
   while (restoring_ == nullptr && !failed && !log_.applied.empty() && work::meter.units < full) {
-    const log::Log::Applied e = std::move(log_.applied.front());
-    log_.applied.pop_front();
-    work::add(kEntryUnits + units_to_copy(*catalog_));
     meta::Entry entry;
-    if (!decode_entry(e.data, &entry)) {
+    if (!decode_entry(log_.applied.front().data, &entry)) {
       failed = true;
       failure = "an entry of the metadata log is damaged, or of a newer version";
       return;
     }
     meta::Command& command = entry.command;
+    if (defers_until(earliest_for(command))) break;
+    const log::Log::Applied e = std::move(log_.applied.front());
+    log_.applied.pop_front();
+    work::add(kEntryUnits + units_to_copy(*catalog_));
     auto next = std::make_shared<meta::Catalog>(*catalog_);
     meta::CommandResult outcome = apply(next.get(), e.index, command, entry.rules);
     NDB_CHECK(next->version == e.index);

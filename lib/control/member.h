@@ -104,6 +104,10 @@ class Member {
   // they wait, forwarded ones too, as if there were no leader.
   void let_place(Time now, bool allowed);
 
+  // Promises that catalog() will not show a leader's verdict on this data node before `until`; the entries from the
+  // verdict on wait (node/read_lease.h). False: it promises nothing, because that incarnation may be down already.
+  bool defer_verdict(NodeId node, std::uint32_t incarnation, Time until);
+
   // --- results, drained by the owner after every call
   std::vector<Send> sends;
   std::vector<Applied> applied;    // in order, each exactly once since start
@@ -112,7 +116,7 @@ class Member {
   bool failed = false;             // the store failed, or the log cannot be trusted: the process has to stop
   std::string failure;             // why
 
-  // Entries or a snapshot are not applied to the catalog yet: the next step continues.
+  // Entries or a snapshot are not applied to the catalog yet: the step at wake() continues.
   bool late() const { return restoring_ != nullptr || !log_.applied.empty(); }
 
  private:
@@ -127,6 +131,8 @@ class Member {
   void after(Time now);  // ends every call: apply, finish, lead, collect
   void apply_entries();
   void restore();
+  Time earliest_for(const meta::Command& command) const;
+  bool defers_until(Time earliest);
   void finish(const meta::RequestId& id, const meta::CommandResult& outcome);
   void finish_from_catalog();
   void lead(Time now);
@@ -152,6 +158,9 @@ class Member {
   bool may_place_ = true;
   bool paused_ = false;                  // no more entries are applied before the next tick
   std::set<meta::RequestId> forwarded_;  // proposed for others in this term, not applied yet
+  std::map<NodeId, Time> no_verdict_before_;
+  Time deferred_until_ = 0;  // the next entry or snapshot waits for such a promise
+  Time now_ = 0;             // of the last call
   Time next_membership_step_ = 0;
   Time next_transfer_ = 0;
   struct Restoring {  // a snapshot from the leader that is being decoded

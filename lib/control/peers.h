@@ -73,7 +73,7 @@ class Peers {
     enum class Kind : std::uint8_t {
       up,            // sent a valid Hello
       down,          // its link is gone
-      port_refused,  // no link, and its port refuses connections: that process is dead
+      port_refused,  // no link, and its port refuses connections: it is dead, or behind a firewall
       turned_away,   // it refused this process: error and text say why (retries continue)
       stranger,  // a server of another cluster, which has had its first start, was refused; text: that cluster's name
       too_old,   // a server whose program does not know the cluster's feature level was refused

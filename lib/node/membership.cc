@@ -74,6 +74,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   }
   if (start_ == StartStage::joined && stop_ != Stop::gone) {
     tell_state();
+    if (read_lease_.end() != read_until_) tell_leases();  // before the workers fill a node that has joined
     workers_.tell_all({.kind = Directive::Kind::catalog, .catalog = context_.catalog});
   }
 }
@@ -257,10 +258,30 @@ static bool is_given_up_for_room(const wire::Heartbeat& h, const meta::Catalog& 
 }
 
 // A leaving node serves no client any more: its successors do, from the log entry on, which it may be the last to see.
-void Node::extend_lease(Time until) {
+void Node::extend_lease(std::uint64_t leader_number, Time sent, Time lease) {
   if (lease_returned_ || stop_ == Stop::gone) return;
-  serve_until_ = std::max(serve_until_, until);
-  workers_.tell_all({.kind = Directive::Kind::lease, .a = static_cast<std::uint64_t>(serve_until_)});
+  serve_until_ = std::max(serve_until_, sent + lease);
+  read_lease_.on_leader_answer(leader_number, sent, lease);
+  tell_leases();
+}
+
+void Node::tell_leases() {
+  read_until_ = read_lease_.end();
+  workers_.tell_all({.kind = Directive::Kind::lease,
+                     .a = static_cast<std::uint64_t>(serve_until_),
+                     .b = static_cast<std::uint64_t>(read_until_)});
+}
+
+bool Node::on_read_lease_message(const wire::Message& m, env::LinkId link) {
+  const auto type = static_cast<wire::Type>(m.type);
+  if (type == wire::ReadLeaseRequest::kType) {
+    read_lease_.on_request(sender(link), m.body);
+    return true;
+  }
+  if (type != wire::ReadLeaseGrant::kType) return false;
+  read_lease_.on_grant(sender(link), m.body);
+  tell_leases();
+  return true;
 }
 
 Epoch Node::durable_wanted() {
@@ -352,8 +373,9 @@ void Node::heartbeat() {
     cluster_in_vain_ = leader_.waiting().in_vain;
     if (const auto& target = leader_.restart_target()) on_restart_target(*target);
     const std::uint64_t lease = leader_.heard(context_.now, h, member_);
-    if (lease != 0) extend_lease(context_.now + static_cast<Time>(lease));
+    if (lease != 0) extend_lease(member_.catalog()->leader_number, context_.now, static_cast<Time>(lease));
   }
+  read_lease_.ask_peers(serve_until_);
   if (in_sync() && h.doing.empty()) h.doing = memory_budget_.warning();
   Writer body;
   encode(body, h);

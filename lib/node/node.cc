@@ -161,6 +161,7 @@ void Node::step_fully() {
   activity_.tick(server_desk_);
   worker_links_.tick();
   if (context_.catalog) lock_keeper_.tick();
+  if (!held_reports_.empty()) release_reports();
   server_desk_.tick(serve_until_);
   plane_.finish();
   if (workers_.any([](const Status& s) { return s.out_of_memory; })) die_of_full_memory();
@@ -209,7 +210,7 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
   if (static_cast<wire::Type>(m.type) == wire::Type::peer_progress)
     return peer_rounds_.on_progress(sender(link), m.body);
   control_due_ = 0;
-  if (worker_links_.on_message(link, m) || plane_.on_message(link, m)) return;
+  if (worker_links_.on_message(link, m) || plane_.on_message(link, m) || on_read_lease_message(m, link)) return;
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::heartbeat_ok: {
       Reader r(m.body);
@@ -221,15 +222,16 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
       progress_.cluster_waits(std::move(ok.waiting), ok.left_s);
       cluster_in_vain_ = ok.in_vain;
       if (ok.target && peers_.kind_of(link) != wire::PeerKind::api) on_restart_target(*ok.target);
-      extend_lease(static_cast<Time>(ok.sent + ok.lease_ns));
+      extend_lease(ok.leader_number, static_cast<Time>(ok.sent), static_cast<Time>(ok.lease_ns));
       return;
     }
     case wire::Type::client_heartbeat:
       return on_client_heartbeat(m, link);
     case wire::Type::table_lock:
       return lock_keeper_.on_call(m, link, server_desk_);
-    case wire::Type::server_probe:
     case wire::Type::server_report:
+      return on_server_report(m, link);
+    case wire::Type::server_probe:
     case wire::Type::guest_claims:
       return server_desk_.on_message(m, link);
     case wire::Type::client_name:
@@ -260,6 +262,21 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
     default:
       return;
   }
+}
+
+// A registrar that has been replaced must not renew the leases of SQL servers.
+void Node::on_server_report(const wire::Message& m, env::LinkId link) {
+  held_reports_.set_leases(serve_until_, read_until_);
+  if (!held_reports_.must_hold(context_.now)) return server_desk_.on_message(m, link);
+  if (held_reports_.is_full()) return context_.out->close(link);
+  held_reports_.hold(context_.now, {&m, 1}, link);
+}
+
+void Node::release_reports() {
+  held_reports_.set_leases(serve_until_, read_until_);
+  held_reports_.release(context_.now, [this](const wire::Message& m, env::LinkId link) {
+    if (peers_.known(link)) server_desk_.on_message(m, link);
+  });
 }
 
 // The node may read the first heartbeat of a link that is on its way to a worker.
@@ -315,6 +332,7 @@ void Node::on_peer_change(const control::Peers::Change& c) {
   }
   worker_links_.on_peer_change(c);
   activity_.on_peer_change(c);
+  if (c.kind == Kind::down) held_reports_.forget(c.link);
   if (c.peer == wire::PeerKind::api) {
     if (c.kind == Kind::down) client_leases_.forget(c.link);
     workers_.client_changed(c);

@@ -24,7 +24,9 @@
 #include "node/disk_watch.h"
 #include "node/drain_desk.h"
 #include "node/epoch_orders.h"
+#include "node/held_requests.h"
 #include "node/lock_keeper.h"
+#include "node/read_lease.h"
 #include "node/reports.h"
 #include "node/server_desk.h"
 #include "node/start_progress.h"
@@ -79,6 +81,8 @@ class Node : public env::Machine, private control::Plane::Owner {
   void dispatch(Bytes payload, env::LinkId link, NodeId from);
   void on_control(const wire::Message& m, env::LinkId link);
   void on_client_heartbeat(const wire::Message& m, env::LinkId link);
+  void on_server_report(const wire::Message& m, env::LinkId link);
+  void release_reports();
   void log_expired_lease(env::LinkId link);
   bool begin();  // false: it cannot, and ends
   void on_workers();
@@ -97,7 +101,9 @@ class Node : public env::Machine, private control::Plane::Owner {
   void apply_memory();
   bool must_precede_report() const;
   void heartbeat();
-  void extend_lease(Time until);
+  void extend_lease(std::uint64_t leader_number, Time sent, Time lease);
+  void tell_leases();
+  bool on_read_lease_message(const wire::Message& m, env::LinkId link);
   void disk_progress();
   const char* trouble() const;
   bool serves(const meta::Node& peer);
@@ -140,6 +146,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   EpochOrders epoch_orders_{context_, entered_epochs_};
   PeerRounds peer_rounds_{context_, entered_epochs_, [this](Epoch e) { raise_epoch(std::max(e, epoch_)); }};
   PeerWatch peer_watch_{context_};
+  ReadLease read_lease_{context_};
   DiskWatch disk_watch_{context_};
   WorkerLinks worker_links_{context_};
   ClientLeases client_leases_;
@@ -147,6 +154,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   Activity activity_{context_, progress_};
   DrainDesk drain_desk_{context_};
   ServerDesk server_desk_{context_, activity_, lock_keeper_};
+  HeldRequests held_reports_;  // of SQL servers
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
   std::uint64_t state_told_ = 0;
@@ -161,6 +169,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   std::uint64_t told_used_ = 0;  // of DataMemory
   std::vector<TableId> told_indexing_;
   Time serve_until_ = 0;
+  Time read_until_ = 0;  // as the workers were told
 
   enum class StartStage : std::uint8_t { waiting, asking, joined } start_ = StartStage::waiting;
   meta::RequestId join_request_;

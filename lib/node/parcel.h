@@ -44,7 +44,7 @@ struct Directive {
     node_down,    // node
     catalog,      // the node obeys this one from here on
     state,        // a: bits of State
-    lease,        // serve until a
+    lease,        // serve until a; the read lease ends at b
     memory,       // a bytes
     lock_wait,    // a ns
     inactive,     // a ns

@@ -45,6 +45,27 @@ void WorkerPart::set_catalog(const std::shared_ptr<const meta::Catalog>& catalog
   joining_ = self != nullptr && self->state == meta::NodeState::joining;
 }
 
+void WorkerPart::set_leases(Time serve_until, Time read_until) {
+  worker_.serve_until(serve_until, read_until);
+  held_requests_.set_leases(serve_until, read_until);
+}
+
+// Without room to wait, the worker refuses requests until the next renewal.
+[[gnu::noinline]] void WorkerPart::hold_requests(std::span<const wire::Message> messages, env::LinkId link) {
+  held_requests_.hold(now_, messages, link);
+  if (!held_requests_.is_full() || !held_requests_.awaits_renewal(now_)) return;
+  set_leases(held_requests_.read_until(), held_requests_.read_until());
+}
+
+[[gnu::noinline]] void WorkerPart::release_requests() {
+  held_requests_.release(now_, [this](const wire::Message& m, env::LinkId link) { worker_.on_message(m, link, 0); });
+}
+
+void WorkerPart::client_down(env::LinkId link) {
+  held_requests_.forget(link);
+  worker_.client_down(link);
+}
+
 void WorkerPart::answer_survey(const Directive& asked) {
   wire::WorkerSurvey survey = worker_.surveyor().survey(asked.a);
   survey.request = static_cast<std::uint32_t>(asked.number);
@@ -73,7 +94,7 @@ void WorkerPart::obey(const Directive& w) {
     case Kind::client_here:
       return worker_.client_up(w.link, w.a, w.node, w.identity, w.b);
     case Kind::client_down:
-      return worker_.client_down(w.link);
+      return client_down(w.link);
     case Kind::survey:
       return answer_survey(w);
     case Kind::kill:
@@ -94,7 +115,7 @@ void WorkerPart::obey(const Directive& w) {
     case Kind::state:
       return set_state(w.a);
     case Kind::lease:
-      return worker_.serve_until(static_cast<Time>(w.a));
+      return set_leases(static_cast<Time>(w.a), static_cast<Time>(w.b));
     case Kind::memory:
       return worker_.set_memory(w.a);
     case Kind::lock_wait:
@@ -134,6 +155,8 @@ void WorkerPart::obey(const Directive& w) {
 }
 
 void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, NodeId from) {
+  if (from == 0 && held_requests_.must_hold(now_)) [[unlikely]]
+    return hold_requests({m, n}, link);
   for (std::size_t i = 0; i < n; i++) {
     if (i % txn::Worker::kFetchedTogether == 0 && i + 1 < n) worker_.prefetch({m + i, n - i});
     if (m[i].type >= static_cast<std::uint16_t>(wire::Type::move_rows) &&
@@ -148,6 +171,8 @@ void WorkerPart::take(const wire::Message* m, std::size_t n, env::LinkId link, N
 // ---- the end of a step
 
 void WorkerPart::run() {
+  if (!held_requests_.empty()) [[unlikely]]
+    release_requests();
   // With a piece of each background job in every step, a round of many small frames would last longer than a lease.
   deferred_ = out_->long_round;
   if (deferred_) {
@@ -222,8 +247,9 @@ Time WorkerPart::wake() const {
                         !worker_.persistence().files_damaged() && !worker_.persistence().disk_failed() &&
                         !worker_.out_of_memory() && (state_ & (kJoined | kDamaged)) == kJoined;
   if (!worker_.roles_settled()) return now_ + txn::Context::kPause;
-  return recovers ? std::max(now_, worker_.persistence().recover_at())
-                  : std::min({worker_.wake(), mover_.wake(), passes_.wake()});
+  if (recovers) return std::max(now_, worker_.persistence().recover_at());
+  const Time due = std::min({worker_.wake(), mover_.wake(), passes_.wake()});
+  return held_requests_.empty() ? due : std::min(due, held_requests_.wake(now_));
 }
 
 // ---- out

@@ -11,6 +11,7 @@
 #include "node/client_leases.h"
 #include "node/epoch_steps.h"
 #include "node/fragment_passes.h"
+#include "node/held_requests.h"
 #include "node/parcel.h"
 #include "node/routes.h"
 #include "reorg/mover.h"
@@ -52,6 +53,10 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
  private:
   void set_state(std::uint64_t state);
   void set_catalog(const std::shared_ptr<const meta::Catalog>& catalog);
+  void set_leases(Time serve_until, Time read_until);
+  void hold_requests(std::span<const wire::Message> messages, env::LinkId link);
+  void release_requests();
+  void client_down(env::LinkId link);
   void run_loopback();
   void disk_progress();
   // Of the last catalog that all replicas obey.
@@ -125,6 +130,7 @@ class WorkerPart final : public env::Part, private reorg::RowAccess, private reo
   txn::Worker worker_;
   reorg::Mover mover_;
   FragmentPasses passes_{options_, worker_};
+  HeldRequests held_requests_;
   std::shared_ptr<const meta::Catalog> catalog_;
   env::LinkId links_[256] = {};  // to data nodes
 

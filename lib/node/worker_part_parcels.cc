@@ -142,7 +142,7 @@ void WorkerPart::link_ended(env::LinkId link) {
   if (!std::exchange(own_[link], {}).client) return routes_.link_down(link);
   own_links_--;
   client_leases_.forget(link);
-  worker_.client_down(link);
+  client_down(link);
 }
 
 // As control::Peers does for the links of the node: a client that is no longer in the configuration is turned away.

@@ -1,10 +1,12 @@
 #include "sim/cluster.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/text.h"
 #include "meta/members.h"
 #include "sim/index_checks.h"
+#include "wire/read_lease.h"
 
 namespace ndb::sim {
 namespace {
@@ -378,12 +380,24 @@ void Cluster::hang_disks(ProcessId p, std::uint32_t disks) {
   processes_[p].disk->set_hung((disks & kLogDisk) != 0);
 }
 
+// All other servers, or only the management servers. A leader behind a firewall would declare all others dead.
+std::vector<ProcessId> Cluster::beyond_firewall(ProcessId p, Prng& prng) const {
+  bool lonely = false;
+  if (successors(p, &lonely).empty() || newest()->feature_level < wire::kLevelWithReadLeases) return {};
+  const control::Member* member = member_of(p);
+  if (member == nullptr || member->log().leader()) return {};
+  std::vector<ProcessId> others = management_;
+  if (prng.chance(0.5)) std::ranges::remove_copy(data_, std::back_inserter(others), p);
+  return others;
+}
+
 NemesisOptions Cluster::nemesis_options() {
   NemesisOptions o;
   o.worker_links = settings_.worker_links && settings_.workers > 1;
   o.victims = management_;
   o.victims.insert(o.victims.end(), data_.begin(), data_.end());
   o.bystanders = clients_;
+  o.firewall = [this](ProcessId p, Prng& prng) { return beyond_firewall(p, prng); };
   o.may = [this](Fault f, ProcessId p) { return may(f, p); };
   o.successors = [this](ProcessId p) {
     bool lonely = false;

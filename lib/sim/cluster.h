@@ -161,6 +161,7 @@ class Cluster {
   bool check_fragment(const meta::Catalog& c, const meta::Table& t, FragmentId f, std::uint64_t* rows);
   const control::Member* member_of(ProcessId p) const;  // nullptr: it does not run
   bool all_applied() const;
+  std::vector<ProcessId> beyond_firewall(ProcessId p, Prng& prng) const;
 
   World& world_;
   Prng prng_;

@@ -1,12 +1,14 @@
 #include "sim/nemesis.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 
 namespace ndb::sim {
 namespace {
 const char* const kNames[kFaults] = {"kill",       "power",       "pause",     "cut_pair", "cut_one_way", "isolate",
                                      "halves",     "break_links", "slow",      "spikes",   "slow_disk",   "crowd",
-                                     "lose_files", "starve",      "hung_disk", "one_link", "freeze"};
+                                     "lose_files", "starve",      "hung_disk", "one_link", "freeze",      "firewall"};
 constexpr Time kMeanLeast = 300 * kMillisecond;
 // A node that was silent for a while may have been declared dead before any process knows it; the news of a death takes
 // as long.
@@ -28,6 +30,7 @@ Nemesis::Nemesis(World& world, std::uint64_t seed, NemesisOptions options)
     const bool possible = (f != static_cast<std::size_t>(Fault::crowd) || options_.crowd) &&
                           (f != static_cast<std::size_t>(Fault::lose_files) || options_.lose_files) &&
                           (f != static_cast<std::size_t>(Fault::freeze) || !options_.bystanders.empty()) &&
+                          (f != static_cast<std::size_t>(Fault::firewall) || options_.firewall) &&
                           (f != static_cast<std::size_t>(Fault::hung_disk) || options_.hang_disks);
     if (active && possible && (options_.allowed >> f & 1u) && !options_.victims.empty()) mean_[f] = mean;
   }
@@ -92,13 +95,13 @@ void Nemesis::disturb(ProcessId p, Time duration) {
 }
 
 // When `p` may die only if a successor is undisturbed: is there one? That one is then spared for a while.
-bool Nemesis::find_successor(ProcessId p) {
+bool Nemesis::find_successor(ProcessId p, Time lasting) {
   if (!options_.successors) return true;
   std::vector<ProcessId> successors = options_.successors(p);
   if (successors.empty()) return true;
   for (ProcessId h : successors) {
     if (disturbed_[h] > world_.now()) continue;
-    guarded_[h] = world_.now() + kAftermath;
+    guarded_[h] = std::max(guarded_[h], world_.now() + lasting + kAftermath);
     return true;
   }
   return false;
@@ -142,6 +145,8 @@ void Nemesis::strike(Fault f) {
       return strike_disks(p);
     case Fault::one_link:
       return strike_link(p);
+    case Fault::firewall:
+      return strike_firewall(p);
     case Fault::freeze:
       return strike_client();
     case Fault::pause: {
@@ -183,6 +188,21 @@ void Nemesis::strike(Fault f) {
     default:
       strike_network(f);
       return;
+  }
+  struck_++;
+}
+
+// The node may be declared dead at any time while it lasts, as if it had been killed.
+void Nemesis::strike_firewall(ProcessId p) {
+  const Time duration = lasts(50 * kMillisecond, 4 * kSecond);
+  const std::vector<ProcessId> others = options_.firewall(p, prng_);
+  if (others.empty() || is_protected(p) || !may(Fault::kill, p) || !find_successor(p, duration)) return;
+  disturb(p, duration);
+  world_.remark(fmt::format("a firewall resets the connections between {} and {} servers for {} s", world_.name(p),
+                            others.size(), time_text(duration)));
+  for (const ProcessId other : others) {
+    world_.network().reject(p, other);
+    later(duration, [this, p, other] { world_.network().stop_rejecting(p, other); });
   }
   struck_++;
 }

@@ -29,8 +29,9 @@ enum class Fault : std::uint8_t {
   hung_disk,    // some or all disks of a process complete nothing for seconds
   one_link,     // a single connection breaks or hangs: one between two workers, or the one between their nodes
   freeze,       // a client stands still, often for longer than its lease
+  firewall,     // other servers take a data node for dead, because it seems to reset connections; clients reach it
 };
-inline constexpr std::size_t kFaults = 17;
+inline constexpr std::size_t kFaults = 18;
 
 struct NemesisOptions {
   std::vector<ProcessId> victims;     // of everything
@@ -46,6 +47,8 @@ struct NemesisOptions {
   std::function<bool(ProcessId)> lose_files;
   // Lets these disks of a process hang, by bit; 0 = none. null = never.
   std::function<void(ProcessId, std::uint32_t)> hang_disks;
+  // The processes from which a firewall may separate this one now. Drawn for each strike; null = never.
+  std::function<std::vector<ProcessId>(ProcessId, Prng&)> firewall;
   // Starts a killed process again; null = World::start.
   std::function<void(ProcessId)> start;
   bool worker_links = false;                    // workers have links to each other
@@ -73,7 +76,8 @@ class Nemesis {
   ProcessId pick_any();
   Time lasts(Time least, Time most);
   bool may(Fault f, ProcessId p) const { return !options_.may || options_.may(f, p); }
-  bool find_successor(ProcessId p);
+  bool find_successor(ProcessId p, Time lasting = 0);
+  void strike_firewall(ProcessId p);
   void strike_client();
   void strike_crowd();
   void strike_disks(ProcessId p);

@@ -8,6 +8,7 @@
 //    or by keep-alive.
 //  * connect(): refused when the host lives and no process listens; no answer at all (no_link after
 //    limits::kConnectTimeout) when the host has no power or is cut off.
+//  * A firewall that rejects the traffic of two processes resets their connections, and refuses new ones.
 //  * A process that is paused still has a kernel: connects to it succeed and bytes wait in its inbox.
 //  * A link that began as text carries real bytes: frames are sealed by the sender and opened by the receiver. Frame
 //    links hand payloads over and take the long way only now and then.
@@ -17,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +50,8 @@ class Network {
   // --- faults
   void cut(ProcessId from, ProcessId to);  // one way; cuts are counted
   void heal(ProcessId from, ProcessId to);
+  void reject(ProcessId a, ProcessId b);  // a firewall, both ways
+  void stop_rejecting(ProcessId a, ProcessId b);
   void heal_all();  // also resolves half-open ends soon
   bool is_cut(ProcessId from, ProcessId to) const;
   // Breaks the connections between two processes, all or a random choice; tails are lost.
@@ -150,6 +154,7 @@ class Network {
   std::vector<Dial> dials_;
   std::vector<std::uint32_t> free_dials_;
   std::map<std::pair<ProcessId, ProcessId>, int> cuts_;
+  std::set<std::pair<ProcessId, ProcessId>> rejected_;  // the lower one first
   std::map<ProcessId, Time> slow_;
   std::uint32_t next_port_ = 40000;
   Writer scratch_;

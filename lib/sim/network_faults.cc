@@ -1,4 +1,6 @@
 // Connecting, cuts, breaks, and what the death of a process does to its connections.
+#include <algorithm>
+
 #include "base/text.h"
 #include "env/limits.h"
 #include "sim/network.h"
@@ -39,6 +41,10 @@ void Network::dial_due(std::uint32_t slot) {
   }
   ProcessId to = world_.find_host(d.wish.host, d.wish.port);
   ProcessId there = to == kNobody ? host : to;
+  if (rejected_.contains(std::minmax(d.from, there))) {
+    done();
+    return no_link(d, true);
+  }
   if (!world_.powered(there) || is_cut(d.from, there) || is_cut(there, d.from)) {
     if (world_.now() >= d.deadline) {
       done();
@@ -124,7 +130,15 @@ void Network::heal(ProcessId from, ProcessId to) {
   }
 }
 
+void Network::reject(ProcessId a, ProcessId b) {
+  rejected_.insert(std::minmax(a, b));
+  break_links(a, b, 1.0);
+}
+
+void Network::stop_rejecting(ProcessId a, ProcessId b) { rejected_.erase(std::minmax(a, b)); }
+
 void Network::heal_all() {
+  rejected_.clear();
   slow_.clear();
   while (!cuts_.empty()) {
     auto [from, to] = cuts_.begin()->first;

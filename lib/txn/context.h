@@ -99,8 +99,12 @@ struct Context {
     out->epoch = std::max(out->epoch, e);
   }
   Time serve_until = 0;   // the lease
+  Time read_until = 0;    // the read lease, which ends no later; between the two, requests wait
   bool stopping = false;  // new transactions go elsewhere, and commits are answered when they are durable
   bool serving() const { return now < serve_until; }
+  bool has_read_lease() const { return now < read_until; }
+  // A read lease that covers a message's arrival is enough, even if it has ended since.
+  bool awaits_read_lease(Time arrival) const { return arrival >= read_until && serving(); }
   // A node that is late by more than this will be declared dead, or is in a cluster without a leader.
   Time longest_delay() const { return catalog->longest_silence() + 2 * kSecond; }
   bool awaits_lease() const { return !serving() && serve_until != 0 && now < serve_until + longest_delay(); }

@@ -99,7 +99,11 @@ class Worker {
   void node_down(NodeId node);
   void set_epoch(Epoch e) { context_.epoch = e; }
   Epoch epoch() const { return context_.epoch; }
-  void serve_until(Time t) { context_.serve_until = t; }  // the lease
+  // The ends of the lease and of the read lease. Between them, the caller must hold the messages of clients back.
+  void serve_until(Time lease_end, Time read_lease_end = kNever) {
+    context_.serve_until = lease_end;
+    context_.read_until = std::min(lease_end, read_lease_end);
+  }
   void set_lock_wait(Time t) { context_.lock_wait = t; }
   void set_inactive(Time t) { context_.inactive = t; }
   void set_before_images(bool on) { context_.before_images = on; }

@@ -65,14 +65,14 @@ bool HeldMessages::must_wait(const wire::Message& m, env::LinkId link, Time sinc
       return gate_.stops({clients_.find(link)->session, head.number}, head, m.body.substr(sizeof head));
     }
     case wire::Type::branch_execute:
-      if (context_.awaits_lease()) return true;
+      if (context_.awaits_lease() || context_.awaits_read_lease(since)) return true;
       if (!is_early(m.body)) return false;
       return context_.now - since <
              (meets_congested_files(replicas_, m.body) ? kDataFilesAwaited : context_.longest_delay());
     case wire::Type::branch_prepare:
     case wire::Type::branch_reply:
     case wire::Type::branch_prepared:
-      return context_.awaits_lease();
+      return context_.awaits_lease() || context_.awaits_read_lease(since);
     default:
       return false;
   }

@@ -26,7 +26,7 @@ class HeldMessages {
     if (is_calm() && (static_cast<wire::Type>(m.type) != wire::Type::branch_execute || !is_early(m.body))) return false;
     return keep_if_needed(m, link, from);
   }
-  bool is_calm() const { return held_.empty() && gate_.is_idle() && context_.serving(); }
+  bool is_calm() const { return held_.empty() && gate_.is_idle() && context_.has_read_lease(); }
   void client_down(env::LinkId link);
   void node_down(NodeId node);
 
