@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <map>
 
 #include "base/text.h"
 #include "os/files.h"
@@ -52,8 +53,19 @@ Result<JsonValue> run_importer(std::vector<std::string> words) {
 
 void report_line(const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); }
 
+// The records of the files that are done (ndb-import(1), "Repeating an import"), with their locks. They stay if a later
+// file fails, so that a repetition of the command doubles no row.
+using ImportRecords = std::map<std::string, os::Fd>;
+
+Failure hold_record(const std::string& path, ImportRecords* records) {
+  if (path.empty()) return {};
+  auto lock = os::lock_file(path);
+  if (lock) records->emplace(path, std::move(*lock));
+  return lock.failure();
+}
+
 // True: it has succeeded.
-bool import_one(std::size_t number, const std::string& database, const std::string& file) {
+bool import_one(std::size_t number, const std::string& database, const std::string& file, ImportRecords* records) {
   compat::Arguments a = ndb_arguments();
   const std::string base = file.substr(file.rfind('/') + 1), stem = base.substr(0, base.rfind('.'));
   const std::string table = a.text("table", stem.substr(0, stem.find('.'))), directory = a.text("state-dir", ".");
@@ -67,6 +79,7 @@ bool import_one(std::size_t number, const std::string& database, const std::stri
   if (a.number("monitor", 2) == 0) a.set("quiet");
   if (a.text("output-type") == "null") a.set("dry-run");
   std::vector<std::string> words = a.words();
+  if (ndb_arguments().operands().size() > 2) words.emplace_back("--keep-record");
   words.insert(words.end(), {"--", file});
 
   const std::string job = fmt::format("job-{}", number),
@@ -74,7 +87,8 @@ bool import_one(std::size_t number, const std::string& database, const std::stri
   report_line(fmt::format("{0} {1}\n{0} [starting] {1}\n{0} [running] {1}", job, what));
   const auto result = run_importer(std::move(words));
   const JsonValue r = result ? *result : JsonValue();
-  const std::string error = result ? r["error"]["sentence"].text : result.failure().sentence();
+  std::string error = result ? r["error"]["sentence"].text : result.failure().sentence();
+  if (const Failure f = error.empty() ? hold_record(r["record"].text, records) : Failure{}) error = f.sentence();
   const auto seconds = std::strtoull(r["seconds"].text.c_str(), nullptr, 10);
   report_line(fmt::format("{} [{}] {}", job, error.empty() ? "success" : "error", what));
   report_line(fmt::format("{} imported {} rows in {}h{}m{}s at {} rows/s", job, r["imported"].number(), seconds / 3600,
@@ -98,13 +112,18 @@ int run_import(Tool& tool) {
   if (const std::string type = ndb_arguments().text("output-type", "ndb"); type != "ndb" && type != "null")
     return tool.usage("--output-type is ndb or null");
   std::size_t run = 0, failed = 0;
+  ImportRecords records;
   while (run + 1 < operands.size() && (failed == 0 || ndb_arguments().flag("continue"))) {
     run++;
-    failed += !import_one(run, operands[0], operands[run]);
+    failed += !import_one(run, operands[0], operands[run], &records);
   }
   report_line(fmt::format("jobs summary: defined: {} run: {} with success: {} with failure: {}", operands.size() - 1,
                           run, run - failed, failed));
-  return failed == 0 ? kExitDone : kExitRefused;
+  if (failed != 0) return kExitRefused;
+  for (const auto& [path, lock] : records) {
+    if (const Failure f = os::remove_file(path)) return tool.fail(f);
+  }
+  return kExitDone;
 }
 
 }  // namespace ndb::cli

@@ -65,6 +65,9 @@ std::string interpret_syntax(const FileArguments& w, loading::FileOptions* o) {
 }
 
 std::string interpret_fields(const FileArguments& w, loading::FieldOptions* o) {
+  using Repeated = loading::FieldOptions::Repeated;
+  if (o->header && o->no_header) return "--header and --no-header exclude each other";
+  if (!w.repeated_headers.empty()) o->repeated_headers = w.repeated_headers == "skip" ? Repeated::skip : Repeated::keep;
   o->columns = split(w.columns);
   for (const std::string& list : w.ignored) std::ranges::copy(split(list), std::back_inserter(o->ignored));
   for (const std::string& pair : w.renamed) {

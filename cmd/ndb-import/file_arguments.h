@@ -11,7 +11,7 @@ namespace ndb::tool {
 struct FileArguments {
   using Word = std::optional<std::string>;
   Word delimiter, quote, null, fields_terminated_by, fields_enclosed_by, fields_escaped_by, lines_terminated_by;
-  std::string input_format, dialect, comment, binary, columns, decimal, date_order, time_zone;
+  std::string input_format, dialect, comment, binary, columns, decimal, date_order, time_zone, repeated_headers;
   std::vector<std::string> ignored, renamed;
 };
 

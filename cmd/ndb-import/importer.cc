@@ -1,6 +1,7 @@
 #include "importer.h"
 
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -21,6 +22,10 @@ constexpr const char* kConflict = "a row with this primary key exists already, w
 void say(const std::string& file, std::uint64_t line, const std::string& sentence) {
   const std::string place = line == 0 ? file : fmt::format("{}:{}", file, line);
   std::fprintf(stderr, "ndb-import: %s: %s\n", place.c_str(), sentence.c_str());
+}
+
+Failure ambiguity(const std::string& file, std::uint64_t line, const std::string& why) {
+  return {Error::bad_definition, fmt::format("'{}', line {}: {}", file, line, why)};
 }
 
 }  // namespace
@@ -103,22 +108,76 @@ Failure Importer::hear(const Origin& row, LoadResult load_result, Error e) {
   return reject(row, std::string(error_info(e).sentence));
 }
 
-Failure Importer::take_record(loading::FileRows& rows, loading::Record* r, const std::string& file) {
+// The check only counts rejects, until one is too many.
+Failure Importer::refuse_row(const Origin& row, const std::string& why, Pass pass) {
+  if (pass == Pass::check) {
+    if (++foreseen_rejects_ <= o_.max_rejects) return {};
+    counts_.rejected = o_.max_rejects;
+  }
+  return reject(row, why);
+}
+
+Failure Importer::create_record() {
+  ImportRecord& record = record_.emplace(loader_.cluster_id(), *loader_.table());
+  const auto abandoned = record.abandoned();
+  if (!abandoned) return abandoned.failure();
+  if (!abandoned->empty()) {
+    const auto rows = loader_.count_rows();
+    if (!rows) return rows.failure();
+    if (*rows > 0) {
+      return {Error::bad_definition,
+              fmt::format("an earlier import into '{}' has not finished, and its rows would be stored twice, because "
+                          "they get new keys; empty the table, or delete those rows and remove '{}'",
+                          loader_.table()->name, abandoned->front())};
+    }
+  }
+  for (const std::string& path : *abandoned) {
+    if (Failure f = os::remove_file(path)) return f;
+  }
+  const Failure f = record.create();
+  if (!f) return {};
+  return {f.error, f.sentence() + "; the import must be recorded, so set XDG_STATE_HOME to a writable directory"};
+}
+
+Failure Importer::take_record(loading::FileRows& rows, loading::Record* r, const std::string& file, Pass pass) {
   using Made = loading::FileRows::Made;
   if (rows.at_start()) {
     const auto header = rows.take_header(*r);
     if (!header || *header) return header.failure();
   }
+  // Rows with keys of their own can be imported again after a reject, so they need not be built twice.
+  if (pass == Pass::check && gets_new_keys_ == false && rows.is_plain(*r)) {
+    counts_.read++;
+    return {};
+  }
   std::string why;
   Bytes image;
   const Made made = rows.build(r, &image, &why);
   if (made == Made::nothing) return {};
+  if (made == Made::ambiguous) return ambiguity(file, r->line, why);
   counts_.read++;
   const Origin row{&file, r->line, r->raw};
-  if (made == Made::reject) return loader_.encoding_failure() ? loader_.encoding_failure() : reject(row, why);
-  if (!o_.dry_run) return loader_.add(row, image);
-  counts_.imported++;
-  return {};
+  if (made == Made::reject) return loader_.encoding_failure() ? loader_.encoding_failure() : refuse_row(row, why, pass);
+  if (pass == Pass::check) {
+    if (!gets_new_keys_.has_value()) gets_new_keys_ = rows.has_new_key();
+    return {};
+  }
+  if (o_.dry_run) {
+    counts_.imported++;
+    return {};
+  }
+  if (!record_ && rows.has_new_key()) {
+    if (Failure f = create_record()) return f;
+  }
+  return loader_.add(row, image);
+}
+
+Failure Importer::take_damaged(loading::FileRows& rows, const Input& input, const loading::Record& r,
+                               const std::string& file, Pass pass) {
+  if (const std::string doubt = rows.doubt_about_damaged(r); !doubt.empty()) return ambiguity(file, r.line, doubt);
+  if (Failure f = rows.at_start() ? rows.take_damaged_start(r) : Failure{}) return f;
+  counts_.read++;
+  return refuse_row({&file, r.line, r.raw}, input.problem(), pass);
 }
 
 // A pipe may deliver slowly: rows that were read are sent meanwhile.
@@ -139,10 +198,11 @@ void Importer::show_progress() {
   progress(counts_);
 }
 
-Failure Importer::read_rows(Input& input, const std::string& file) {
-  loading::FileRows rows(input, o_.files,
-                         [&](std::uint64_t line, const std::string& doubt) { say(file, line, doubt); });
-  if (Failure f = rows.begin(loader_.table(), row_options_)) return f;
+Failure Importer::read_rows(Input& input, const std::string& file, Pass pass) {
+  loading::RowOptions row_options = row_options_;
+  row_options.dry_run |= pass == Pass::check;
+  loading::FileRows rows(input, o_.files);
+  if (Failure f = rows.begin(loader_.table(), std::move(row_options))) return f;
   const ImportCounts before = counts_;
   loading::Record record;
   while (o_.max_rows == 0 || counts_.read - before.read < o_.max_rows) {
@@ -150,62 +210,65 @@ Failure Importer::read_rows(Input& input, const std::string& file) {
     if (!state) return state.failure();
     counts_.bytes = before.bytes + input.bytes();
     if (*state == Input::State::record) {
-      if (Failure f = take_record(rows, &record, file)) return f;
+      if (Failure f = take_record(rows, &record, file, pass)) return f;
     } else if (*state == Input::State::damaged) {
-      if (Failure f = rows.at_start() ? rows.take_damaged_start(record) : Failure{}) return f;
-      counts_.read++;
-      if (Failure f = reject({&file, record.line, record.raw}, input.problem())) return f;
+      if (Failure f = take_damaged(rows, input, record, file, pass)) return f;
     } else if (*state == Input::State::broken) {
       return stop_at(input, record);
     } else {
-      if (input.perhaps_cut()) say(file, 0, "no line end follows the last row; is the file complete?");
+      if (pass == Pass::store && input.perhaps_cut())
+        say(file, 0, "no line end follows the last row; is the file complete?");
       break;
     }
   }
   return {};
 }
 
-Failure Importer::import_file(int fd, const std::string& name) {
-  const std::string& file = file_names_.emplace_back(name);
-  Input input(fd, name, o_.files, [&] { return await_input(fd); });
+Failure Importer::read_file(int fd, const std::string& file, Pass pass) {
+  Input input(fd, file, o_.files, [&] { return await_input(fd); });
   Failure f = input.open(*loader_.table());
-  if (!f) f = read_rows(input, file);
-  if (const std::string assumed = input.assumed().text(); !assumed.empty()) say(file, 0, "assumed " + assumed);
+  if (!f) f = read_rows(input, file, pass);
+  const std::string assumed = input.assumed().text();
+  if (!assumed.empty() && (f || pass == Pass::store)) say(file, 0, "assumed " + assumed);
   return f;
 }
 
-Failure Importer::check_quotes(int fd, const std::string& name) {
-  const char quote = o_.files.quote.value_or('"');
-  if (quote == 0 || o_.files.one_line || o_.max_rows != 0) return {};
-  const auto quotes = loading::may_hold_quote(fd, name, quote);
-  if (!quotes) return quotes.failure();
-  if (!*quotes) return {};
-  const off_t start = ::lseek(fd, 0, SEEK_CUR);
-  Input input(fd, name, o_.files);
-  Failure failure = input.open(*loader_.table());
-  const bool quoting = input.layout().format != loading::InputFormat::json && input.layout().syntax.quote != 0;
-  loading::Record record;
-  for (auto state = Input::State::record; !failure && quoting && state != Input::State::more;) {
-    const auto next = input.next(&record);
-    state = next ? *next : Input::State::more;
-    if (!next) failure = next.failure();
-    if (state == Input::State::broken) failure = stop_at(input, record);
-  }
-  if (::lseek(fd, start, SEEK_SET) < 0 && !failure) failure = os::os_failure("read", name, errno);
-  return failure;
+Failure Importer::import_file(int fd, const std::string& name) {
+  return read_file(fd, file_names_.emplace_back(name), Pass::store);
 }
 
-void Importer::await_replies() {
+Failure Importer::check_file(int fd, const std::string& name) {
+  struct stat status {};
+  if (o_.dry_run || ::fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) return {};
+  const off_t start = ::lseek(fd, 0, SEEK_CUR);
+  gets_new_keys_.reset();
+  if (Failure f = read_file(fd, name, Pass::check)) return f;
+  counts_ = {};
+  return ::lseek(fd, start, SEEK_SET) < 0 ? os::os_failure("read", name, errno) : Failure{};
+}
+
+Failure Importer::sync(Time patience) {
+  if (!o_.load.syncs) return {};
+  const Failure f = loader_.sync(patience);
+  is_unsynced_ = static_cast<bool>(f);
+  return f;
+}
+
+void Importer::wind_up() {
   o_.max_rejects = UINT64_MAX;
   loader_.await_replies(kReplyPatience);
+  if (!is_unsynced_ && counts_.imported > 0) (void)sync(kReplyPatience);  // may_lose_rows() tells
+  // A record that cannot be removed only refuses the next import, whose message names it.
+  if (record_ && !loader_.may_have_written()) (void)record_->remove();
 }
 
 Failure Importer::finish() {
-  const Failure f = loader_.finish();
+  if (Failure f = loader_.finish()) return f;
+  if (Failure f = sync(o_.load.patience)) return f;
   std::error_code missing;  // the file must not show the rows of an earlier run
-  if (!f && rejects_ == nullptr && !std::filesystem::is_symlink(o_.rejects_path, missing))
+  if (rejects_ == nullptr && !std::filesystem::is_symlink(o_.rejects_path, missing))
     std::filesystem::resize_file(o_.rejects_path, 0, missing);
-  return f;
+  return record_ && !o_.keeps_record ? record_->remove() : Failure{};
 }
 
 }  // namespace ndb::tool

@@ -5,9 +5,11 @@
 #include <cstdio>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "import_record.h"
 #include "load/file_rows.h"
 #include "load/loader.h"
 
@@ -25,6 +27,7 @@ struct ImportOptions {
   bool ignore_existing = false;  // a row that exists with other values is left
                                  // as it is, and is no reject
   bool dry_run = false;          // everything but the sending
+  bool keeps_record = false;     // after a success, too (import_record.h)
   std::uint64_t max_rows = 0;    // of each file; 0 = all
   std::uint64_t max_rejects = 0;
   std::string rejects_path;  // empty: reasons go to stderr only
@@ -43,26 +46,32 @@ class Importer {
   ~Importer();
 
   Failure open_table(const std::string& name);
-  // Finds misplaced quotes in a CSV file before anything is imported: rows in
-  // front of one may be wrong already. Only regular files can be read twice.
-  // The position of `fd` stays.
-  Failure check_quotes(int fd, const std::string& name);
+  // Reads a regular file without storing anything, and fails if the import would stop at an ambiguous record or value,
+  // or at a misplaced quote. If the rows get new keys, any rejected row counts. The position of `fd` stays.
+  Failure check_file(int fd, const std::string& name);
   // Reads one file to its end; `name` is for messages. A failure ends the
   // import.
   Failure import_file(int fd, const std::string& name);
-  Failure finish();      // waits for all rows in flight
-  void await_replies();  // after a failure: waits for the rows in flight, so that counts()
-                         // is complete
+  Failure finish();  // waits until all rows are stored, and durable unless the options say otherwise
+  // After a failure: waits for the rows in flight, so that counts() is complete, and for the disks.
+  void wind_up();
   const ImportCounts& counts() const { return counts_; }
-  bool may_number() const { return std::ranges::any_of(loader_.table()->columns, &meta::Column::auto_increment); }
-  bool has_hidden_key() const { return loader_.table()->hidden_key() >= 0; }
-  bool numbered() const { return loader_.numbered(); }
+  bool may_lose_rows() const { return is_unsynced_; }  // it has waited for the disks in vain
+  // The record that makes a repetition fail; empty: there is none.
+  std::string record_path() const { return record_ ? record_->path() : std::string(); }
   Failure obstacle() const { return loader_.obstacle(); }  // why there is no progress; ok: there is
   std::function<void(const ImportCounts&)> progress;
 
  private:
-  Failure read_rows(Input& input, const std::string& file);
-  Failure take_record(loading::FileRows& rows, loading::Record* r, const std::string& file);
+  enum class Pass : std::uint8_t { check, store };
+  Failure read_file(int fd, const std::string& file, Pass pass);
+  Failure read_rows(Input& input, const std::string& file, Pass pass);
+  Failure take_record(loading::FileRows& rows, loading::Record* r, const std::string& file, Pass pass);
+  Failure take_damaged(loading::FileRows& rows, const Input& input, const loading::Record& r, const std::string& file,
+                       Pass pass);
+  Failure refuse_row(const Origin& row, const std::string& why, Pass pass);
+  Failure create_record();
+  Failure sync(Time patience);
   Failure hear(const Origin& row, LoadResult load_result, Error e);
   Failure reject(const Origin& row, const std::string& why);
   Failure report(const Origin& row, const std::string& why);
@@ -75,6 +84,10 @@ class Importer {
   Loader loader_;
   loading::RowOptions row_options_;
   ImportCounts counts_;
+  std::optional<ImportRecord> record_;
+  std::optional<bool> gets_new_keys_;  // the first row of the file that is being checked
+  std::uint64_t foreseen_rejects_ = 0;
+  bool is_unsynced_ = false;
   std::FILE* rejects_ = nullptr;
   std::uint64_t reported_ = 0;
   std::deque<std::string> file_names_;  // that rows point to

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "admin/connect.h"
+#include "base/text.h"
 #include "cli/out_of_memory.h"
 #include "cli/output.h"
 #include "cli/progress.h"
@@ -25,11 +26,10 @@ namespace {
 
 using namespace ndb;
 
-const char* how_to_continue(const tool::Importer& importer) {
-  if (importer.has_hidden_key())
-    return "the table has no primary key, so repeating the command would import them twice";
-  return importer.numbered() ? "they got AUTO_INCREMENT numbers, so repeating the command would import them twice"
-                             : "repeat the command to continue";
+std::string how_to_continue(const tool::Importer& importer) {
+  if (importer.record_path().empty()) return "repeat the command to continue";
+  return "they got new keys, so a repetition is refused until you empty the table, or delete them and remove '" +
+         importer.record_path() + "'";
 }
 
 std::string fixed(double seconds) {
@@ -43,13 +43,15 @@ int report(const cli::Tool& tool, const tool::Importer& importer, double seconds
   const tool::ImportCounts& n = importer.counts();
   const std::uint64_t rate = static_cast<std::uint64_t>(static_cast<double>(n.imported) / std::max(seconds, 1e-6));
   if (failure && !dry_run && n.imported > 0) {
-    tool.note(cli::show_count(n.imported) + " rows were imported before; " + how_to_continue(importer));
+    tool.note(fmt::format("{} rows were imported before{}; {}", cli::show_count(n.imported),
+                          importer.may_lose_rows() ? ", but may not be on disk" : "", how_to_continue(importer)));
   }
   if (tool.json()) {
     text::Json json;
     json.object().member("format_version", 1).member("changed", n.imported > 0 && !dry_run).member("read", n.read);
     json.member("imported", n.imported).member("skipped", n.skipped).member("conflicts", n.conflicts);
     json.member("rejected", n.rejected).name("seconds").raw(fixed(seconds)).member("rows_per_second", rate);
+    if (!importer.record_path().empty()) json.member("record", importer.record_path());
     if (failure) cli::add_error(json, failure);
     cli::print_line(json.end_object().text());
     return failure ? cli::exit_status(failure.error) : 0;
@@ -82,11 +84,11 @@ Failure import_files(tool::Importer& importer, const std::vector<std::string>& f
     struct stat s {};
     return ::stat(name.c_str(), &s) == 0 && S_ISFIFO(s.st_mode);
   });
-  Failure f = with_each(checked, [&](int fd, const std::string& name) { return importer.check_quotes(fd, name); });
+  Failure f = with_each(checked, [&](int fd, const std::string& name) { return importer.check_file(fd, name); });
   if (f) return f;
   f = with_each(files, [&](int fd, const std::string& name) { return importer.import_file(fd, name); });
   if (!f) f = importer.finish();
-  if (f) importer.await_replies();
+  if (f) importer.wind_up();
   return f;
 }
 
@@ -95,7 +97,7 @@ struct Arguments {  // options as they were given
   std::string table;
   tool::FileArguments file;
   std::uint64_t timeout_s = 600;
-  bool quiet = false, version = false;
+  bool no_durable = false, quiet = false, version = false;
 };
 
 void declare_syntax(CLI::App& app, tool::FileArguments& w, loading::FileOptions& o) {
@@ -129,6 +131,10 @@ void declare_syntax(CLI::App& app, tool::FileArguments& w, loading::FileOptions&
 
 void declare_values(CLI::App& app, tool::FileArguments& w, loading::FileOptions& o) {
   app.add_flag("--header", o.fields.header, "the first record of each file names the columns");
+  app.add_flag("--no-header", o.fields.no_header, "the first record of each file is a row");
+  app.add_option("--repeated-headers", w.repeated_headers, "later records that equal the header: skip or keep")
+      ->type_name("WORD")
+      ->check(CLI::IsMember({"skip", "keep"}));
   app.add_option("--columns", w.columns, "columns of the fields, in order; - = none; default: all")->type_name("LIST");
   app.add_option("--ignore-columns,--skip-columns", w.ignored, "fields to leave out, by name or number")
       ->type_name("LIST")
@@ -173,7 +179,9 @@ void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& 
   app.add_option("--inflight", o.load.inflight, "transactions in flight (64)")
       ->type_name("N")
       ->check(CLI::Range(1, static_cast<int>(limits::kClientWritesMax)));
-  app.add_flag("--durable", o.load.durable, "count rows only when they are on disk");
+  app.add_flag("--durable", o.load.durable, "wait for the disks with each batch, not only at the end");
+  app.add_flag("--no-durable", w.no_durable, "do not wait for the disks at the end");
+  app.add_flag("--keep-record", o.keeps_record, "if rows get new keys, refuse a repetition after a success, too");
   app.add_option("--timeout", w.timeout_s,
                  "stop after this long without progress because of a temporary error (600); 0 = never")
       ->type_name("SECONDS");
@@ -190,6 +198,8 @@ void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& 
 std::string interpret(cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
   if (w.table.empty()) return "--table is missing; see 'ndb-import --help'";
   if (o.load.replace && o.ignore_existing) return "--replace and --ignore-existing exclude each other";
+  if (o.load.durable && w.no_durable) return "--durable and --no-durable exclude each other";
+  o.load.syncs = !w.no_durable;
   std::string& format = w.file.input_format;
   if (tool.format_word == "csv" || tool.format_word == "tsv") {
     if (!format.empty() && format != tool.format_word) return "--format and --input-format name different formats";
@@ -248,9 +258,7 @@ int run(int argc, char** argv) {
   const bool dry_run = o.dry_run;
   tool::Importer importer(std::move(options), std::move(o));
   if (Failure f = importer.open_table(w.table)) return tool.fail(cli::explained(tool, f));
-  tool.on_interrupt(
-      std::string("the rows that were imported stay; ") + how_to_continue(importer) +
-      (importer.may_number() && !importer.has_hidden_key() ? ", unless they got AUTO_INCREMENT numbers" : ""));
+  tool.on_interrupt("some rows may be stored; repeat the command, which continues, or refuses if it would double them");
   cli::Progress progress(w.table, "rows", w.quiet);
   importer.progress = [&](const tool::ImportCounts& n) {
     // The whole is guessed from the bytes that were read so far.

@@ -16,6 +16,12 @@ struct FieldOptions {
   std::vector<std::string> ignored{};
   std::vector<std::pair<std::string, std::string>> renamed{};  // a field, and its column
   bool without_auto_increment = false;                         // a file without a header has no field for that column
+  bool no_header = false;                                      // the first record is a row
+  // What a later record is that equals the header. With `ask`, it is skipped only if it cannot be a row.
+  enum class Repeated : std::uint8_t { ask, skip, keep };
+  Repeated repeated_headers = Repeated::ask;
+
+  bool begins_with_row() const { return !header && (no_header || !columns.empty()); }
 };
 
 struct FieldMap {

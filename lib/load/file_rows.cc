@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "store/text.h"
 
 namespace ndb::loading {
@@ -29,6 +30,15 @@ bool all_blank(const Record& r) {
 
 bool has_digit_first(const TextField& f) { return !f.text.empty() && f.text[0] >= '0' && f.text[0] <= '9'; }
 
+bool may_be_blank(Bytes text) { return text.empty() || text[0] == ' ' || text[0] == '\t'; }
+
+bool has_one_meaning(const meta::Column& c, Bytes text) {
+  if (holds_time(c.type)) return text.empty() || is_value_of(c, text);
+  if (!holds_number(c.type)) return true;
+  const bool has_fraction = c.type >= meta::Type::float32 && c.type <= meta::Type::decimal;
+  return std::ranges::none_of(text, [&](char sign) { return sign == ',' || (sign == '.' && !has_fraction); });
+}
+
 std::string about_value(const meta::Column& c, Bytes text, Bytes rest) {
   return fmt::format("column '{}': '{}' {}", c.name, shown(text), rest);
 }
@@ -43,12 +53,13 @@ Failure check_columns(const std::shared_ptr<const meta::Table>& table, const Fie
   return builder.name_fields(map.column_names(*table));
 }
 
-FileRows::FileRows(Input& input, const FileOptions& options, Warn warn)
-    : input_(input), options_(options), layout_(input.layout()), warn_(std::move(warn)) {}
+FileRows::FileRows(Input& input, const FileOptions& options)
+    : input_(input), options_(options), layout_(input.layout()), syntax_(layout_) {}
 
 Failure FileRows::begin(std::shared_ptr<const meta::Table> table, RowOptions options) {
   const bool json = layout_.format == InputFormat::json;
   options.raw_binary = raw_binary_ = options_.raw_binary.value_or(is_mysql(options_.dialect));
+  options.cuts_times = true;
   options.null_text = layout_.null ? options_.null.value_or("") : "";
   if (Failure f = builder_.begin(std::move(table), std::move(options))) return f;
   at_start_ = !json;
@@ -88,7 +99,7 @@ Failure FileRows::damaged_header(const std::string& why) const {
 
 Failure FileRows::take_damaged_start(const Record& r) {
   at_start_ = false;
-  const bool header = options_.fields.header || resembles_header(r.raw, table());
+  const bool header = options_.fields.header || (!options_.fields.no_header && resembles_header(r.raw, table()));
   return header && options_.fields.columns.empty() ? damaged_header(input_.problem()) : use(map_);
 }
 
@@ -103,59 +114,93 @@ bool FileRows::could_be_row(Record r) {
   return builder_.fits(r);
 }
 
-// If all columns take text, a header with other names fits as well as a row.
-void FileRows::doubt_first_row(const Record& r) {
-  first_row_line_ = std::ranges::any_of(r.fields, has_digit_first) ? 0 : r.line;
-  if (first_row_line_ == 0 || !could_be_row(r)) return;
-  line_ = r.line;
-  warn(Doubt::header, "this line is taken for a row, but may be a header; give --header, or --columns if it is a row");
+// If all columns take any text, a header with other names fits as well as a row.
+bool FileRows::may_be_header(const Record& r) {
+  if (options_.dialect == Dialect::ndb || options_.dialect == Dialect::postgres || options_.skip_lines > 0)
+    return false;
+  if (all_blank(r) || std::ranges::any_of(r.fields, looks_like_value) || !could_be_row(r)) return false;
+  for (std::size_t i = 0; i < map_.columns.size(); i++) {
+    if (map_.columns[i] == FieldMap::kIgnored || r.fields[i].text.empty()) continue;
+    const meta::Column& c = table().columns[static_cast<std::size_t>(map_.columns[i])];
+    if (!holds_text(c.type) || c.domain != meta::Domain::plain) return false;
+  }
+  return true;
+}
+
+Result<bool> FileRows::find_header(const Record& r) {
+  const FieldOptions& o = options_.fields;
+  FieldMap map = map_header(table(), o, r);
+  if (map.is_header() && map.unnamed > layout_.spare_fields)
+    map.problem = fmt::format("field {} has no name", map.columns.size() + 1);
+  if (map.is_header() || o.header) {
+    const bool certain = o.header || layout_.title_lines > 0 || options_.dialect == Dialect::mysql_batch;
+    if (!certain && could_be_row(r)) {
+      return Failure{Error::bad_definition, "'" + input_.name() +
+                                                "' begins with column names, which could also be a "
+                                                "row: give --header, or --no-header when it is a row"};
+    }
+    if (map.index) input_.assumed().add("an index without a name in the first field, which is ignored");
+    if (map.blanks) input_.assumed().add("blanks around column names");
+    if (Failure f = use(std::move(map))) return f;
+    return true;
+  }
+  const bool resembles = resembles_header(r.raw, table());
+  if (r.fields.size() == 1 && resembles) return damaged_header("not all of its fields name columns");
+  first_line_has_words_ = std::ranges::none_of(r.fields, has_digit_first);
+  if (resembles || (map.named > 0 && !could_be_row(r) && first_line_has_words_ && map.named + 1 >= r.fields.size())) {
+    return Failure{
+        Error::no_such_column,
+        fmt::format("the header of '{}' does not fit: {}; give --columns if it is a row", input_.name(), map.problem)};
+  }
+  if (!may_be_header(r)) return false;
+  return Failure{Error::bad_definition,
+                 fmt::format("line {} of '{}' may be a row or a header: give --no-header if it is a row, or else "
+                             "--header with --columns or --rename",
+                             r.line, input_.name())};
+}
+
+Failure FileRows::use_positions(const Record& first) {
+  if (options_.rejects) input_.assumed().add("fields in the order of the table (see --columns)");
+  auto selected = map_selected(table(), options_.fields);
+  if (!selected || selected->columns.size() != first.fields.size()) return use(map_);
+  if (first.fields.size() == map_.columns.size() && !is_mysql(options_.dialect)) {
+    if (options_.dialect || selected->columns == map_.columns) return use(map_);
+    return {Error::bad_definition,
+            fmt::format("the fields of '{}' may be the stored columns or those of SELECT *; give --columns",
+                        input_.name())};
+  }
+  input_.assumed().add("the fields of SELECT *, with virtual columns and without invisible ones");
+  return use(std::move(*selected));
+}
+
+// A file without a header may have been joined with one that has the names of the columns.
+void FileRows::remember_names(const Record& first, bool is_header) {
+  first_line_ = first.line;
+  if (options_.fields.repeated_headers == FieldOptions::Repeated::keep) return;
+  if (is_header) {
+    for (const TextField& f : first.fields) header_.add_name(f.text);
+    return;
+  }
+  const bool has_no_headers = options_.dialect == Dialect::mysql || options_.fields.no_header;
+  if (has_no_headers || (map_.columns.size() < 2 && options_.skip_lines == 0)) return;
+  for (const std::string& name : map_.column_names(table())) header_.add_name(name);
 }
 
 Result<bool> FileRows::take_header(const Record& r) {
   const FieldOptions& o = options_.fields;
   if (all_blank(r) && layout_.width > 1 && (layout_.foreign || !could_be_row(r))) return true;
   at_start_ = false;
-  if (!o.columns.empty()) return o.header;  // --columns says more than the file
-  if (o.header || (options_.dialect != Dialect::mysql && !options_.rejects)) {
-    FieldMap map = map_header(table(), o, r);
-    if (map.is_header() && map.unnamed > layout_.spare_fields)
-      map.problem = fmt::format("field {} has no name", map.columns.size() + 1);
-    if (map.is_header() || o.header) {
-      const bool certain = o.header || layout_.title_lines > 0 || options_.dialect == Dialect::mysql_batch;
-      if (!certain && could_be_row(r)) {
-        return Failure{Error::bad_definition, "'" + input_.name() +
-                                                  "' begins with column names, which could also be a "
-                                                  "row: give --header, or --columns when it is a row"};
-      }
-      if (map.index) input_.assumed().add("an index without a name in the first field, which is ignored");
-      if (map.blanks) input_.assumed().add("blanks around column names");
-      if (Failure f = use(std::move(map))) return f;
-      return true;
+  bool is_header = o.header;
+  if (o.columns.empty()) {  // which say more than the file
+    if (o.header || (!o.no_header && options_.dialect != Dialect::mysql && !options_.rejects)) {
+      const Result<bool> found = find_header(r);
+      if (!found) return found.failure();
+      is_header = *found;
     }
-    const bool resembles = resembles_header(r.raw, table());
-    if (r.fields.size() == 1 && resembles) return damaged_header("not all of its fields name columns");
-    if (resembles || (map.named > 0 && !could_be_row(r) && std::ranges::none_of(r.fields, has_digit_first) &&
-                      map.named + 1 >= r.fields.size())) {
-      return Failure{Error::no_such_column,
-                     fmt::format("the header of '{}' does not fit: {}; give --columns if it is a row", input_.name(),
-                                 map.problem)};
-    }
-    if (options_.dialect != Dialect::ndb && options_.dialect != Dialect::postgres) doubt_first_row(r);
+    if (Failure f = is_header ? Failure{} : use_positions(r)) return f;
   }
-  if (options_.rejects) input_.assumed().add("fields in the order of the table (see --columns)");
-  if (auto selected = map_selected(table(), o); selected && selected->columns.size() == r.fields.size()) {
-    const bool is_ambiguous = r.fields.size() == map_.columns.size();
-    if (!is_ambiguous || is_mysql(options_.dialect)) {
-      map_ = std::move(*selected);
-      input_.assumed().add("the fields of SELECT *, with virtual columns and without invisible ones");
-    }
-  }
-  if (Failure f = use(map_)) return f;
-  return false;
-}
-
-void FileRows::warn(Doubt doubt, const std::string& sentence) {
-  if (options_.dialect != Dialect::ndb && warned_.insert(doubt).second) warn_(line_, sentence);
+  remember_names(r, is_header);
+  return is_header;
 }
 
 bool FileRows::is_unquoted(const TextField& f) const {
@@ -164,23 +209,19 @@ bool FileRows::is_unquoted(const TextField& f) const {
 
 void FileRows::interpret_text(const meta::Column& c, const TextField& f, std::string* why) {
   if (!input_.may_be_ambiguous()) return;
-  if (is_unquoted(f) && !layout_.null && !layout_.escaped_nulls && !options_.dialect && is_null_word(f.text) &&
-      (f.text == "NULL" || layout_.syntax.escape == 0)) {
-    warn(Doubt::null_word,
-         about_value(c, f.text,
-                     fmt::format("is stored as text; if it means null, give --null='{}' or --dialect={}", f.text,
-                                 f.text == "NULL" ? "mysql-batch" : "mysql")));
+  const bool knows_null = layout_.null || layout_.escaped_nulls || options_.dialect || layout_.from_ndb_sql;
+  const bool may_mean_null = f.text == "NULL" ? !layout_.empty_nulls : f.text == "\\N" && layout_.syntax.escape == 0;
+  if (!knows_null && may_mean_null && is_unquoted(f)) {
+    is_ambiguous_ = true;
+    *why = about_value(c, f.text,
+                       fmt::format("may be null or text; give --null='{}' if it is null, or --null='{}' if it is text",
+                                   f.text, layout_.syntax.escape == 0 ? "" : "\\N"));
+    return;
   }
-  if (!layout_.sure_of_syntax && f.text.size() > 1 && f.text.starts_with('"') && f.text.ends_with('"'))
-    warn(Doubt::quotes,
-         about_value(c, f.text, "is stored with its quotes; to remove them, give --dialect=excel or --dialect=pandas"));
   if (options_.encoding == kBinaryEncoding || find_not_utf8(f.text) == Bytes::npos) return;
-  constexpr Bytes kAdvice = "name the file's encoding, such as --encoding=windows-1252, or give --encoding=binary";
-  if (layout_.foreign || !options_.encoding.empty() || c.collation != meta::Collation::none)
-    *why = about_value(c, f.text, fmt::format("is not UTF-8; {}", kAdvice));
-  else
-    warn(Doubt::encoding,
-         about_value(c, f.text, fmt::format("is not UTF-8, and is stored byte for byte; {}", kAdvice)));
+  if (layout_.from_ndb_sql && options_.encoding.empty() && c.collation == meta::Collation::none) return;
+  *why = about_value(
+      c, f.text, "is not UTF-8; name the file's encoding, such as --encoding=windows-1252, or give --encoding=binary");
 }
 
 // MySQL writes the bytes of a BIT, PostgreSQL its binary digits.
@@ -222,9 +263,8 @@ bool FileRows::interpret_spelling(const meta::Column& c, TextField* f, std::stri
   if (s.kind != Spelling::Kind::rewritten) return false;
   if (!layout_.sure_of_decimal && holds_number(c.type) && f->text.find('.') != Bytes::npos &&
       decimal_sign_of(f->text) == 0) {
-    const std::string doubt = about_value(c, f->text, kDecimalDoubt);
-    if (layout_.foreign) *why = doubt;
-    if (!layout_.foreign) warn(Doubt::decimal, doubt);
+    *why = about_value(c, f->text, kDecimalDoubt);
+    return false;
   }
   if (s.text == f->text || !is_value_of(c, s.text)) return false;  // a message shows the original
   if (s.assumption != nullptr) input_.assumed().add(s.assumption);
@@ -262,7 +302,7 @@ bool FileRows::interpret_value(const meta::Column& c, TextField* f, std::string*
 
 // Returns whether it has changed the record.
 bool FileRows::interpret(Record* r, std::string* why) {
-  line_ = r->line;
+  is_ambiguous_ = false;
   if (!r->names.empty() && !std::ranges::equal(r->names, json_names_)) {
     json_names_.assign(r->names.begin(), r->names.end());
     map_ = map_names(table(), options_.fields, r->names);
@@ -274,8 +314,6 @@ bool FileRows::interpret(Record* r, std::string* why) {
   *why = map_.problem;
   if (found != width && !spare) *why = fmt::format("{} field{}, {} expected", found, found == 1 ? "" : "s", width);
   if (!why->empty()) return false;
-  if (!layout_.sure_of_syntax && r->raw.find('\\') != Bytes::npos)
-    input_.assumed().add("backslash escapes (--dialect=excel or --dialect=pandas keeps backslashes)");
   scratch_.resize(width);
   bool changed = false;
   std::size_t kept = 0;
@@ -292,22 +330,67 @@ bool FileRows::interpret(Record* r, std::string* why) {
 }
 
 // ndb-sql prints a row of nulls as separators alone, and so does a spreadsheet for a row that nobody has filled in.
-bool FileRows::is_empty(const Record& r) {
-  if (!all_blank(r) || options_.dialect == Dialect::ndb) return false;
-  const bool spreadsheet = layout_.foreign && layout_.format == InputFormat::csv && !is_postgres(options_.dialect);
-  if (spreadsheet || !could_be_row(r)) return true;
-  line_ = r.line;
-  if (layout_.format == InputFormat::csv && r.fields.size() > 1)
-    warn(Doubt::empty_row, "this line has only empty fields, and is stored as a row; --dialect=excel skips such lines");
-  return false;
-}
-
-FileRows::Made FileRows::build(Record* r, Bytes* image, std::string* why) {
-  const Bytes first = r->fields[0].text;
-  if ((first.empty() || first[0] == ' ' || first[0] == '\t') && is_empty(*r)) {
+FileRows::Made FileRows::screen_blank(const Record& r, std::string* why) {
+  if (layout_.from_ndb_sql) return Made::row;
+  const bool is_csv = layout_.format == InputFormat::csv;
+  const bool spreadsheet = layout_.foreign && is_csv && !is_postgres(options_.dialect);
+  if (spreadsheet || !could_be_row(r)) {
     input_.assumed().add("empty rows, which are skipped");
     return Made::nothing;
   }
+  if (options_.dialect || r.fields.size() == 1 || !(is_csv || syntax_.is_open())) return Made::row;
+  *why = "the line has only empty fields; give --dialect=excel to skip such lines, or --dialect=ndb to store them";
+  return Made::ambiguous;
+}
+
+FileRows::Made FileRows::screen_header(const Record& r, RepeatedHeader::Match match, std::string* why) {
+  if (match == RepeatedHeader::Match::reordered) {
+    *why =
+        "the line names the columns in another order; import the joined files one by one, or give "
+        "--repeated-headers=keep if it is a row";
+    return Made::ambiguous;
+  }
+  if (options_.fields.repeated_headers == FieldOptions::Repeated::skip) return Made::nothing;
+  if (!could_be_row(r)) {
+    input_.assumed().add("repeated headers, which are skipped");
+    return Made::nothing;
+  }
+  *why = "the line may be a row or a repeated header; give --repeated-headers=skip, or =keep if it is a row";
+  return Made::ambiguous;
+}
+
+// Judges the record as a whole. Made::row: its values decide.
+FileRows::Made FileRows::screen(const Record& r, std::string* why) {
+  if (!r.names.empty()) return Made::row;
+  const RepeatedHeader::Match match = header_.match(r);
+  if (match != RepeatedHeader::Match::none && r.line != first_line_) return screen_header(r, match, why);
+  const bool takes_any_text = layout_.from_ndb_sql || is_mysql(options_.dialect);
+  if (r.raw.starts_with(kByteOrderMark) && !takes_any_text && options_.encoding != kBinaryEncoding) {
+    *why =
+        "the line begins with a byte order mark; import the joined files one by one, or give --encoding=binary if it "
+        "is text";
+    return Made::ambiguous;
+  }
+  if (input_.may_be_ambiguous()) {
+    *why = syntax_.about(r);
+    if (!why->empty()) return Made::ambiguous;
+  }
+  return may_be_blank(r.fields[0].text) && all_blank(r) ? screen_blank(r, why) : Made::row;
+}
+
+bool FileRows::is_plain(const Record& r) const {
+  if (interprets_all_ || input_.may_be_ambiguous() || !r.names.empty()) return false;
+  if (r.fields.size() != map_.columns.size() || may_be_blank(r.fields[0].text)) return false;
+  if (r.raw.starts_with(kByteOrderMark) || header_.match(r) != RepeatedHeader::Match::none) return false;
+  // Without interprets_all_, every field has a column.
+  for (std::size_t i = 0; i < r.fields.size(); i++) {
+    if (!has_one_meaning(table().columns[static_cast<std::size_t>(map_.columns[i])], r.fields[i].text)) return false;
+  }
+  return true;
+}
+
+FileRows::Made FileRows::build(Record* r, Bytes* image, std::string* why) {
+  if (const Made made = screen(*r, why); made != Made::row) return made;
   std::string refusal;
   if (!interprets_all_ && !input_.may_be_ambiguous()) {
     *image = builder_.build(*r, why);
@@ -315,11 +398,13 @@ FileRows::Made FileRows::build(Record* r, Bytes* image, std::string* why) {
     refusal = *why;
   }
   const bool changed = interpret(r, why);
+  if (is_ambiguous_) return Made::ambiguous;
   if (why->empty() && !changed) *why = refusal;
   if (why->empty()) *image = builder_.build(*r, why);
   interprets_all_ |= changed && why->empty();  // the next rows will need it, too
   if (why->empty()) return Made::row;
-  if (r->line == first_row_line_) *why += "; if this line is a header, give --header with --columns or --rename";
+  if (r->line == first_line_ && first_line_has_words_)
+    *why += "; if this line is a header, give --header with --columns or --rename";
   return Made::reject;
 }
 

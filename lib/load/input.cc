@@ -1,15 +1,10 @@
 #include "load/input.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 
 #include "base/text.h"
 #include "load/tsv.h"
-#include "os/files.h"
 
 namespace ndb::loading {
 
@@ -91,6 +86,13 @@ Failure Input::open(const meta::Table& table) {
                       source_.wide()};
   layout_ = detect_layout(sample, table, options_, &assumed_);
   const DelimitedOptions& s = layout_.syntax;
+  if (layout_.rival_separator != 0) {
+    const auto spelled = [](char separator) { return separator == '\t' ? std::string("\\t") : std::string{separator}; };
+    return {Error::bad_definition,
+            fmt::format("the rows of '{0}' fit with '{1}' and with '{2}' between fields; give --delimiter='{1}' or "
+                        "--delimiter='{2}'",
+                        name_, spelled(s.separator[0]), spelled(layout_.rival_separator))};
+  }
   if (Failure f = skip_lines(layout_.title_lines, s.line_end)) return f;
   plain_tsv_ = layout_.format == InputFormat::tsv && s.separator == "\t" && s.line_end.empty() && s.quote == 0 &&
                s.escape == '\\' && s.escapes == DelimitedOptions::Escapes::strict;
@@ -104,9 +106,10 @@ void Input::inspect(Bytes text) {
   // The piece may end within a character, which belongs to a later record.
   while (!source_.ended() && !text.empty() && static_cast<unsigned char>(text.back()) >= 0x80) text.remove_suffix(1);
   const bool backslash = text.find('\\') != Bytes::npos;
+  const bool quote = layout_.format == InputFormat::tsv && text.find('"') != Bytes::npos;
   may_be_ambiguous_ = holds_bytes(text, "NULL") || find_not_utf8(text) != Bytes::npos ||
                       (backslash && layout_.syntax.escape == 0 && holds_bytes(text, "\\N")) ||
-                      (!layout_.sure_of_syntax && (backslash || text.find('"') != Bytes::npos));
+                      (!layout_.sure_of_syntax && (backslash || quote));
 }
 
 Result<Input::State> Input::next(Record* r) {
@@ -141,21 +144,6 @@ bool Input::perhaps_cut() const {
   const std::string& end = layout_.syntax.line_end;
   return source_.ended() && layout_.format != InputFormat::json && !buffer_.empty() && !buffer_.ends_with('\n') &&
          (end.empty() || !buffer_.ends_with(end));
-}
-
-Result<bool> may_hold_quote(int fd, const std::string& name, char quote) {
-  struct stat s {};
-  const off_t start = ::lseek(fd, 0, SEEK_CUR);
-  if (start < 0 || ::fstat(fd, &s) != 0 || !S_ISREG(s.st_mode)) return false;
-  std::string buffer(kPieceBytes, '\0');
-  for (off_t at = start;;) {
-    const ssize_t n = ::pread(fd, buffer.data(), buffer.size(), at);
-    if (n < 0 && errno != EINTR) return os::os_failure("read", name, errno);
-    if (n == 0) return false;
-    const Bytes piece = Bytes(buffer).substr(0, static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
-    if (piece.find(quote) != Bytes::npos || (at == start && Decompressor::make(piece))) return true;
-    at += static_cast<off_t>(piece.size());
-  }
 }
 
 }  // namespace ndb::loading

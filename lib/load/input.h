@@ -58,8 +58,4 @@ class Input {
   bool inspected_ = false, may_be_ambiguous_ = false;
 };
 
-// Whether a misplaced quote can be found before the import: it is a regular file, and it is compressed or holds this
-// character from its present position on. That position is the same afterwards.
-Result<bool> may_hold_quote(int fd, const std::string& name, char quote);
-
 }  // namespace ndb::loading

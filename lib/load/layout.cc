@@ -36,15 +36,6 @@ std::optional<char> announced_separator(Bytes text) {
   return line.find_first_not_of(line[4], 4) == Bytes::npos ? std::optional(line[4]) : std::nullopt;
 }
 
-// Each backslash stands where SELECT INTO OUTFILE would put one, and there are some.
-bool has_outfile_escapes(Bytes text, char separator) {
-  const std::string escaped = std::string("\\\"N0\r\n") + separator;
-  for (std::size_t at = text.find('\\'); at < text.size() - 1; at = text.find('\\', at + 2)) {
-    if (escaped.find(text[at + 1]) == std::string::npos) return false;
-  }
-  return text.find('\\') != Bytes::npos;
-}
-
 // Or a quote. In the first line with separators, some blank does.
 bool blank_follows_each(char separator, Bytes text) {
   const Bytes first = text.substr(0, text.find_first_of("\r\n", text.find(separator)));
@@ -77,6 +68,7 @@ class Detector {
   Trial find_separator(const Layout& usual) const;
   Trial choose_for_tabs(const Layout& layout) const;
   Trial choose_escapes(Trial plain) const;
+  char find_rival_separator(const Layout& usual, const Trial& chosen) const;
   void describe_syntax(const Layout& usual, const Layout& found, Assumptions* assumed) const;
   void settle_values(Trial* t, Assumptions* assumed) const;
 
@@ -108,6 +100,7 @@ Layout Detector::described() const {
   if (mysql && s.line_end.empty() && !only_crlf(sample_.text)) s.line_end = "\n";  // MySQL does not escape CR
   s.comment = o_.comment;
   l.one_line = o_.one_line;
+  l.from_ndb_sql = o_.dialect == Dialect::ndb;
   l.null = o_.null;
   l.spelling = o_.spelling;
   return l;
@@ -180,10 +173,33 @@ Trial Detector::choose_for_tabs(const Layout& layout) const {
 
 Trial Detector::choose_escapes(Trial plain) const {
   const char separator = plain.layout.syntax.separator[0];
-  if (plain.layout.format != InputFormat::csv || !has_outfile_escapes(sample_.text, separator)) return plain;
+  if (plain.layout.format != InputFormat::csv) return plain;
+  // SELECT INTO OUTFILE writes no header, and no empty number.
+  const bool may_be_outfile = plain.named == 0 && !o_.fields.header && plain.empty_values == 0 && !o_.rejects;
+  if (!has_outfile_escapes(sample_.text, separator)) {
+    plain.layout.sure_of_syntax = !may_be_outfile || sample_.text.find('\\') != Bytes::npos;
+    return plain;
+  }
   Trial escaped = attempt(with(plain.layout, separator, true));
   const bool marked = plain.null_word == "\\N" && !o_.null;
-  return escaped.misfits < plain.misfits || (marked && escaped.misfits == plain.misfits) ? escaped : plain;
+  if (escaped.misfits < plain.misfits || (marked && escaped.misfits == plain.misfits)) return escaped;
+  plain.layout.sure_of_syntax = !may_be_outfile || escaped.misfits > plain.misfits;
+  return plain;
+}
+
+char Detector::find_rival_separator(const Layout& usual, const Trial& chosen) const {
+  const Layout& found = chosen.layout;
+  const bool is_described = o_.separator || o_.dialect == Dialect::ndb || (o_.dialect && usual.syntax.escape != 0);
+  const bool has_promised_tabs = usual.syntax.separator == "\t" && found.syntax.separator == "\t";
+  if (is_described || has_promised_tabs || chosen.named > 0) return 0;
+  if (chosen.fitting == 0 || found.width - found.spare_fields < 2) return 0;
+  for (const char separator : Bytes(",;\t|")) {
+    if (separator == found.syntax.separator[0] || sample_.text.find(separator) == Bytes::npos) continue;
+    const Trial rival = attempt(with(found, separator, false));
+    const bool splits_quoted_fields = found.quoted_fields && !rival.layout.quoted_fields;
+    if (rival.fitting >= chosen.fitting && !splits_quoted_fields) return separator;
+  }
+  return 0;
 }
 
 void Detector::describe_syntax(const Layout& usual, const Layout& found, Assumptions* assumed) const {
@@ -221,6 +237,9 @@ void Detector::settle_values(Trial* t, Assumptions* assumed) const {
                         return c.type >= meta::Type::float32 && c.type <= meta::Type::decimal;
                       });
   l.escaped_nulls = t->nulls > 0;
+  l.empty_nulls = l.format == InputFormat::csv && t->empty_values > 0;
+  // Spreadsheets and PostgreSQL write no zero byte, and MySQL has either no header or no \N.
+  l.from_ndb_sql = t->zero_byte && t->named > 0 && !l.foreign && (l.format == InputFormat::csv || l.escaped_nulls);
   if (t->quoted_values && t->quoted_empty_text && !o_.dialect && l.syntax.escape == 0)
     assumed->add("\"\" for an empty text (--dialect=excel or --dialect=pandas takes it for null)");
   if (l.spelling.order == DateOrder::unknown && t->day_first != t->month_first) {
@@ -244,6 +263,8 @@ Layout Detector::detect(Assumptions* assumed) {
     const bool tabs = t.layout.syntax.separator == "\t" && !o_.separator;
     t = tabs ? choose_for_tabs(t.layout) : choose_escapes(std::move(t));
   }
+  t.layout.rival_separator = find_rival_separator(usual, t);
+  if (t.layout.rival_separator != 0) return t.layout;
   describe_syntax(usual, t.layout, assumed);
   t.layout.foreign = announced || t.index || t.layout.title_lines > 0 || t.layout.syntax.line_end == "\r" ||
                      o_.dialect.value_or(Dialect::ndb) != Dialect::ndb ||
@@ -282,6 +303,14 @@ std::optional<Bytes> behind_line(Bytes text, Bytes line_end) {
   if (line_end.empty()) line_end = "\n";
   const std::size_t end = text.find(line_end);
   return end == Bytes::npos ? std::nullopt : std::optional(text.substr(end + line_end.size()));
+}
+
+bool has_outfile_escapes(Bytes text, char separator) {
+  const std::string escaped = std::string("\\\"N0\r\n") + separator;
+  for (std::size_t at = text.find('\\'); at < text.size() - 1; at = text.find('\\', at + 2)) {
+    if (escaped.find(text[at + 1]) == std::string::npos) return false;
+  }
+  return text.find('\\') != Bytes::npos;
 }
 
 std::unique_ptr<RecordReader> make_reader(const Layout& layout) {

@@ -1,7 +1,7 @@
 // How a file of rows is written: what the user has said about it, and what its beginning shows.
 //
 // Detection reads the first rows in each likely way and keeps the way in which they fit the table. A file that fits as
-// ndb-sql would have written it is never read in another way.
+// ndb-sql would have written it is never read in another way. What the beginning leaves open is noted in the Layout.
 #pragma once
 #include <memory>
 #include <optional>
@@ -53,6 +53,9 @@ struct Layout {
   std::size_t spare_fields = 0;     // the empty ones at the end of each row
   std::optional<std::string> null;  // a word for null
   bool escaped_nulls = false;       // the first rows have \N for null
+  bool empty_nulls = false;         // they have an empty field for null
+  bool from_ndb_sql = false;        // by the user's word, or because no other program writes such a file
+  char rival_separator = 0;         // with which the first rows fit as well
   SpellingOptions spelling;
   bool sure_of_decimal = true;  // false: a point may separate thousands
 };
@@ -72,6 +75,8 @@ Layout detect_layout(const Sample& sample, const meta::Table& table, const FileO
 Bytes plain_line_end(Bytes text);
 // The text behind its first line; nothing: that line has no end.
 std::optional<Bytes> behind_line(Bytes text, Bytes line_end);
+// Each backslash stands where SELECT INTO OUTFILE would put one, and there are some.
+bool has_outfile_escapes(Bytes text, char separator);
 inline bool is_null_word(Bytes text) { return text == "\\N" || text == "NULL"; }
 
 }  // namespace ndb::loading

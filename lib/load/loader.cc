@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "admin/connect.h"
 #include "client/side_table.h"
+#include "meta/features.h"
 #include "os/files.h"
 #include "os/waiting.h"
 
@@ -18,6 +19,9 @@ constexpr Time kWait = 100 * kMillisecond;
 constexpr Time kWaitToRepeat = 5 * kMillisecond;
 constexpr std::uint32_t kDoublingsMax = 6;  // of the pause before rows are sent again
 constexpr std::uint64_t kPumpEvery = 512;   // rows
+
+constexpr const char* kRestartedMeanwhile =
+    "the cluster has restarted meanwhile, which may have undone some of the rows";
 
 // Another row may pass.
 bool is_about_row(Error e) {
@@ -69,14 +73,24 @@ Failure Loader::open_table(const std::string& name) {
       !o_.without_foreign_keys)
     o_.batch_rows = o_.inflight = window_ = 1;
   if (table_->side == 0 && table_->hidden_key() < 0) return {};
+  return open_blocking();
+}
+
+Failure Loader::open_blocking() {
   client::ClientOptions options = machine_.options();
   options.session = os::random_seed() | 1;
   options.catalog = machine_.catalog();
   const auto cluster = client::Cluster::connect(options, admin::loop_host());
-  const auto table = cluster ? (*cluster)->table(name) : cluster.failure();
+  const auto table = cluster ? (*cluster)->table(table_->name) : cluster.failure();
+  if (!table) return table.failure();
   cluster_ = *cluster;
   opened_ = *table;
-  return table.failure();
+  return {};
+}
+
+Result<std::uint64_t> Loader::count_rows() {
+  if (Failure f = cluster_ ? Failure{} : open_blocking()) return f;
+  return cluster_->count(opened_);
 }
 
 Failure Loader::encode(client::Values row, Writer& image) {
@@ -90,8 +104,6 @@ Failure Loader::encode(client::Values row, Writer& image) {
     for (const std::uint16_t c : table_->primary_key) values.push_back(row[c]);
     if (shape_.encode_key(values, key) != Error::ok) key.clear();
   }
-  for (std::size_t c = 0; c < row.size(); c++)
-    numbered_ |= (table_->columns[c].auto_increment || table_->columns[c].hidden) && row[c].is_null();
   key_numbered_ = client::SideTable(*cluster_, opened_).numbers_key(row);
   for (const Time began = os::Loop::now();; image.clear()) {
     Failure f = key.empty() ? Failure{} : cluster_->read(opened_, key.view(), &there).failure();
@@ -215,7 +227,8 @@ void Loader::send(GroupPtr g) {
     machine_.add(h, compare ? wire::Op::read : write, table_->id, g->keys_of(r)[0], g->key(r),
                  compare ? Bytes() : g->image(r));
   }
-  machine_.send(h, static_cast<std::uint8_t>(wire::kCommit | wire::kKeepGoing | (o_.durable ? wire::kDurable : 0)));
+  const int durability = waits_for_each_commit() ? wire::kDurable : 0;
+  machine_.send(h, static_cast<std::uint8_t>(wire::kCommit | wire::kKeepGoing | durability));
   if (h >= flying_.size()) flying_.resize(h + std::size_t{1});
   g->window = window_;
   flying_[h] = std::move(g);
@@ -257,14 +270,52 @@ Failure Loader::finish() {
     if (Failure f = pump(true)) return f;
   }
   NDB_CHECK(held_.empty());
-  if (o_.durable || !restart_) return {};
+  if (o_.durable || o_.syncs || !restart_) return {};
   const std::uint64_t answers = machine_.counts().catalog_answers;
   machine_.refresh();
   for (const Time end = os::Loop::now() + kSecond;
        machine_.counts().catalog_answers == answers && os::Loop::now() < end;)
     step(true);
   if (client::last_restart(*machine_.catalog()) <= *restart_) return {};
-  return {Error::outcome_unknown, "the cluster has restarted meanwhile, which may have undone some of the rows"};
+  return {Error::outcome_unknown, kRestartedMeanwhile};
+}
+
+// At older levels, a client cannot ask for its last commits to become durable.
+bool Loader::waits_for_each_commit() const {
+  return o_.durable || (o_.syncs && machine_.catalog()->feature_level < meta::kLevelWithPeerRounds);
+}
+
+// The call carries the newest epoch that this client has seen, so any node in sync can answer for all its commits.
+Failure Loader::store_epoch(NodeId node) {
+  Writer since;
+  since.u64(o_.durable ? client::last_restart(*machine_.catalog()) : restart_.value_or(0));
+  const client::CallId call = machine_.calls().start({node, 0, wire::Type::store_epoch, std::string(since.view())});
+  while (!machine_.calls().answered(call)) {
+    step(true);
+    os::Waiting::look();
+  }
+  return machine_.calls().take(call).failure();
+}
+
+Failure Loader::sync(Time patience) {
+  NDB_CHECK(o_.syncs);
+  if (!restart_ || machine_.catalog()->feature_level < meta::kLevelWithPeerRounds) return {};
+  const os::Waiting waiting("for the rows to reach the disks");
+  const Time began = os::Loop::now();
+  while (patience == 0 || os::Loop::now() - began < patience) {
+    const auto known = machine_.catalog();
+    for (const auto& [id, node] : known->nodes) {
+      if (node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
+      const Failure failure = store_epoch(id);
+      if (failure.error == Error::outcome_unknown) return {Error::outcome_unknown, kRestartedMeanwhile};
+      if (!failure || failure.error == Error::no_read_right) return failure;
+    }
+    machine_.refresh();
+    for (const Time end = os::Loop::now() + kWait; os::Loop::now() < end;) step(true);
+    os::Waiting::look();
+  }
+  return {Error::outcome_unknown,
+          fmt::format("the rows have not reached the disks within {} s (--timeout)", patience / kSecond)};
 }
 
 void Loader::await_replies(Time at_most) {
@@ -342,6 +393,7 @@ Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>
   const bool committed = r.state == wire::TxnState::committed;
   if (!committed && is_about_row(r.error) && g.rows.size() > 1) return split(g), Failure{};
   if (committed && !restart_) restart_ = client::last_restart(*machine_.catalog());
+  has_written_ |= committed && std::ranges::count(g.rows, Error::ok, &Row::compare) > 0;
   client::ResultReader results(r);
   Failure first;  // the other rows are committed all the same
   for (Row& row : g.rows) {

@@ -28,8 +28,9 @@
 namespace ndb::loading {
 
 struct LoadOptions {
-  bool replace = false;  // a row that exists is replaced
-  bool durable = false;
+  bool replace = false;    // a row that exists is replaced
+  bool durable = false;    // each transaction waits for the disks
+  bool syncs = false;      // the owner will call sync()
   bool unchecked = false;  // client::Intent::unchecked
   bool without_foreign_keys = false;
   bool restores = false;          // client::Intent::restore
@@ -62,19 +63,24 @@ class Loader {
 
   Failure open_table(const std::string& name);
   const std::shared_ptr<const meta::Table>& table() const { return table_; }
+  std::uint64_t cluster_id() const { return machine_.catalog()->cluster_id; }
   const store::RowShape& shape() const { return shape_; }
 
   // Writes long values and draws numbers. A row that exists keeps equal long values, so that it compares as equal.
   Failure encode(client::Values row, Writer& image);
   const Failure& encoding_failure() const { return encoding_failure_; }  // of the cluster, not of the row
-  bool numbered() const { return numbered_; }                            // it has drawn AUTO_INCREMENT numbers
   Failure add(Origin origin, Bytes image);
   Failure flush();          // sends groups that are not full, too
   Failure pump(bool wait);  // handles results and retries; `wait`: blocks until a result arrives
-  Failure finish();         // until the outcome of all rows is known; fails if a restart may have undone some
+  Failure finish();  // until the outcome of all rows is known; without `syncs`, fails if a restart may have undone some
+  // Waits until no restart can undo the rows that were loaded or found. It fails if one may have undone some.
+  // REQUIRES: LoadOptions::syncs. `patience`: 0 = for ever.
+  Failure sync(Time patience);
   // After a failure: waits at most this long for the results of rows in flight.
   void await_replies(Time at_most);
   bool idle() const { return in_flight_ == 0 && again_.empty() && freed_.empty(); }
+  bool may_have_written() const { return has_written_ || in_flight_ > 0; }
+  Result<std::uint64_t> count_rows();  // of the table
   // Why there has been no progress for a second or more; ok: there has been some.
   Failure obstacle() const;
   std::function<void()> tick;  // called now and then while rows are in flight
@@ -112,6 +118,9 @@ class Loader {
   };
   using GroupPtr = std::unique_ptr<Group>;
 
+  Failure open_blocking();
+  bool waits_for_each_commit() const;
+  Failure store_epoch(NodeId node);
   void gather_keys(std::uint64_t hash, Bytes image);
   void append(Group& g, const Origin& origin, Keys keys, Bytes key, Bytes image);
   Failure join(const Origin& origin, Keys keys, Bytes key, Bytes image);
@@ -139,7 +148,7 @@ class Loader {
   std::shared_ptr<client::Cluster> cluster_;     // for the side table, if there is one
   client::Table opened_;
   Failure encoding_failure_;
-  bool numbered_ = false;
+  bool has_written_ = false;
   bool key_numbered_ = false;  // of the row that was encoded last
   Turns turns_;
   std::vector<std::uint64_t> keys_;  // gather_keys()

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "load/server_types.h"
+#include "load/spelling.h"
 #include "meta/declared.h"
 #include "store/domain.h"
 #include "store/text.h"
@@ -53,6 +54,8 @@ Failure RowBuilder::name_fields(const std::vector<std::string>& names) {
     named[column] = true;
     field_column_.push_back(column);
   }
+  key_takes_time_ =
+      std::ranges::any_of(table_->primary_key, [&](std::uint16_t c) { return !named[c] && columns[c].now_by_default; });
   defaults_.assign(columns.size(), store::Value::null());
   default_text_.assign(columns.size(), "");
   for (std::size_t c = 0; c < columns.size(); c++) {
@@ -89,7 +92,8 @@ bool RowBuilder::fits(const Record& r) {
 Failure RowBuilder::try_values() {
   for (std::size_t c = 0; c < values_.size(); c++) {
     const meta::Column& column = table_->columns[c];
-    if (is_long(column.type) && table_->side != 0) values_[c].bytes = column.domain == meta::Domain::json ? "0" : "";
+    if (is_long(column.type) && table_->side != 0 && !values_[c].is_null())
+      values_[c] = store::Value::of_bytes(column.domain == meta::Domain::json ? "0" : "");
     if (column.auto_increment && values_[c].is_null()) values_[c] = store::Value::of_int(1);
     if (column.hidden && values_[c].is_null()) values_[c] = store::Value::of_bytes({});
   }
@@ -128,6 +132,7 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   if (!hex) {
     Bytes text = f.text;
     if (c.type == meta::Type::tinyint) text = same_name(text, "true") ? "1" : same_name(text, "false") ? "0" : text;
+    if (options_.cuts_times && holds_time(c.type)) text = cut_fraction(c, text, &scratch_[column]);
     if (options_.takes_error_members && c.domain == meta::Domain::enumeration && text == store::error_member(c.members))
       return values_[column] = store::Value::of_bytes(store::error_member(c.members)), true;
     if (store::value_from_text(c, text, &values_[column], &scratch_[column]) == Error::ok) return true;
@@ -175,6 +180,8 @@ bool RowBuilder::set_values(const Record& r, std::string* why) {
 
 Bytes RowBuilder::build(const Record& r, std::string* why) {
   if (!set_values(r, why)) return {};
+  has_new_key_ = key_takes_time_;
+  for (const std::uint16_t c : table_->primary_key) has_new_key_ |= values_[c].is_null();
   if (options_.dry_run) {
     if (const Failure f = try_values()) *why = f.sentence();
     return {};

@@ -20,6 +20,7 @@ struct RowOptions {
   bool dry_run = false;                                                     // rows are checked, and have no image
   bool takes_error_members = false;                                         // of an ENUM, as a change feed has them
   bool obeys_server_types = false;                                          // server_types.h
+  bool cuts_times = false;                                                  // cut_fraction() of spelling.h
 };
 
 class RowBuilder {
@@ -38,6 +39,8 @@ class RowBuilder {
   bool fits(const Record& r);  // it could be a row; RowOptions::encode is not asked
   // The image, valid until the next call. When the record does not fit the table, *why says so in a sentence.
   Bytes build(const Record& r, std::string* why);
+  // The key of the last row is not in its record, and would differ another time: a number, a hidden key, or the time.
+  bool has_new_key() const { return has_new_key_; }
 
  private:
   int find_column(Bytes name) const;  // -1 = none
@@ -57,6 +60,8 @@ class RowBuilder {
   std::vector<store::Value> values_;
   std::vector<schema::FieldNote> notes_;  // by column; none: all are plain
   Writer image_;
+  bool key_takes_time_ = false;  // a column of the key has no field, and the current time as its default
+  bool has_new_key_ = false;
 };
 
 }  // namespace ndb::loading

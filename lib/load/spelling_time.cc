@@ -63,6 +63,8 @@ Spelling take_iso_date(Bytes* text, DateOrder order) {
   if (order == DateOrder::unknown && a.number != b.number)
     return {Kind::ambiguous,
             "does not tell the file's order of day and month; give --date-order=dmy or --date-order=mdy"};
+  if (const DateOrder own = order_shown_by(*parts); own != DateOrder::unknown && own != order)
+    return {Kind::ambiguous, "has its day and month in another order than the file is read with (--date-order)"};
   const char* assumption = named ? "English names of months" : nullptr;
   return order == DateOrder::mdy ? iso(c, a, b, assumption) : iso(c, b, a, assumption);
 }
@@ -93,9 +95,9 @@ Spelling in_column_zone(const meta::Column& c, Spelling time, std::optional<std:
   if (!instant && !zone)
     return {Kind::ambiguous, "has a time zone, and a DATETIME has none; give --time-zone, such as --time-zone=UTC"};
   store::Value v;
-  std::string unused;
+  std::string room, unused;
   if (time.text.substr(5, 2) == "00" || time.text.substr(8, 2) == "00" ||
-      store::value_from_text(c, time.text, &v, &unused) != Error::ok)
+      store::value_from_text(c, cut_fraction(c, time.text, &room), &v, &unused) != Error::ok)
     return {};
   const std::int64_t written = v.i / kMicroseconds - (v.i % kMicroseconds < 0 ? 1 : 0);
   const auto utc = offset ? written - *offset : zone->to_utc(written);
@@ -108,6 +110,15 @@ Spelling in_column_zone(const meta::Column& c, Spelling time, std::optional<std:
 }
 
 }  // namespace
+
+Bytes cut_fraction(const meta::Column& c, Bytes text, std::string* room) {
+  const std::size_t point = text.find('.', text.find(':'));
+  if (point == Bytes::npos) return text;
+  const std::size_t end = std::min(text.find_first_not_of("0123456789", point + 1), text.size());
+  if (end - point - 1 <= c.scale) return text;
+  const std::size_t kept = c.scale == 0 ? point : point + 1 + c.scale;
+  return room->assign(text.substr(0, kept)).append(text.substr(end));
+}
 
 DateOrder date_order_of(Bytes date) {
   date = trim(date);

@@ -72,7 +72,7 @@ bool Tester::names_columns(const FieldMap& map, const Record& r) const {
 // A title is what stands above the header and is no row. It need not obey the rules for quotes.
 std::uint64_t Tester::title_lines(const Layout& layout, Bytes text) const {
   if (options_.dialect == Dialect::ndb || options_.dialect == Dialect::mysql || options_.rejects) return 0;
-  if (!options_.fields.columns.empty() && !options_.fields.header) return 0;
+  if (options_.fields.begins_with_row()) return 0;
   for (std::uint64_t line = 0; line <= kTitleLinesMax && !text.empty(); line++) {
     const Bytes rest = behind_line(text, layout.syntax.line_end).value_or(Bytes());
     Record r;
@@ -94,7 +94,7 @@ std::uint64_t Tester::title_lines(const Layout& layout, Bytes text) const {
 
 bool Tester::take_header(const Record& r, Trial* t) {
   const FieldOptions& o = options_.fields;
-  if (!o.header && (!o.columns.empty() || options_.dialect == Dialect::mysql)) return false;
+  if (o.begins_with_row() || (!o.header && options_.dialect == Dialect::mysql)) return false;
   FieldMap map = map_header(table_, o, r);
   if (!o.header && !names_columns(map, r)) return false;
   t->named = map.named;
@@ -115,6 +115,7 @@ void Tester::learn(const Record& r, Trial* t) const {
     const bool quoted = f.kind == TextField::Kind::text && r.raw.starts_with('"');
     t->unquoted_text |= holds_text(type) && f.kind == TextField::Kind::bare && f.text != "NULL";
     t->quoted_empty_text |= quoted && f.text.empty() && holds_text(type);
+    t->zero_byte |= holds_text(type) && f.text.find('\0') != Bytes::npos;
     if (!holds_number(type) && !holds_time(type)) continue;
     t->quoted_values |= quoted;
     if (f.text.empty()) t->empty_values++;

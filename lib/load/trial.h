@@ -12,6 +12,7 @@ struct Trial {
   std::size_t fitting = 0, misfits = 0;  // rows
   std::size_t nulls = 0;                 // written as an escape
   bool quoted_empty_text = false, unquoted_text = false;
+  bool zero_byte = false;  // in a text
   // In columns that hold no text:
   std::size_t empty_values = 0;
   bool quoted_values = false;

@@ -40,7 +40,7 @@ void read_rows(int fd, unsigned choice) {
   if ((choice & 32) != 0) o.spelling.zone = loading::TimeZone::select("+01:00");
   loading::Input input(fd, (choice & 64) != 0 ? "f.tsv" : "f", o);
   if (input.open(*table)) return;
-  loading::FileRows rows(input, o, [](std::uint64_t, const std::string&) {});
+  loading::FileRows rows(input, o);
   if (rows.begin(table, {})) return;
   for (loading::Record r;;) {
     const auto state = input.next(&r);
@@ -50,7 +50,9 @@ void read_rows(int fd, unsigned choice) {
     if (!header) return;
     Bytes image;
     std::string why;
-    if (!*header) rows.build(&r, &image, &why);
+    if (*header) continue;
+    const bool is_plain = rows.is_plain(r);
+    if (rows.build(&r, &image, &why) == loading::FileRows::Made::ambiguous && is_plain) std::abort();
   }
 }
 

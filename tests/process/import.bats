@@ -71,6 +71,30 @@ counts() { ndb-import --quiet --format=json "$@" | json '[j[k] for k in ("change
   [ "$killed" -ge 3 ]
 }
 
+# The long interval keeps a periodic sync from doing the work.
+@test "the rows that an import reports survive a crash of all nodes, also if it has failed" {
+  DEFAULTS=$'TimeBetweenGlobalCheckpoints=30000\nTimeBetweenGlobalCheckpointsTimeout=120000' start_mgmd 1 2
+  for id in 1 2; do start_node $id --initial; done
+  await_sync
+  ndb-sql -e 'CREATE TABLE n (id INT PRIMARY KEY)'
+  survive() {
+    kill_all node1 node2
+    for id in 1 2; do start_node $id; done
+    ndb-mgm wait 1 2 --timeout=60
+    [ "$(ndb-sql --format=tsv -e 'SELECT count(*) FROM n' | tail -n 1)" = "$1" ]
+  }
+  seq 1000 | ndb-import --table=n --quiet
+  survive 1000
+  seq 2000 | ndb-import --table=n --quiet --no-durable
+  seq 2000 | ndb-import --table=n --quiet # it only finds them
+  survive 2000
+  run ndb-import --table=n --quiet --format=json < <(seq 2001 3000 && echo x)
+  [ "$status" -eq 1 ]
+  imported=$(tail -n 1 <<<"$output" | json 'j["imported"]')
+  [ "$imported" -gt 0 ]
+  survive $((2000 + imported))
+}
+
 # bats test_tags=long
 @test "a full redo log: the import waits as long as it takes, and says why" {
   DEFAULTS=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3\nTimeBetweenGlobalCheckpointsTimeout=600000' start_mgmd 1 2

@@ -18,7 +18,7 @@ using loading::FileOptions;
 
 struct FileOutcome {
   std::string rows;  // values with | between them, null as -, a blank behind each row
-  std::string said;  // failures, reasons of rejects, warnings and assumptions
+  std::string said;  // failures, reasons of rejects, and assumptions
 };
 
 std::shared_ptr<meta::Table> table_with(std::initializer_list<meta::Type> types) {
@@ -38,7 +38,7 @@ std::shared_ptr<meta::Table> table_with(std::initializer_list<meta::Type> types)
 Failure read_file_rows(loading::Input& input, const std::shared_ptr<meta::Table>& table, const FileOptions& o,
                        FileOutcome* out) {
   if (Failure f = input.open(*table)) return f;
-  loading::FileRows rows(input, o, [&](std::uint64_t, const std::string& doubt) { out->said += doubt; });
+  loading::FileRows rows(input, o);
   if (Failure f = rows.begin(table, {})) return f;
   const auto shape = store::RowShape::make(*table);
   for (loading::Record r;;) {
@@ -49,7 +49,12 @@ Failure read_file_rows(loading::Input& input, const std::shared_ptr<meta::Table>
     if (!header) return header.failure();
     Bytes image;
     std::string why;
-    const bool row = !*header && rows.build(&r, &image, &why) == loading::FileRows::Made::row;
+    if (*header) continue;
+    const bool is_plain = rows.is_plain(r);
+    const auto made = rows.build(&r, &image, &why);
+    CHECK_FALSE((is_plain && why.find("--") != std::string::npos));
+    if (made == loading::FileRows::Made::ambiguous) return {Error::bad_definition, why};
+    const bool row = made == loading::FileRows::Made::row;
     out->said += why;
     for (std::uint16_t c = 0; row && c < table->columns.size(); c++) {
       const store::Value v = shape->get(image, c);
@@ -109,14 +114,25 @@ TEST_CASE("the layout of a file is detected, and said") {
       {"f.tsv", "1\tx\\\ny\\\tz\t\\N\n", "1|x\ny\tz|- ", "as MySQL"},
       {"f.tsv", "a\tb\n1\t\"x\ny\"\n2\tC:\\new\n", "1|x\ny|- 2|C:\\new|- ", "quotes as in CSV"},
       {"f.csv", "a,c\n1,1/2/2026\n2,1/13/2026\n", "1|-|2026-01-02 2|-|2026-01-13 ", "month before"},
-      // What is ambiguous, but may come from ndb-sql, is stored with a warning.
-      {"f.csv", "1,\xe9,\n", "1|\xe9|- ", "--encoding"},
-      {"f.csv", "1,\\N,\n", "1|\\N|- ", "--null='\\N'"},
-      {"f.tsv", "a\tb\n1\tNULL\n", "1|NULL|- ", "--null='NULL'"},
-      {"f.tsv", "a\tb\n1\t\"x\"\n", "1|\"x\"|- ", "--dialect=pandas"},
-      {"f.tsv", "a\tb\n1\tC:\\new\n", "1|C:\new|- ", "--dialect=pandas"},
       {"f.csv", "\"1\",\"\",\"\"\n", "1||- ", "takes it for null"},
-      // Anything else that is ambiguous is refused.
+      {"f.csv",
+       "a,b\n1,x\n\xef\xbb\xbf"
+       "A,B\n2,y\n",
+       "1|x|- 2|y|- ", "repeated headers"},
+      // The file itself decides.
+      {"f.csv", "1,NULL,\n", "1|NULL|- ", ""},
+      {"f.csv", "1,\\\\host\\share,2026-01-02\n", "1|\\\\host\\share|2026-01-02 ", ""},
+      {"f.csv", "a,b\n1,x\\\\y\n", "1|x\\\\y|- ", ""},
+      {"f.tsv", "a\tb\n1\t\"x\" y\n", "1|\"x\" y|- ", ""},
+      // What is ambiguous is refused.
+      {"f.csv", "1,\xe9,\n", "", "--encoding"},
+      {"f.csv", "1,\\N,\n", "", "--null='\\N'"},
+      {"f.csv", "a,b\n1,NULL\n", "", "--null='NULL'"},
+      {"f.tsv", "a\tb\n1\tNULL\n", "", "--null='NULL'"},
+      {"f.tsv", "a\tb\n1\t\"x\"\n", "", "--dialect=pandas"},
+      {"f.tsv", "a\tb\n1\tC:\\new\n", "", "--dialect=pandas"},
+      {"f.csv", "1,\"x\\\\y\",2026-01-02\n", "", "--dialect=mysql"},
+      {"f.csv", "a,b\nb,a\nx,1\n", "", "another order"},
       {"f.csv", "1;\xe9;\n", "", "--encoding"},
       {"f.csv", "a,c\n1,13/1/2026\n2,1/13/2026\n", "", "--date-order"},
       {"f.csv", "a,c\n1,13/1/26\n", "", "century"},
@@ -138,10 +154,50 @@ TEST_CASE("a plain file draws no remark") {
   CHECK(outcome_of("1,NULL\xe9,\n2,NULL,\n", "f.csv", {.dialect = Dialect::ndb}).said.empty());
 }
 
-TEST_CASE("a first line of text may be a header") {
-  const FileOutcome out = outcome_of("Word,Meaning\nx,y\n", "f.csv", {}, {meta::Type::varchar, meta::Type::varchar});
-  CHECK(out.rows == "Word|Meaning x|y ");
-  CHECK_THAT(out.said, Catch::Contains("--header"));
+TEST_CASE("a file of text with two readings is refused, and the option that it names decides") {
+  using Repeated = loading::FieldOptions::Repeated;
+  struct Case {
+    const char *text, *option;
+    FileOptions decision;
+    const char* rows;
+  };
+  const std::vector<Case> cases = {
+      {"Word,Meaning\nx,y\n", "--no-header", {.fields = {.no_header = true}}, "Word|Meaning x|y "},
+      {"Word,Meaning\nx,y\n", "--header", {.fields = {.header = true, .columns = {"b", "a"}}}, "y|x "},
+      {"a,b\nx,y\n", "--no-header", {.fields = {.no_header = true}}, "a|b x|y "},
+      {"1,x;y\n2,z;w\n", "--delimiter=';'", {.separator = ";"}, "1,x|y 2,z|w "},
+      {"1,x;y\n2;w\n3,x;z\n", "--delimiter=';'", {.separator = ";"}, "1,x|y 2|w 3,x|z "},
+      {"1,x\ty\n", "--delimiter='\\t'", {.separator = "\t"}, "1,x|y "},
+      {"1,x\na,b\n", "--repeated-headers=skip", {.fields = {.repeated_headers = Repeated::skip}}, "1|x "},
+      {"1,x\na,b\n", "=keep", {.fields = {.repeated_headers = Repeated::keep}}, "1|x a|b "},
+      {"1,x\n,\n", "--dialect=excel", {.dialect = Dialect::excel}, "1|x "},
+      {"1,x\n,\n", "--dialect=ndb", {.dialect = Dialect::ndb}, "1|x |- "},
+      {"1,NULL\n", "--null='NULL'", {.null = "NULL"}, "1|- "},
+      {"1,NULL\n", "--null=''", {.null = ""}, "1|NULL "},
+      {"1\tNULL\n", "--null='\\N'", {.null = "\\N"}, "1|NULL "},
+      {"1\tx\\ny\n", "--dialect=ndb", {.format = loading::InputFormat::tsv, .dialect = Dialect::ndb}, "1|x\ny "},
+      {"1\tx\\ny\n", "--dialect=pandas", {.dialect = Dialect::pandas}, "1|x\\ny "},
+      {"1,x\n\xef\xbb\xbfy,z\n", "--encoding=binary", {.encoding = "binary"}, "1|x \xef\xbb\xbfy|z "},
+  };
+  const auto types = {meta::Type::varchar, meta::Type::varchar};
+  for (const Case& c : cases) {
+    INFO(c.text);
+    CHECK_THAT(outcome_of(c.text, "f", {}, types).said, Catch::Contains(c.option));
+    CHECK(outcome_of(c.text, "f", c.decision, types).rows == c.rows);
+  }
+}
+
+TEST_CASE("a first line of text is a row if it has a value that no header has") {
+  const auto types = {meta::Type::varchar, meta::Type::varchar};
+  CHECK(outcome_of("ann@example.org,Ann\n", "f.csv", {}, types).rows == "ann@example.org|Ann ");
+  CHECK(outcome_of("Ann,-5\n", "f.csv", {}, {meta::Type::varchar, meta::Type::integer}).rows == "Ann|-5 ");
+  CHECK(outcome_of("Word,Meaning\nx,y\n", "f.csv", {.skip_lines = 1}, types).rows == "x|y ");
+}
+
+TEST_CASE("a date that contradicts the order of the first rows names the option") {
+  std::string text = "0,x,13/01/2026\n";
+  for (std::size_t i = 0; i < loading::kSampleRows; i++) text += "1,x,02/01/2026\n";
+  CHECK_THAT(outcome_of(text + "2,x,01/13/2026\n").said, Catch::Contains("--date-order"));
 }
 
 TEST_CASE("values are respelled only if they have one meaning") {
@@ -174,6 +230,11 @@ TEST_CASE("values are respelled only if they have one meaning") {
       {Type::datetime, "2026-01-02T10:30Z", nullptr},
       {Type::timestamp, "2026-01-01 00:30:00+05:45", "2025-12-31 18:45:00"},
       {Type::time, "1:02:03 pm", "13:02:03"},
+      {Type::time, "-23:59:59.9", "-23:59:59"},
+      {Type::datetime, "2026-12-31 23:59:59.700", "2026-12-31 23:59:59"},
+      {Type::datetime, "31.12.2026 23:59:59,7", "2026-12-31 23:59:59"},
+      {Type::timestamp, "2026-12-31T23:59:59.9999999Z", "2026-12-31 23:59:59"},
+      {Type::timestamp, "2027-01-01 00:59:59.9+01:00", "2026-12-31 23:59:59"},
       {Type::varbinary, "\\x4142", "AB"},
   }));
   INFO(c.text);
