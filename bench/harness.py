@@ -107,7 +107,7 @@ def sandbox(programs: str, directory: str, options: Sequence[str], server_option
     tool("start", "--set=FragmentLogFileSize=64M", *options)
     try:
         with open(f"{directory}/sql/servers.cnf", "a", encoding="utf-8") as file:
-            print(*server_options, sep="\n", file=file)
+            print("ndb_local_tables = WARN", *server_options, sep="\n", file=file)
         tool("stop")
         tool("start")
         yield dict(word.split("=", 1) for word in shlex.split(tool("env")) if "=" in word)

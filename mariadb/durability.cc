@@ -13,13 +13,13 @@ constexpr char kWasChecked = 2;  // beside a value; MariaDB checks all but DEFAU
 int check_durable(THD* thd, st_mysql_sys_var* variable, void* checked, st_mysql_value* value);
 void set_durable(THD* thd, st_mysql_sys_var*, void* target, const void* checked);
 
-char like_innodb = 0;
+char like_innodb = 1;
 const InnodbSetting flush_at_commit("innodb_flush_log_at_trx_commit");
 
 // NOLINTBEGIN: MariaDB's macros
 MYSQL_SYSVAR_BOOL(durable_like_innodb, like_innodb, PLUGIN_VAR_READONLY | PLUGIN_VAR_OPCMDARG,
                   "Unless it is set, ndb_durable is ON while innodb_flush_log_at_trx_commit is 1 or 3", nullptr,
-                  nullptr, FALSE);
+                  nullptr, TRUE);
 MYSQL_THDVAR_BOOL(durable, PLUGIN_VAR_OPCMDARG, "A commit returns only when it is on the disks of the data nodes",
                   check_durable, set_durable, FALSE);
 MYSQL_THDVAR_BOOL(has_own_durability, PLUGIN_VAR_NOSYSVAR | PLUGIN_VAR_NOCMDOPT, "", nullptr, nullptr, FALSE);
@@ -64,10 +64,6 @@ void start() {
   if (is_chosen) THDVAR(nullptr, has_own_durability) = 1;
   update(nullptr);
   mysql_mutex_unlock(&LOCK_global_system_variables);
-  if (is_chosen || is_configured("ndb_durable_like_innodb") || !innodb_is_durable()) return;
-  sql_print_warning(
-      "NDB: unlike InnoDB's commits, those of the last seconds are lost if all members of a node group fail; add "
-      "'ndb_durable_like_innodb = ON' to the option file to prevent that, or 'ndb_durable = OFF' to accept it");
 }
 
 void follow(THD* thd) {

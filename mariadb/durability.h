@@ -1,5 +1,5 @@
-// Whether a commit waits for the disks. ndb_durable says so. With ndb_durable_like_innodb, it follows
-// innodb_flush_log_at_trx_commit in each scope in which nobody has set it.
+// Whether a commit waits for the disks. ndb_durable says so. In each scope in which nobody has set it, it follows
+// innodb_flush_log_at_trx_commit, unless an option has turned ndb_durable_like_innodb off.
 #pragma once
 #include "server.h"
 

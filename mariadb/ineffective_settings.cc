@@ -15,7 +15,6 @@ struct IneffectiveSetting {
   std::array<std::string_view, 3> harmless;  // values whose promises the engine keeps
 };
 
-constexpr IneffectiveSetting kEncryptTables{"innodb_encrypt_tables", {"OFF"}};
 constexpr IneffectiveSetting kIneffectiveSettings[] = {
     {"innodb_autoinc_lock_mode", {"1", "2"}},
     {"innodb_compression_default", {"OFF"}},
@@ -23,13 +22,12 @@ constexpr IneffectiveSetting kIneffectiveSettings[] = {
     {"innodb_default_encryption_key_id", {"1"}},
     {"innodb_default_row_format", {"dynamic"}},
     {"innodb_encrypt_log", {"OFF"}},
-    kEncryptTables,
+    {"innodb_encrypt_tables", {"OFF"}},
     {"innodb_force_recovery", {"0"}},
     {"innodb_immediate_scrub_data_uncompressed", {"OFF"}},
     {"innodb_instant_alter_column_allowed", {"add_drop_reorder"}},
     {"innodb_page_size", {"16384", "32768", "65536"}},
     {"innodb_print_all_deadlocks", {"OFF"}},
-    {"innodb_read_only", {"OFF"}},
     {"innodb_read_only_compressed", {"OFF"}},
     {"innodb_table_locks", {"ON"}},
 };
@@ -59,10 +57,6 @@ void warn_of_ineffective_settings(THD* thd) {
     if (const auto warning = warning_about(*setting, assignment.type == OPT_GLOBAL ? nullptr : thd))
       warn(thd, *warning);
   }
-}
-
-void warn_of_missing_encryption(THD* thd) {
-  if (const auto warning = warning_about(kEncryptTables, thd)) warn(thd, *warning);
 }
 
 }  // namespace ndb::mariadb

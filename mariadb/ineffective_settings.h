@@ -7,6 +7,5 @@ namespace ndb::mariadb {
 
 void log_ineffective_settings();              // when the server starts
 void warn_of_ineffective_settings(THD* thd);  // after a statement, of those that it has set; it may be called again
-void warn_of_missing_encryption(THD* thd);    // of a new table
 
 }  // namespace ndb::mariadb

@@ -26,13 +26,13 @@
 #include "rewriter.h"
 #include "sequence.h"
 #include "settings.h"
-#include "snapshot_isolation.h"
 #include "statement_hooks.h"
 #include "status.h"
 #include "table_status.h"
 #include "temporary_table.h"
 #include "transaction_list.h"
 #include "stage_hook.h"
+#include "uuid_short.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -107,7 +107,6 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton->close_connection = transaction_call([](THD* thd) { return Session::close(thd), 0; });
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
     contain(durability::start);
-    contain(snapshot_isolation::start);
     list_transactions(true);
     contain(log_ineffective_settings);
     contain(end_recovery);
@@ -133,6 +132,7 @@ int start_ndb(void* handle) {
     report_partitioned_tables(true);
     list_disk_files(true);
     replace_lock_functions();
+    replace_uuid_short(true);
     catch_up_before_logins(true);
     hear_of_stages(true);
     backlog().start();
@@ -148,6 +148,7 @@ int stop_ndb(void*) {
     backlog().stop();
     connections().stop();
     catch_up_before_logins(false);
+    replace_uuid_short(false);
     restore_lock_functions();
     list_transactions(false);
     list_disk_files(false);

@@ -5,6 +5,8 @@
 #include "connections.h"
 #include "dictionary.h"
 #include "errors.h"
+#include "innodb_promises.h"
+#include "mixed_commit.h"
 #include "os/files.h"
 #include "repetition.h"
 #include "replica_position.h"
@@ -196,8 +198,9 @@ Failure Session::check_locks() const {
 Failure Session::will_write() {
   if (thd_->lex->sql_command == SQLCOM_LOCK_TABLES) return {};
   if (Failure f = locks_.check_may_write()) return f;
-  if (may_commit_implicitly(*thd_->lex) || statement_.change().is_open) return {};
   const bool only_locks = thd_->lex->sql_command == SQLCOM_SELECT && !thd_->lex->uses_stored_routines();
+  if (Failure f = only_locks ? Failure{} : check_server_may_write()) return f;
+  if (may_commit_implicitly(*thd_->lex) || statement_.change().is_open) return {};
   if (only_locks && in_transaction()) return {};
   writes_ = statement_writes_ = true;
   return in_transaction() ? Failure{} : statement_pass_.enter(thd_);
@@ -327,6 +330,8 @@ bool Session::refuses_commit() {
 int Session::prepare(bool all) {
   if (refuses_commit()) return HA_ERR_ROLLBACK;
   if (thd_->lex->sql_command == SQLCOM_XA_PREPARE) return all ? prepare_xa() : 0;
+  const bool ends = all || !in_transaction();
+  if (const Failure mixed = ends ? check_commit_is_unmixed(thd_) : Failure{}) return report(thd_, mixed);
   Failure failure = buffer_.prepare();
   if (!failure && all) failure = begin_commit();
   return failure ? fail(failure) : 0;

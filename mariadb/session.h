@@ -22,9 +22,10 @@ class TableWriter;
 // What a hook leaves for a later one, beyond the end of a statement.
 struct SessionNotes {
   bool is_logging_in = false;
-  bool is_limited_to_one_statement = false;  // until the rewritten query has ended
-  bool is_event_run_decided = false;         // each run has a session of its own
-  bool has_warned_of_repeats = false;        // a replica's thread has
+  bool is_limited_to_one_statement = false;   // until the rewritten query has ended
+  bool is_event_run_decided = false;          // each run has a session of its own
+  bool has_warned_of_repeats = false;         // a replica's thread has
+  bool is_position_only_local_write = false;  // of its present transaction
   Time next_position_attempt = 0;
 };
 
@@ -60,9 +61,10 @@ class Session {
   RowWaits& row_waits() { return row_waits_; }
   SessionLocks& locks() { return locks_; }
   wire::Fence fence() const;
-  Failure check_locks() const;  // it has lost none
-  Failure will_write();         // the statement may change rows
-  void note_target_row();       // it has read a row of a table that it has locked for writing
+  Failure check_locks() const;                       // it has lost none
+  Failure will_write();                              // the statement may change rows
+  bool may_have_written() const { return writes_; }  // the transaction, apart from changes of definitions
+  void note_target_row();                            // it has read a row of a table that it has locked for writing
   void note_insert() { seen_.note_insert(x_); }
 
   std::uint64_t count_row() { return ++rows_read_; }

@@ -70,12 +70,15 @@ const char* reported_engine_names[] = {"NDB", "InnoDB", nullptr};
 TYPELIB reported_engine_choices = choices_of(reported_engine_names);
 MYSQL_THDVAR_ENUM(reported_engine, PLUGIN_VAR_RQCMDARG, "The engine that lists of tables name for NDB tables", nullptr,
                   nullptr, 0, &reported_engine_choices);
-const char* local_table_names[] = {"WARN", "ALLOW", "NDB", nullptr};
+const char* local_table_names[] = {"WARN", "ALLOW", "NDB", "REFUSE", nullptr};
 TYPELIB local_table_choices = choices_of(local_table_names);
-MYSQL_THDVAR_ENUM(
-    local_tables, PLUGIN_VAR_RQCMDARG,
-    "A table of another engine in a shared database: WARN, ALLOW, or NDB = InnoDB, MyISAM and Aria mean NDB", nullptr,
-    nullptr, 0, &local_table_choices);
+MYSQL_THDVAR_ENUM(local_tables, PLUGIN_VAR_RQCMDARG,
+                  "A new table of another engine in a shared database: REFUSE, WARN, ALLOW, or NDB = InnoDB, MyISAM "
+                  "and Aria mean NDB. With REFUSE, a table that names no engine goes to the cluster",
+                  nullptr, nullptr, static_cast<ulong>(LocalTables::refuse), &local_table_choices);
+MYSQL_THDVAR_BOOL(allow_mixed_commits, PLUGIN_VAR_OPCMDARG,
+                  "A transaction may write to the cluster and to another engine, although a failure can divide it",
+                  nullptr, nullptr, FALSE);
 MYSQL_THDVAR_BOOL(share_objects, PLUGIN_VAR_OPCMDARG, "New views, triggers, routines and events hold on all servers",
                   nullptr, nullptr, TRUE);
 MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
@@ -129,6 +132,7 @@ st_mysql_sys_var** variables() {
                            MYSQL_SYSVAR(disk_data),
                            MYSQL_SYSVAR(aggregate_pushdown),
                            MYSQL_SYSVAR(local_tables),
+                           MYSQL_SYSVAR(allow_mixed_commits),
                            MYSQL_SYSVAR(share_objects),
                            MYSQL_SYSVAR(share_accounts),
                            MYSQL_SYSVAR(share_locks),
@@ -174,6 +178,7 @@ Time lock_wait_timeout(THD* thd) {
 bool rolls_back_on_timeout() { return innodb_rollback_on_timeout.is_on(nullptr); }
 
 LocalTables local_tables(THD* thd) { return static_cast<LocalTables>(THDVAR(thd, local_tables)); }
+bool allows_mixed_commits(THD* thd) { return THDVAR(thd, allow_mixed_commits) != 0; }
 bool reports_innodb(THD* thd) { return THDVAR(thd, reported_engine) != 0; }
 bool shares_objects(THD* thd) { return THDVAR(thd, share_objects) != 0; }
 bool shares_accounts(THD* thd) { return THDVAR(thd, share_accounts) != 0; }

@@ -8,11 +8,11 @@ namespace ndb::mariadb::snapshot_isolation {
 namespace {
 
 const InnodbSetting setting("innodb_snapshot_isolation");
-char follows_default = 0;
+char follows_default = 1;
 
 // NOLINTBEGIN: MariaDB's macros
 MYSQL_SYSVAR_BOOL(snapshot_isolation_like_innodb, follows_default, PLUGIN_VAR_READONLY | PLUGIN_VAR_OPCMDARG,
-                  "innodb_snapshot_isolation applies even if it is ON only by default", nullptr, nullptr, FALSE);
+                  "innodb_snapshot_isolation applies even if it is ON only by default", nullptr, nullptr, TRUE);
 MYSQL_THDVAR_BOOL(has_own_snapshot_isolation, PLUGIN_VAR_NOSYSVAR | PLUGIN_VAR_NOCMDOPT, "", nullptr, nullptr, FALSE);
 // NOLINTEND
 
@@ -32,14 +32,6 @@ bool applies(THD* thd) {
 
 std::vector<st_mysql_sys_var*> variables() {
   return {MYSQL_SYSVAR(snapshot_isolation_like_innodb), MYSQL_SYSVAR(has_own_snapshot_isolation)};
-}
-
-void start() {
-  if (!ignores_default()) return;
-  if (is_configured("ndb_snapshot_isolation_like_innodb")) return;
-  sql_print_warning(
-      "NDB: unlike in InnoDB, a transaction may overwrite rows that have changed since its snapshot; add "
-      "'ndb_snapshot_isolation_like_innodb = ON' to the option file for error 1020 instead, or '= OFF' to accept it");
 }
 
 void note_assignment(THD* thd) {

@@ -2,6 +2,7 @@
 
 #include "database_statements.h"
 #include "ineffective_settings.h"
+#include "local_census.h"
 #include "local_tables.h"
 #include "mysql_collations.h"
 #include "named_locks.h"
@@ -153,6 +154,7 @@ void Statement::share_definitions() {
   if (change_.is_open) pause_point(thd_, "statement.executed");
   if (!thd_->bootstrap) publish_defined_database(thd_);
   warn_of_new_local_table(thd_);
+  if (kind_of(*thd_->lex).claims_with != NO_ACL) local_census().outdate();
   note_replaced_collation(thd_);
   share_changed_objects(thd_);
   settle_own_rename(thd_);

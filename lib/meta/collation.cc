@@ -55,8 +55,7 @@ constexpr CollationFacts kCollations[] = {
 static_assert(std::size(kCollations) == static_cast<std::size_t>(kLastCollation) + 1);
 
 // The defaults of MySQL 8 and of MariaDB 11, and their variants without rules of a language. One that is also listed
-// above is replaced only below its feature level. The first match counts; NDB's backups, which give numbers, get
-// collations that every level has.
+// above is replaced only below its feature level.
 struct Substitute {
   const char* name;
   std::uint32_t number;  // in MySQL; 0: it has none
@@ -66,16 +65,13 @@ struct Substitute {
 constexpr const char* kOlderAndPadded = "follows Unicode 5.2 and ignores trailing blanks";
 constexpr const char* kByCodePoints = "orders by code points and ignores trailing blanks";
 constexpr Substitute kSubstitutes[] = {
-    {"utf8mb4_0900_as_ci", 0, Collation::utf8mb4_uca1400_nopad_as_ci, "follows Unicode 14"},
-    {"utf8mb4_0900_as_cs", 0, Collation::utf8mb4_uca1400_nopad_as_cs, "follows Unicode 14"},
-    {"utf8mb4_0900_bin", 0, Collation::utf8mb4_nopad_bin, "differs only in its name"},
+    {"utf8mb4_0900_ai_ci", 255, Collation::utf8mb4_uca1400_nopad_ai_ci, "follows Unicode 14"},
+    {"utf8mb4_0900_as_ci", 305, Collation::utf8mb4_uca1400_nopad_as_ci, "follows Unicode 14"},
+    {"utf8mb4_0900_as_cs", 278, Collation::utf8mb4_uca1400_nopad_as_cs, "follows Unicode 14"},
+    {"utf8mb4_0900_bin", 309, Collation::utf8mb4_nopad_bin, "differs only in its name"},
     {"utf8mb4_uca1400_nopad_as_ci", 0, Collation::utf8mb4_unicode_520_ci, "ignores accents and trailing blanks"},
     {"utf8mb4_uca1400_nopad_as_cs", 0, Collation::utf8mb4_bin, kByCodePoints},
     {"utf8mb4_nopad_bin", 0, Collation::utf8mb4_bin, "ignores trailing blanks"},
-    {"utf8mb4_0900_ai_ci", 255, Collation::utf8mb4_unicode_520_ci, kOlderAndPadded},
-    {"utf8mb4_0900_as_ci", 305, Collation::utf8mb4_unicode_520_ci, "ignores accents and trailing blanks"},
-    {"utf8mb4_0900_as_cs", 278, Collation::utf8mb4_bin, kByCodePoints},
-    {"utf8mb4_0900_bin", 309, Collation::utf8mb4_bin, "ignores trailing blanks"},
     {"utf8mb4_uca1400_ai_ci", 0, Collation::utf8mb4_unicode_520_ci, "follows Unicode 5.2"},
     {"utf8mb4_uca1400_as_ci", 0, Collation::utf8mb4_unicode_520_ci, "ignores accents"},
     {"utf8mb4_uca1400_as_cs", 0, Collation::utf8mb4_bin, "orders by code points"},

@@ -183,6 +183,9 @@ std::vector<wire::ServerNote> ServerDesk::notes() const {
       notes.push_back({hold.stops_all, std::move(hold.sentence)});
     for (std::string& sentence : office_->registrar().waits()) notes.push_back({false, std::move(sentence)});
   }
+  for (const auto& [link, probe] : probes_) {
+    if (!probe.second.notice.empty()) notes.push_back({false, probe.second.notice});
+  }
   notes.resize(std::min(notes.size(), kServerNotesMax));
   for (wire::ServerNote& note : notes)  // clients have chosen parts of it
     std::ranges::replace_if(

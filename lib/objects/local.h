@@ -24,6 +24,7 @@ class LocalFamily {
   virtual Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) = 0;
   // False: its database or its table does not exist.
   virtual bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const = 0;
+  virtual void note_absence(const ObjectName&) {}  // the cluster has no such object
   // What the changes of the cluster's tables mean for these objects.
   virtual ObjectChanges following(const Objects&, const meta::Catalog&) { return {}; }
   // The part of a state that other servers must get.

@@ -175,6 +175,7 @@ Failure ObjectSharer::apply(Family& family) {
     if (name.family() != family.bit) continue;
     const std::optional<std::string> state = store.state_of(name), own = state_in(family.known, name);
     names.insert(name);
+    if (!state) family.objects->note_absence(name);
     if (state && family.objects->has_place(name, *state, *catalog_)) {
       shared.insert(name);
       if (family.objects->are_alike(own, state)) continue;

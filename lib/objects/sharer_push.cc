@@ -258,6 +258,9 @@ PushResult ObjectSharer::push(ObjectReport report) {
   });
   if (const Failure failure = ledger_.save()) home_.log(failure);
   warn_of_tied_objects(&result);
+  for (const auto& [name, entry] : objects_.store.entries()) {  // a local table may have given up a view's name
+    if (name.family() == kViews && entry.state && !is_shared(name)) ledger_.owe_pull(name);
+  }
   pull(Pull::tables);
   return result;
 }

@@ -28,6 +28,7 @@ class Agent {
   NodeId overdue_node() const { return watch_.overdue(); }
   bool has_old_server() const { return has_old_server_ || watch_.has_old_server(); }
   void report_binlog_lag(std::uint64_t lag_ms) { probe_.binlog_lag_ms = lag_ms; }
+  void mention(std::string notice) { probe_.notice = std::move(notice); }      // for `ndb-mgm check`
   void complain(std::string trouble) { probe_.trouble = std::move(trouble); }  // for `ndb-mgm why`
   void leave();
   bool has_left() const { return leaves_ && self_.token == 0; }

@@ -95,7 +95,8 @@ struct Blocker {
 struct Probe {
   std::string trouble;  // a sentence for operators; empty = none
   std::uint64_t binlog_lag_ms = 0;
-  NDB_FIELDS(trouble, binlog_lag_ms)
+  std::string notice{};  // the same as `trouble`, for what keeps nothing from working
+  NDB_FIELDS(trouble, binlog_lag_ms, notice)
 };
 
 struct ProbeAnswer {

@@ -66,6 +66,12 @@ Failure Backlog::settle_copy(const TableName& copy, const std::string& final_nam
   return add_and_submit(nullptr, {{copy.database}, copy.table, final_name});
 }
 
+bool Backlog::has_database(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(changes_,
+                             [&](const Change& c) { return c.copy.empty() && same_in_mariadb(c.database.name, name); });
+}
+
 void Backlog::forget_database(const std::string& name) {
   const std::lock_guard lock(mutex_);
   if (std::erase_if(changes_, [&](const Change& c) { return c.copy.empty() && c.database.name == name; }) != 0) save();

@@ -25,6 +25,7 @@ class Backlog {
   // The copy of an ALTER TABLE gets its final name in the same database, or is dropped if that is empty.
   Failure settle_copy(const TableName& copy, const std::string& final_name);
 
+  bool has_database(const std::string& name);
   void forget_database(const std::string& name);  // it was dropped, or the cluster's has changed, which then prevails
 
  private:

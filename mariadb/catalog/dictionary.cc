@@ -2,7 +2,8 @@
 
 #include "connections.h"
 #include "database_folders.h"
-#include "local_tables.h"
+#include "hiding_tables.h"
+#include "local_census.h"
 #include "membership.h"
 #include "meta/features.h"
 #include "meta/names.h"
@@ -135,6 +136,7 @@ void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   SCOPE_EXIT([&] {
     catalog_version_ = catalog->version;
     membership().follow_level();
+    if (databases) local_census().outdate();
   });
   const std::lock_guard lock(mutex_);
   catalog_ = catalog;

@@ -11,8 +11,8 @@
 #include "foreign_key_changes.h"
 #include "foreign_keys.h"
 #include "ha_ndb.h"
-#include "ineffective_settings.h"
 #include "innodb_options.h"
+#include "innodb_promises.h"
 #include "local_tables.h"
 #include "meta/declared.h"
 #include "meta/names.h"
@@ -45,7 +45,6 @@ void warn_of_differences(THD* thd, const TABLE_SHARE& share, const meta::Table& 
   if (asks_for_myisam_or_aria(thd)) return warn_of_changed_meaning(thd, share, t);
   warn_of_missing_key(thd, share);
   warn_of_invalid_options(thd, share);
-  warn_of_missing_encryption(thd);
 }
 
 void keep_or_take_back(THD* thd, const meta::Table& t) {
@@ -92,6 +91,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   Failure failure = t.failure();
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
   if (!failure) failure = check_keys_on_generated_columns(*form, *t);
+  if (!failure) failure = check_encryption(thd, *form->s);
   if (failure) return report(thd, failure);
   warn_of_waiting_children(thd, *t);
   warn_of_differences(thd, *form->s, *t);

@@ -12,6 +12,8 @@ struct ha_table_option_struct {
 
 namespace ndb::mariadb {
 
+inline constexpr uint kNotEncrypted = 1;  // ENCRYPTED=NO
+
 inline ha_create_table_option innodb_table_options[] = {
     HA_TOPTION_BOOL("PAGE_COMPRESSED", page_compressed, 0),
     HA_TOPTION_NUMBER("PAGE_COMPRESSION_LEVEL", page_compression_level, 0, 1, 9, 1),

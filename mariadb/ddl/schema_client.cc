@@ -5,6 +5,7 @@
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "connections.h"
+#include "innodb_promises.h"
 #include "database_statements.h"
 #include "definition.h"
 #include "membership.h"
@@ -103,6 +104,7 @@ Failure SchemaClient::execute(const std::function<Failure(schema::Executor&)>& w
   if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
   const auto cluster = connections().get();
   if (!cluster) return cluster.failure();
+  if (Failure f = thd_ != nullptr ? check_server_may_write() : Failure{}) return f;
   if (Failure f = thd_ != nullptr ? lock_for_change(thd_, {}) : Failure{}) return f;
   if (thd_ != nullptr && settings::explains_alter(thd_)) return unsupported("ndb_explain_alter for this statement");
   if (Failure f = stop_point(thd_, "change.before_commit")) return f;

@@ -1,21 +1,19 @@
 #include "local_tables.h"
 
 #include <fstream>
-#include <set>
 
+#include "backlog.h"
+#include "database_folders.h"
 #include "dictionary.h"
 #include "local_objects.h"
 #include "meta/names.h"
+#include "os/files.h"
+#include "rename_pairs.h"
 #include "settings.h"
-#include "standing.h"
 #include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
-
-std::mutex hiding_mutex;
-std::set<std::pair<std::string, std::string>> hiding_tables;
-std::atomic<bool> any_table_hides{false};
 
 bool names_an_engine(const LEX& lex) {
   return lex.sql_command == SQLCOM_CREATE_TABLE || lex.sql_command == SQLCOM_CREATE_SEQUENCE ||
@@ -43,39 +41,121 @@ handlerton* requested_engine(THD* thd) {
   return model != nullptr && model->table != nullptr ? model->table->file->partition_ht() : nullptr;
 }
 
-void substitute_in(partition_element& partition, handlerton* engine) {
-  if (is_substituted(partition.engine_type)) partition.engine_type = engine;
-  for (partition_element& part : items_of(partition.subpartitions)) substitute_in(part, engine);
+// It need not be in the catalog: the server may be cut off, now or when it created the database.
+bool counts_as_shared(const std::string& database) {
+  if (is_system_database(database)) return false;
+  const auto catalog = dictionary().catalog();
+  if (database == meta::kDefaultDatabase || (catalog && is_shared_database(**catalog, database))) return true;
+  return is_listed_database(database) || backlog().has_database(database);
+}
+
+bool refuses_local_tables(THD* thd) {
+  return settings::local_tables(thd) == settings::LocalTables::refuse && !opt_bootstrap;
+}
+
+// ---- substitution
+
+// With REFUSE, a statement that names another engine gets here only if it has expected to find its table.
+bool wants_substitute(THD* thd, const handlerton* engine, const std::string& database) {
+  if (engine == nullptr || is_ours(engine)) return false;
+  if (settings::local_tables(thd) == settings::LocalTables::ndb) return is_substituted(engine);
+  return refuses_local_tables(thd) && thd->lex->sql_command != SQLCOM_ALTER_TABLE && counts_as_shared(database);
 }
 
 void substitute_in_partitions(THD* thd, handlerton* engine) {
-  partition_info* partitions = thd->lex->sql_command == SQLCOM_CREATE_TABLE ? thd->work_part_info : thd->lex->part_info;
+  const bool creates = thd->lex->sql_command == SQLCOM_CREATE_TABLE;
+  partition_info* partitions = creates ? thd->work_part_info : thd->lex->part_info;
   if (partitions == nullptr) return;
-  if (is_substituted(partitions->default_engine_type)) partitions->default_engine_type = engine;
-  for (partition_element& partition : items_of(partitions->partitions)) substitute_in(partition, engine);
+  const auto substitute = [&](handlerton*& named) {
+    if (is_substituted(named) || (named != nullptr && thd->lex->create_info.like())) named = engine;
+  };
+  if (creates && partitions->default_engine_type == nullptr) partitions->default_engine_type = engine;
+  substitute(partitions->default_engine_type);
+  for (partition_element& partition : items_of(partitions->partitions)) {
+    substitute(partition.engine_type);
+    for (partition_element& part : items_of(partition.subpartitions)) substitute(part.engine_type);
+  }
 }
 
-std::string hiding_text(const char* own_kind, const TableName& name, const char* hidden_kind = "table") {
-  return fmt::format("this server's own {} {}.{} hides the cluster's {} of that name; rename or drop it", own_kind,
-                     name.database, name.table, hidden_kind);
+// ---- refusal
+
+const handlerton* engine_of_partitions(const LEX& lex) {
+  if (lex.part_info == nullptr) return nullptr;
+  for (const partition_element& partition : items_of(lex.part_info->partitions)) {
+    if (partition.engine_type != nullptr) return partition.engine_type;
+    for (const partition_element& part : items_of(partition.subpartitions)) {
+      if (part.engine_type != nullptr) return part.engine_type;
+    }
+  }
+  return nullptr;
 }
 
-// Null: this server has nothing of its own with that name.
-const char* own_kind_of(const TableName& name) {
-  if (is_local_table(name)) return "table";
-  const bool is_view = is_view_file(path_of(name.database, name.table, reg_ext));
-  return is_view && !standing().is_shared({"VIEW", name.database, name.table}) ? "view" : nullptr;
+// By the statement or by enforce_storage_engine. Null: by neither.
+const handlerton* chosen_engine(THD* thd) {
+  const LEX& lex = *thd->lex;
+  if (names_an_engine(lex) && thd->variables.enforced_table_plugin != nullptr)
+    return plugin_hton(thd->variables.enforced_table_plugin);
+  if ((lex.create_info.used_fields & HA_CREATE_USED_ENGINE) != 0) return lex.create_info.db_type;
+  return lex.sql_command == SQLCOM_CREATE_TABLE ? engine_of_partitions(lex) : nullptr;
 }
 
-void warn_if_name_hides(THD* thd, const TableName& name) {
+bool may_be_in_cluster(const TableName& name) {
   const auto catalog = dictionary().catalog();
-  std::unique_lock lock(hiding_mutex);
-  const auto known = hiding_tables.find({name.database, name.table});
-  if (known == hiding_tables.end() || !catalog) return;
-  if (const char* kind = find_table(**catalog, name) != nullptr ? own_kind_of(name) : nullptr)
-    return lock.unlock(), warn(thd, hiding_text(kind, name));
-  hiding_tables.erase(known);
-  any_table_hides = !hiding_tables.empty();
+  return !is_local_table(name) && (!catalog || find_table(**catalog, name) != nullptr);
+}
+
+bool is_unshared_local_table(const TableName& name) { return is_local_table(name) && !counts_as_shared(name.database); }
+
+// Each of these three returns the names that the statement gives to tables of other engines, apart from those that are
+// in a shared database already.
+std::vector<TableName> local_names_of_create(THD* thd) {
+  const LEX& lex = *thd->lex;
+  const handlerton* engine = chosen_engine(thd);
+  if (lex.tmp_table() || engine == nullptr || is_ours(engine)) return {};
+  TableName name = name_in(*lex.query_tables);
+  const bool may_find_it = lex.create_info.if_not_exists() || (!lex.create_info.or_replace() && !thd->slave_thread);
+  if (may_find_it && dictionary().find(name)) return {};
+  if (may_find_it && os::exists(path_of(name.database, name.table, reg_ext))) return {};
+  return {std::move(name)};
+}
+
+std::vector<TableName> local_names_of_alter(THD* thd) {
+  LEX& lex = *thd->lex;
+  const handlerton* engine = chosen_engine(thd);
+  if (is_ours(engine) || thd->find_tmp_table_share(lex.query_tables) != nullptr) return {};
+  const TableName source = name_in(*lex.query_tables);
+  const bool leaves_cluster = engine != nullptr && may_be_in_cluster(source);
+  if (!leaves_cluster && !is_unshared_local_table(source)) return {};
+  const bool is_renamed = lex.name.str != nullptr && (lex.alter_info.partition_flags & ALTER_PARTITION_CONVERT_IN) == 0;
+  if (!is_renamed) return {source};
+  return {TableName{std::string(view_of(lex.first_select_lex()->db)), std::string(view_of(lex.name))}};
+}
+
+std::vector<TableName> local_names_of_rename(THD* thd) {
+  std::vector<TableName> touched, local;
+  for (const TABLE_LIST* pair : lasting_renames(thd, false)) {
+    const TableName source = name_in(*pair), target = name_in(*pair->next_local);
+    const auto is_source = [&](const TableName& name) { return name.is(source); };
+    const bool is_original = std::ranges::none_of(touched, is_source);
+    const bool is_local = is_original ? is_unshared_local_table(source) : std::erase_if(local, is_source) != 0;
+    if (is_local) local.push_back(target);
+    touched.insert(touched.end(), {source, target});
+  }
+  return local;
+}
+
+std::vector<TableName> new_local_names(THD* thd) {
+  switch (thd->lex->sql_command) {
+    case SQLCOM_CREATE_TABLE:
+    case SQLCOM_CREATE_SEQUENCE:
+      return local_names_of_create(thd);
+    case SQLCOM_ALTER_TABLE:
+      return local_names_of_alter(thd);
+    case SQLCOM_RENAME_TABLE:
+      return local_names_of_rename(thd);
+    default:
+      return {};
+  }
 }
 
 }  // namespace
@@ -103,20 +183,39 @@ bool may_choose_cluster_engine(THD* thd) {
   if (is_ours(requested)) return true;
   if (is_system_database(view_of(thd->lex->query_tables->db))) return false;
   if (requested == nullptr || thd->variables.enforced_table_plugin != nullptr) return true;
-  return is_substituted(requested) && settings::local_tables(thd) == settings::LocalTables::ndb;
+  return !thd->lex->tmp_table() && wants_substitute(thd, requested, name_in(*thd->lex->query_tables).database);
+}
+
+bool has_some_privilege(THD* thd, const TableName& name) {
+  const LEX_CSTRING database = lex_string(name.database), table = lex_string(name.table);
+  TABLE_LIST entry;
+  entry.init_one_table(&database, &table, nullptr, TL_IGNORE);
+  return !check_some_access(thd, TABLE_ACLS, &entry);
+}
+
+Failure check_makes_no_local_table(THD* thd) {
+  if (!refuses_local_tables(thd)) return {};
+  for (const TableName& name : new_local_names(thd)) {
+    if (!counts_as_shared(name.database) || !has_some_privilege(thd, name)) continue;
+    return {Error::bad_definition,
+            fmt::format("table {}.{} would exist only on this server; use ENGINE=NDB, or set ndb_local_tables to NDB "
+                        "(InnoDB, MyISAM and Aria then mean NDB) or to ALLOW",
+                        name.database, name.table)};
+  }
+  return {};
 }
 
 void substitute_engine(THD* thd, const char* database) {
-  if (thd == nullptr || !names_an_engine(*thd->lex) || settings::local_tables(thd) != settings::LocalTables::ndb)
-    return;
+  if (thd == nullptr || !names_an_engine(*thd->lex)) return;
   const TABLE_LIST* table = thd->lex->query_tables;
   if (database == nullptr && table != nullptr) database = table->db.str;
   if (notes_of(thd).is_engine_substituted || database == nullptr || thd->lex->tmp_table() ||
       is_system_database(database))
     return;
   handlerton* requested = requested_engine(thd);
-  if (is_ours(requested) && !thd->lex->create_info.like()) substitute_in_partitions(thd, requested);
-  if (!is_substituted(requested)) return;
+  const bool means_ndb = settings::local_tables(thd) == settings::LocalTables::ndb;
+  if (means_ndb && is_ours(requested) && !thd->lex->create_info.like()) substitute_in_partitions(thd, requested);
+  if (!wants_substitute(thd, requested, database)) return;
   system_variables& session = thd->variables;
   if (session.enforced_table_plugin != nullptr && !is_ours(plugin_hton(session.enforced_table_plugin))) return;
   notes_of(thd).is_engine_substituted = true;
@@ -153,9 +252,8 @@ void warn_of_changed_meaning(THD* thd, const TABLE_SHARE& share, const meta::Tab
 
 void warn_of_new_local_table(THD* thd) {
   const LEX& lex = *thd->lex;
-  if (!names_an_engine(lex) || lex.tmp_table() || lex.query_tables == nullptr || thd->is_error() ||
-      settings::local_tables(thd) == settings::LocalTables::allow)
-    return;
+  if (!names_an_engine(lex) || lex.tmp_table() || lex.query_tables == nullptr || thd->is_error()) return;
+  if (settings::local_tables(thd) == settings::LocalTables::allow || refuses_local_tables(thd)) return;
   const TableName name{std::string(view_of(lex.query_tables->db)), std::string(view_of(lex.query_tables->table_name))};
   const auto catalog = dictionary().catalog();
   if (!catalog || !is_shared_database(**catalog, name.database) || !is_local_table(name)) return;
@@ -163,35 +261,6 @@ void warn_of_new_local_table(THD* thd) {
                              is_substituted(local_engine_type(name).value_or(DB_TYPE_UNKNOWN));
   warn(thd, fmt::format("table {}.{} exists only on this server; ENGINE=NDB{} shares it", name.database, name.table,
                         setting_helps ? " or ndb_local_tables=NDB" : ""));
-}
-
-void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now) {
-  const meta::Tables::Map none;
-  (before != nullptr ? before->tables.map() : none)
-      .differences(now.tables.map(), [&](TableId, const auto* old, const auto* t) {
-        if (t == nullptr || (*t)->owner != 0 || (old != nullptr && (*old)->name == (*t)->name)) return;
-        const TableName name = TableName::of(**t);
-        const char* kind = own_kind_of(name);
-        if (kind == nullptr) return;
-        sql_print_warning("NDB: %s", hiding_text(kind, name).c_str());
-        const std::lock_guard lock(hiding_mutex);
-        hiding_tables.emplace(name.database, name.table);
-        any_table_hides = true;
-      });
-}
-
-void warn_if_it_hides(THD* thd, std::string_view database, std::string_view table) {
-  if (!any_table_hides || settings::local_tables(thd) == settings::LocalTables::allow) return;
-  warn_if_name_hides(thd, {std::string(database), std::string(table)});
-  for (const TABLE_LIST* used = thd->lex->query_tables; used != nullptr; used = used->next_global) {
-    const bool begins_with_it = used->next_global != nullptr && view_of(used->next_global->table_name) == table;
-    if (used->view != nullptr && begins_with_it)
-      warn_if_name_hides(thd, {std::string(view_of(used->view_db)), std::string(view_of(used->view_name))});
-  }
-}
-
-void log_hidden_view(const TableName& name) {
-  sql_print_warning("NDB: %s", hiding_text("table", name, "view").c_str());
 }
 
 }  // namespace ndb::mariadb

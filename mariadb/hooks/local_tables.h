@@ -12,7 +12,12 @@ bool is_local_table(const TableName& name);                                    /
 
 bool may_choose_cluster_engine(THD* thd);  // the present CREATE or ALTER TABLE may
 
-// Makes the present CREATE or ALTER TABLE use NDB instead of InnoDB, MyISAM or Aria, if the session wants that and
+// Before a change of definitions takes its locks. MariaDB has yet to check the privileges, so a refusal that would tell
+// a stranger about a table asks has_some_privilege() first.
+Failure check_makes_no_local_table(THD* thd);
+bool has_some_privilege(THD* thd, const TableName& name);
+
+// Makes the present CREATE or ALTER TABLE use NDB instead of another engine, if the session wants that and
 // enforce_storage_engine allows it. It works at any call of the engine before MariaDB checks the table's engine.
 // `database`: of the new table. CREATE .. SELECT takes that table off the statement's list.
 void substitute_engine(THD* thd, const char* database = nullptr);
@@ -23,9 +28,5 @@ bool asks_for_myisam_or_aria(THD* thd);
 void warn_of_changed_meaning(THD* thd, const TABLE_SHARE& share, const meta::Table& t);  // of such a definition
 
 void warn_of_new_local_table(THD* thd);  // after a statement
-// Logs the new tables that a local table or view hides. `before` may be null.
-void find_hidden_tables(const meta::Catalog* before, const meta::Catalog& now);
-void warn_if_it_hides(THD* thd, std::string_view database, std::string_view table);  // a statement uses this table
-void log_hidden_view(const TableName& name);                                         // a local table has its name
 
 }  // namespace ndb::mariadb

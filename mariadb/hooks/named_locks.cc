@@ -1,16 +1,13 @@
 #include "named_locks.h"
 
-#include <item_create.h>
-
 #include "dictionary.h"
+#include "function_builder.h"
 #include "guard.h"
 #include "meta/features.h"
 #include "os/files.h"
 #include "session.h"
 #include "settings.h"
 #include "table_locks.h"
-
-extern Native_functions_hash native_functions_hash_oracle;
 
 namespace ndb::mariadb {
 namespace {
@@ -256,40 +253,20 @@ class NamedLockItem final : public Item_func_lock {
   LockFunction function_;
 };
 
-// It takes the place of MariaDB's builder in one table of functions.
-class LockFunctionBuilder final : public Create_func {
+class LockFunctionBuilder final : public FunctionBuilder {
  public:
   LockFunctionBuilder(Native_functions_hash& functions, LockFunction function)
-      : functions_(functions), function_(function) {
-    const std::string_view name = kLockFunctions.at(static_cast<std::size_t>(function));
-    original_ = reinterpret_cast<Native_func_registry*>(
-        my_hash_search(&functions, reinterpret_cast<const uchar*>(name.data()), name.size()));
-    NDB_CHECK(original_ != nullptr);
-    own_ = {original_->name, this};
-    functions_.remove(original_, 1);
-    functions_.append(&own_, 1);
-  }
-  ~LockFunctionBuilder() override {
-    if (functions_.records != 0 && !functions_.remove(&own_, 1)) functions_.append(original_, 1);
-  }
-  LockFunctionBuilder(const LockFunctionBuilder&) = delete;
-  LockFunctionBuilder& operator=(const LockFunctionBuilder&) = delete;
+      : FunctionBuilder(functions, kLockFunctions.at(static_cast<std::size_t>(function))), function_(function) {}
 
-  // The original tests the arguments, and marks the statement as one with side effects.
-  Item* create_func(THD* thd, const LEX_CSTRING* name, List<Item>* arguments) override {
-    auto* made = static_cast<Item_func*>(original_->builder->create_func(thd, name, arguments));
-    if (made == nullptr) return nullptr;
-    Item** given = made->arguments();
-    if (made->argument_count() == 0) return new (thd->mem_root) NamedLockItem(thd, function_);
-    if (made->argument_count() == 1) return new (thd->mem_root) NamedLockItem(thd, function_, given[0]);
+ private:
+  Item* replace(THD* thd, Item_func& made) const override {
+    Item** given = made.arguments();
+    if (made.argument_count() == 0) return new (thd->mem_root) NamedLockItem(thd, function_);
+    if (made.argument_count() == 1) return new (thd->mem_root) NamedLockItem(thd, function_, given[0]);
     return new (thd->mem_root) NamedLockItem(thd, function_, given[0], given[1]);
   }
 
- private:
-  Native_functions_hash& functions_;
   const LockFunction function_;
-  const Native_func_registry* original_;
-  Native_func_registry own_{};
 };
 
 std::deque<LockFunctionBuilder> lock_builders;
@@ -297,7 +274,7 @@ std::deque<LockFunctionBuilder> lock_builders;
 }  // namespace
 
 void replace_lock_functions() {
-  for (Native_functions_hash* functions : {&native_functions_hash, &native_functions_hash_oracle}) {
+  for (Native_functions_hash* functions : tables_of_functions()) {
     for (std::size_t f = 0; f < kLockFunctions.size(); f++)
       lock_builders.emplace_back(*functions, static_cast<LockFunction>(f));
   }

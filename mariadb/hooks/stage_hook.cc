@@ -5,6 +5,9 @@
 #include "commands.h"
 #include "errors.h"
 #include "guard.h"
+#include "hiding_tables.h"
+#include "local_tables.h"
+#include "mixed_commit.h"
 #include "name_claims.h"
 #include "statement.h"
 
@@ -31,15 +34,24 @@ void keep_from_locking(THD* thd) {
   thd->get_stmt_da()->set_warning_info_read_only(true);
 }
 
+Failure admit_and_claim(THD* thd) {
+  if (Failure failure = check_names_hide_nothing(thd)) return failure;
+  if (Failure failure = check_makes_no_local_table(thd)) return failure;
+  return claim_names(thd);
+}
+
 void claim_or_refuse(THD* thd) {
   if (std::exchange(notes_of(thd).has_claimed_names, true)) return;
-  const Failure failure = guarded([thd] { return claim_names(thd); }, Failure{Error::internal, {}});
+  const Failure failure = guarded([thd] { return admit_and_claim(thd); }, Failure{Error::internal, {}});
   if (!failure) return;
   report_change(thd, failure);
   keep_from_locking(thd);
+  if (thd->locked_tables_mode != LTM_NONE) veto_statement(thd, failure);  // it has its locks
 }
 
 void on_stage(THD* thd) {
+  if (thd->proc_info == stage_after_opening_tables.m_name) return guarded([thd] { refuse_hiding_tables(thd); });
+  if (thd->proc_info == stage_query_end.m_name) return guarded([thd] { refuse_unprepared_mix(thd); });
   const bool checks_permissions = thd->proc_info == stage_checking_permissions.m_name;
   if (!checks_permissions && thd->proc_info != stage_opening_tables.m_name) return;
   if (is_about_to_lock(*thd)) contain([thd] { claim_or_refuse(thd); });

@@ -7,12 +7,15 @@
 #include "durability.h"
 #include "excuses.h"
 #include "guard.h"
+#include "hiding_tables.h"
 #include "local_tables.h"
 #include "log_settings.h"
 #include "logins.h"
+#include "mixed_commit.h"
 #include "object_statements.h"
 #include "object_thread.h"
 #include "session.h"
+#include "uninstall.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -49,11 +52,13 @@ void on_status(THD* thd) {
 }
 
 void on_table_lock(THD* thd, const mysql_event_table& event) {
-  warn_if_it_hides(thd, view_of(event.database), view_of(event.table));
   if (!has_statement(*thd)) return;
+  refuse_hiding_handler(thd, event);
   if (view_of(event.database) != "mysql") {
     admit_use(thd);
   } else if (event.read_only == 0) {
+    refuse_to_uninstall(thd);
+    note_write_to_system_table(thd, view_of(event.table));
     prepare_object_change(thd, view_of(event.table));
   }
 }

@@ -4,6 +4,7 @@
 #include "dictionary.h"
 #include "discovery.h"
 #include "index_flushes.h"
+#include "local_census.h"
 #include "object_thread.h"
 #include "proxy_locks.h"
 #include "write_gate.h"
@@ -48,6 +49,7 @@ void DutyThread::run() {
   while (is_running_) {
     Time rest = kDutyBeat;
     session.run(0, [&] { rest = carry_out(session.thd(), proxies); });
+    if (rest == kDutyBeat) contain([] { local_census().tend(); });
     membership().wait(rest, [this] { return agent_ != nullptr && agent_->duty().number != duty_.number; });
   }
 }

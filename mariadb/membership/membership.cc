@@ -7,6 +7,7 @@
 #include "guard.h"
 #include "identity.h"
 #include "lock_wait.h"
+#include "local_census.h"
 #include "log_thread.h"
 #include "os/files.h"
 #include "statement.h"
@@ -118,6 +119,7 @@ void Membership::serve() {
       clause = fmt::format("gets no answer from data node {}", node);
     agent->report_binlog_lag(log_thread().lag_ms());
     agent->complain(clause.empty() ? "" : name_of(agent->self()) + " " + clause);
+    agent->mention(local_census().notice(name_of(agent->self())));
     if (agent->has_left() || began >= stop_at_) return;
     if (lapse >= kLeasePatience && agent->lease() != 0 && !agent->duty().locks.empty()) return;
   }

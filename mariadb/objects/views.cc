@@ -5,6 +5,7 @@
 
 #include "discovery.h"
 #include "local_objects.h"
+#include "hiding_tables.h"
 #include "local_tables.h"
 #include "os/files.h"
 
@@ -38,9 +39,11 @@ class Views final : public LocalObjects {
   bool has_place(const ObjectName& view, Bytes state, const meta::Catalog& catalog) const override {
     const std::string path = path_of(view.database, view.name, reg_ext);
     if (!LocalObjects::has_place(view, state, catalog) || !state.starts_with(kViewHead)) return false;
-    if (const TableName name{view.database, view.name}; is_local_table(name)) log_hidden_view(name);
+    note_view_of_cluster({view.database, view.name}, is_local_table({view.database, view.name}));
     return !os::exists(path) || is_view_file(path);
   }
+
+  void note_absence(const ObjectName& view) override { note_view_of_cluster({view.database, view.name}, false); }
 
   Failure write(const ObjectChanges& changes, const meta::Catalog&) override {
     SCOPE_EXIT([] { sp_cache_invalidate(); });

@@ -11,7 +11,8 @@ start_sql_server() {
   "$engine/server/usr/sbin/mariadbd" --defaults-file="$engine/ndb.cnf" --basedir="$engine/server/usr" --plugin-dir="$engine" \
     --datadir="$1" --tmpdir="$1" --socket="$SQL_SOCKET" --user="$(id -un)" --skip-networking --skip-grant-tables \
     --skip-innodb --default-storage-engine=NDBCLUSTER --default-tmp-storage-engine=MyISAM --default-time-zone=+00:00 \
-    --ndb-connectstring="$NDB_CONNECTSTRING" --ndb-wait-connected=60 "${@:2}" >"$1.log" 2>&1 3>&- &
+    --ndb-connectstring="$NDB_CONNECTSTRING" --ndb-wait-connected=60 --ndb-local-tables=WARN \
+    "${@:2}" >"$1.log" 2>&1 3>&- &
   echo $! >"$1.started"
   for _ in $(seq 1200); do
     through_mariadb -e 'DO 1' 2>/dev/null && return 0

@@ -2,12 +2,21 @@
 # A sandbox with MariaDB servers, for the tests of the storage engine. Load `cluster` first.
 
 # start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'; without any, it has two SQL servers.
+# Many tests compare with InnoDB, so the servers allow local tables, unless PLAIN is set.
 start_sql() {
   DIR=$(mktemp -d)
   export DIR
   if [ -n "${NDB_THREAD_POOL:-}" ]; then use_thread_pool; fi
   ndb-sandbox start --dir="$DIR/box" --set=DataMemory=128M "${@:---sql-servers=2}" >&2
   eval "$(ndb-sandbox env --dir="$DIR/box")"
+  if [ -z "${PLAIN:-}" ]; then allow_local_tables; fi
+}
+allow_local_tables() {
+  local socket
+  echo 'ndb_local_tables = WARN' >>"$DIR/box/sql/servers.cnf"
+  for socket in $NDB_SQL_SOCKETS; do
+    mariadb --no-defaults --socket="$socket" --skip-ssl -e 'SET GLOBAL ndb_local_tables = WARN'
+  done
 }
 use_thread_pool() {
   local engine=${NDB_SANDBOX_MARIADB:-$BIN/mariadb}

@@ -102,26 +102,27 @@ restart_with() {
   [ $(($(version) - before)) -lt 100 ]
 }
 
-@test "an option file of an earlier release keeps the speed, with one warning" {
-  warnings() { grep -c "unlike InnoDB's commits" "$DIR/box/sql/1.log"; }
-  [ "$(warnings)" -eq 0 ]
+@test "an option file that only loads the engine is durable, and one can opt out" {
   restart_with 'ndb_durable = OFF'
   gives 1 'SELECT @@ndb_durable' 0
-  grep -v _like_innodb "$BIN/mariadb/ndb.cnf" >"$DIR/old.cnf"
-  sed -i -e '/ndb_durable/d' -e "s|^!include .*|!include $DIR/old.cnf|" "$DIR/box/sql/servers.cnf"
+  printf '%s\n' '[mariadbd]' 'plugin_load_add = ha_ndb' 'ndbcluster = FORCE' >"$DIR/own.cnf"
+  sed -i -e '/ndb_durable/d' -e "s|^!include .*|!include $DIR/own.cnf|" "$DIR/box/sql/servers.cnf"
   restart_with 'innodb_rollback_on_timeout = ON' # for the last test
+  gives 1 'SELECT @@ndb_durable, @@ndb_snapshot_isolation_like_innodb' '1 1'
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)'
+  crash
+  gives 1 'SELECT id FROM t' 1
+  restart_with 'ndb_durable_like_innodb = OFF' 'ndb_snapshot_isolation_like_innodb = OFF'
   gives 1 'SELECT @@ndb_durable, @@innodb_flush_log_at_trx_commit' '0 1'
-  [ "$(warnings)" -eq 1 ]
 }
 
-@test "that option file follows innodb_snapshot_isolation only where it is set" {
+@test "an option file that opts out follows innodb_snapshot_isolation only where it is set" {
   overwrites() {
     say "BEGIN; SELECT n FROM t" >/dev/null
     on 1 'UPDATE t SET n = n + 1'
     say "$1 UPDATE t SET n = n + 1; ROLLBACK" | cut -c 1-10
   }
-  gives 1 'SELECT @@ndb_snapshot_isolation_like_innodb, @@innodb_snapshot_isolation' \
-    "0 $(grep -c 'changed since its snapshot' "$DIR/box/sql/1.log")"
+  gives 1 'SELECT @@ndb_snapshot_isolation_like_innodb' 0
   on 1 'CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1)'
   open_session 1
   [ "$(overwrites 'SET STATEMENT innodb_snapshot_isolation = ON FOR')" = 'ERROR 1020' ]

@@ -163,7 +163,7 @@ begin_waiting() {
              WHERE trx_mysql_thread_id != 0 AND trx_started > now() - INTERVAL 1 HOUR ORDER BY 1" "$1"
   }
   on 1 "CREATE TABLE here (n INT) ENGINE=InnoDB"
-  says "BEGIN; SELECT v FROM t WHERE k = 10" 10
+  says "SET ndb_allow_mixed_commits = ON; BEGIN; SELECT v FROM t WHERE k = 10" 10
   until_true listed 'RUNNING 0 REPEATABLE READ NULL'
   says "UPDATE t SET v = 0 WHERE k <= 20; INSERT INTO here VALUES (1)" ''
   begin_waiting 1 "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; $(row 15);"

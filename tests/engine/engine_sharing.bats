@@ -89,18 +89,17 @@ END
   gives 1 'SELECT count(*), nextval(s) > max(id) FROM t' '400 1'
 }
 
-@test "a local table draws a warning, and so does one that hides a table of the cluster" {
+@test "with ndb_local_tables = WARN, a local table draws a warning" {
   [[ $(on 1 'CREATE TABLE t (n INT) ENGINE=InnoDB; SHOW WARNINGS') == *"$DB.t exists only on this server"* ]]
   gives 1 'CREATE TEMPORARY TABLE u (n INT) ENGINE=InnoDB; SHOW WARNINGS;
            SET ndb_local_tables = ALLOW; CREATE TABLE v (n INT) ENGINE=Aria; SHOW WARNINGS' ''
-  on 2 'CREATE TABLE t (n INT)'
-  [[ $(on 1 'SELECT * FROM t; SHOW WARNINGS') == *"hides the cluster's table"* ]]
 }
 
-@test "so does a local view that hides a table, and the log names a local table that hides a view" {
+@test "the log names a local view that hides a table, and a local table that hides a view" {
   on 1 'CREATE TABLE old (n INT) ENGINE=InnoDB; CREATE VIEW t AS SELECT * FROM old; CREATE TABLE v (n INT) ENGINE=InnoDB'
   on 2 'CREATE TABLE t (n INT); CREATE VIEW v AS SELECT 1 AS n'
-  [[ $(on 1 'INSERT INTO t VALUES (1); SHOW WARNINGS') == *"own view $DB.t hides the cluster's table"* ]]
+  fails 1 'INSERT INTO t VALUES (1)' 1296 hides
+  until_true grep -q "own view $DB.t hides the cluster's table" "$DIR/box/sql/1.log"
   until_true grep -q "own table $DB.v hides the cluster's view" "$DIR/box/sql/1.log"
 }
 

@@ -126,8 +126,8 @@ def check_options(entries, options):
                   f"--plugin-dir={folder}", f"--loose-file-key-management-filename={folder}/keys",
                   f"--ndb-connectstring={os.environ['NDB_CONNECTSTRING']}",
                   *(f"--plugin-load-add={plugin.name}" for plugin in plugins)]
-        # InnoDB has to create its files before it can recover them, or only read them.
-        creating = [entry for entry in proved if entry.name not in ("innodb_read_only", "innodb_force_recovery")]
+        # InnoDB has to create its files before it can recover them.
+        creating = [entry for entry in proved if entry.name != "innodb_force_recovery"]
         for chosen in creating, proved:
             log = subprocess.run(server + [entry.proof for entry in chosen], input="", capture_output=True, text=True,
                                  timeout=300, check=False).stderr

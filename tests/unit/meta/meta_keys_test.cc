@@ -34,7 +34,8 @@ TEST_CASE("collations have names, and MySQL 8's default has a nearest one") {
   CHECK(collation_named("UTF8_General_CI")->collation == Collation::utf8mb3_general_ci);
   CHECK(collation_numbered(8)->collation == default_collation(*charset_named("latin1")));
   CHECK(collation_named("utf8mb4_bin")->warning.empty());
-  CHECK(collation_named("utf8mb4_0900_ai_ci")->collation == Collation::utf8mb4_unicode_520_ci);
+  CHECK(collation_named("utf8mb4_0900_ai_ci")->collation == Collation::utf8mb4_uca1400_nopad_ai_ci);
+  CHECK(collation_numbered(255)->collation == Collation::utf8mb4_uca1400_nopad_ai_ci);
   CHECK(at_level(Collation::utf8mb4_uca1400_ai_ci, 9).collation == Collation::utf8mb4_unicode_520_ci);
   CHECK(at_level(Collation::utf8mb4_uca1400_ai_ci, 10).warning.empty());
   CHECK_FALSE(collation_named("utf8mb4_0900_ai_ci")->warning.empty());

@@ -1,0 +1,28 @@
+// Counts the tables of other engines in the shared databases, so that `ndb-mgm check` can say that no backup has them.
+#pragma once
+#include "server.h"
+
+#include <atomic>
+#include <mutex>
+
+#include "base/ids.h"
+
+namespace ndb::mariadb {
+
+class LocalCensus {
+ public:
+  void outdate() { is_outdated_ = true; }  // a statement or the cluster may have changed tables or databases
+  void tend();                             // often, from one thread; it reads the folders if that is due
+  std::string notice(const std::string& server) const;  // a sentence; empty: the server has no such table
+
+ private:
+  std::atomic<bool> is_outdated_{true};
+  Time next_count_ = 0;
+  mutable std::mutex mutex_;
+  std::size_t count_ = 0;
+  std::string examples_;
+};
+
+LocalCensus& local_census();
+
+}  // namespace ndb::mariadb
