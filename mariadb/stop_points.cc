@@ -22,6 +22,8 @@ const char* stop_point_names[] = {
     "copy.begun",              // the table is locked, and its copy is empty
     "copy.filled",             // the copy has all rows
     "deletion.before_commit",  // the rows of a partition are found, and the table is locked
+    "load.part_committed",     // of a load that exceeds one transaction
+    "load.filled",             // a LOAD DATA has committed all its parts, but the cluster would still undo them
     "rename.before_commit",    // also of the copy of a table from another engine
     "event.started",           // by MariaDB's own scheduler; the engine has yet to admit the run
     nullptr,

@@ -9,7 +9,7 @@ namespace ndb::handler {
 class LoadBudget {
  public:
   struct Memory {
-    std::uint64_t free_in_cluster = 0;  // of DataMemory, with each row counted once; 0 = unknown
+    std::uint64_t free_in_cluster = 0;  // of DataMemory, with each row counted once
     std::uint64_t for_client = 0;       // which keeps the transaction's own rows
   };
   static constexpr Footprint kStep{50'000, std::uint64_t{6} << 20};  // between two decisions
@@ -18,7 +18,6 @@ class LoadBudget {
   explicit LoadBudget(std::function<Memory()> memory = {}) : memory_(std::move(memory)) {}
 
   bool must_commit(const Footprint& written, bool ends_batch);
-  bool is_in_parts() const { return is_in_parts_; }
 
  private:
   bool fits(const Footprint& written) const;

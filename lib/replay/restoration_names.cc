@@ -37,7 +37,7 @@ class BackupNames {
 std::string note_on_rewrite(feed::Rewrite rewrite, const std::string& table, bool is_named) {
   if (rewrite == feed::Rewrite::none) return {};
   if (rewrite == feed::Rewrite::deleting)
-    return fmt::format("warning: table '{}' may keep some rows of a partition that was being dropped or truncated",
+    return fmt::format("warning: table '{}' may keep some rows of an unfinished LOAD DATA or TRUNCATE PARTITION",
                        table);
   const bool is_restored = is_named || rewrite == feed::Rewrite::doubtful;
   return fmt::format("warning: table '{}' {}, because the statement that creates it had not ended", table,

@@ -49,8 +49,9 @@ class AlterPlanner {
     if (facts_.subject == Subject::placement) return {Route::reorganise, "the rows spread over all node groups"};
     if (facts_.subject == Subject::dropped_partition) return drop_partition();
     const auto doubt = std::ranges::find_if(facts_.doubts, [this](const Doubt& d) { return needs_copy(d.kind); });
-    if (doubt != facts_.doubts.end()) return copy_or_test(doubt->reason);
-    if (facts_.ignores && facts_.cost != Cost::instant) return copy_or_test("only a copy can leave rows out");
+    if (doubt != facts_.doubts.end()) return copy_for(doubt->reason);
+    if (facts_.ignores && facts_.cost != Cost::instant) return copy_for("only a copy can leave rows out");
+    if (facts_.splits_default) return {Route::scan, "the new partition must take no row from the DEFAULT one"};
     return in_place();
   }
 
@@ -88,36 +89,23 @@ class AlterPlanner {
   AlterPlan drop_partition() const {
     if (obstacle() != nullptr) return {Route::copy, obstacle()->reason};
     if (facts_.has_children) return {Route::copy, "deleting the rows would run the actions of foreign keys"};
-    if (can_copy() && facts_.level < meta::kLevelWithSqlServers)
+    if (facts_.level < meta::kLevelWithSqlServers)
       return {Route::copy, "below feature level 11, only a copy stops the running statements of other servers"};
-    if (can_copy() && facts_.affords_copy && facts_.may_copy_implicitly && leaves_choice())
+    if (facts_.affords_copy && facts_.may_copy_implicitly && leaves_choice())
       return {Route::copy, "only a copy drops the rows and the partition in one commit"};
-    return {.route = Route::deletion, .reason = "a copy is too large, or ruled out", .tests_rows = !can_copy()};
+    return {Route::scan, "a copy is too large or ruled out, so the partition must be empty"};
   }
 
   // Release 1.1 had no copy, and made such changes online. Migrations that were written for it must keep working.
-  AlterPlan copy_or_test(const std::string& reason) const {
+  AlterPlan copy_for(const std::string& reason) const {
     AlterPlan plan{Route::copy, reason};
+    plan.keeps_values = !facts_.innodb_copies;
+    plan.spares_values = plan.keeps_values && std::ranges::count(facts_.doubts, Doubt::Kind::rows, &Doubt::kind) == 0;
     if (facts_.ignores) return plan;
-    if (obstacle() == nullptr && must_do_without_copy()) {
-      plan = in_place();
-      plan.route = std::max(plan.route, Route::online);
-      plan.reason = "MariaDB cannot copy the table, so it tests the rows first";
-      plan.tests_rows = true;
-      return plan;
-    }
-    plan.keeps_values =
-        !facts_.innodb_may_copy && std::ranges::count(facts_.doubts, Doubt::Kind::rows, &Doubt::kind) == 0;
     plan.hides_key_columns = facts_.key_columns == KeyColumns::keep_values;
-    if (can_copy() && !facts_.was_never_online)
+    if (!facts_.was_never_online)
       plan.overrides_clauses = insists_on_online() && facts_.algorithm <= Algorithm::inplace;
     return plan;
-  }
-
-  bool must_do_without_copy() const {
-    if (!can_copy()) return true;
-    if (facts_.key_columns != KeyColumns::may_lose_values) return false;
-    return insists_on_online() && !facts_.adds_server_rule;
   }
 
   // ---- what rules it out
@@ -132,7 +120,8 @@ class AlterPlanner {
   Refusal refusal_in_place(Route route) const {
     if (facts_.subject == Subject::name)  // MariaDB's rule
       return facts_.lock == Lock::none || facts_.lock == Lock::shared ? Refusal::lock : Refusal::none;
-    if (route == Route::deletion) return facts_.lock == Lock::none ? Refusal::lock : Refusal::none;
+    if (route == Route::deletion || route == Route::scan)
+      return facts_.lock == Lock::none ? Refusal::lock : Refusal::none;
     if (route == Route::instant || facts_.subject == Subject::memory) return Refusal::none;
     const Algorithm cheapest = route == Route::online ? Algorithm::nocopy : Algorithm::inplace;
     return facts_.algorithm > cheapest ? Refusal::algorithm : Refusal::none;
@@ -144,7 +133,7 @@ class AlterPlanner {
     if (route == Route::reorganise && facts_.subject == Subject::placement) return Waits::nobody;
     if (route == Route::instant || route == Route::reorganise) return Waits::all_briefly;
     if (facts_.lock == Lock::exclusive) return Waits::all;
-    if (route == Route::copy || route == Route::deletion) return Waits::writers;
+    if (route == Route::copy || route == Route::deletion || route == Route::scan) return Waits::writers;
     return facts_.lock == Lock::shared ? Waits::writers : Waits::all_briefly;
   }
 
@@ -171,7 +160,7 @@ bool depends_on_definition(const AlterFacts& facts) {
 }
 
 std::string describe(const AlterPlan& plan) {
-  constexpr const char* kRoutes[] = {"instant", "online", "rebuild", "copy", "deletion", "reorganise"};
+  constexpr const char* kRoutes[] = {"instant", "online", "rebuild", "copy", "deletion", "reorganise", "scan"};
   constexpr const char* kWaits[] = {"nobody", "all, briefly", "writers", "all"};
   constexpr const char* kGates[] = {"", ", and the writers of its children, briefly",
                                     ", and the writers of its children"};

@@ -9,7 +9,7 @@
 
 namespace ndb::schema {
 
-// A copy drops a partition in one commit, but writers wait for it, and feeds and binary logs get all its rows again.
+// A larger table is not copied to drop an empty partition: feeds and binary logs would get all its rows again.
 inline constexpr std::uint64_t kAffordableRows = 1'000'000;
 
 // Why the cluster alone might not get the result of MariaDB's copy.
@@ -58,11 +58,11 @@ struct AlterFacts {
   Cost cost = Cost::instant;
   std::vector<Doubt> doubts{};
   KeyColumns key_columns = KeyColumns::untouched;
-  bool adds_server_rule = false;  // which the data nodes cannot enforce on the writers beside a job
   bool restricts_rows = false;    // its job refuses some writes that the old definition allows
-  bool affords_copy = false;      // of a table that loses a partition: it has room, and at most kAffordableRows
+  bool affords_copy = false;      // of a table that loses a partition: it has room, and see kAffordableRows
+  bool splits_default = false;    // a new partition takes values from the DEFAULT one
   bool was_never_online = false;  // release 1.1 has refused it, too
-  bool innodb_may_copy = true;    // for another reason than the doubts
+  bool innodb_copies = true;      // it would not make the change in place
 };
 
 struct AlterPlan {
@@ -73,6 +73,7 @@ struct AlterPlan {
     copy,        // the server copies them
     deletion,    // the server deletes those of some partitions
     reorganise,  // the cluster moves or compacts them, and the definition stays
+    scan,        // the server makes sure that the change of partitions concerns no row; then as `instant`
   };
   // Who waits for the table, on all servers.
   enum class Waits : std::uint8_t { nobody, all_briefly, writers, all };
@@ -85,11 +86,11 @@ struct AlterPlan {
   Waits waits = Waits::writers;
   Gate gate = Gate::never;
   Refusal refusal = Refusal::none;  // what rules the route out
-  bool tests_rows = false;          // the server first makes sure that they come out as in a copy
   bool begins_late = false;         // not before the statement is certain to commit
   bool overrides_clauses = false;   // it copies in spite of LOCK=NONE or ALGORITHM=INPLACE
   bool hides_key_columns = false;   // from MariaDB's test
-  bool keeps_values = false;        // InnoDB would not copy, so this copy judges no old value again
+  bool keeps_values = false;        // InnoDB would not copy, so this copy stores what InnoDB's change in place would
+  bool spares_values = false;       // it also judges no old value again
   std::vector<std::string> warnings{};
 };
 

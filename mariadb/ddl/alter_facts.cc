@@ -8,9 +8,11 @@
 #include "conversions.h"
 #include "definition.h"
 #include "departures.h"
+#include "innodb_route.h"
 #include "key_columns.h"
 #include "meta/rebuild.h"
 #include "partition_move.h"
+#include "partition_removal.h"
 #include "partitions.h"
 #include "schema_client.h"
 #include "settings.h"
@@ -133,11 +135,14 @@ void examine_column(const Field& old, const Field& field, const Alter_info& stat
   if (!is_stored(field)) {
     if (!keeps_type) doubt(unchecked, "can test the values of");
     const bool keeps_values = keeps_type && has_same_expression(old, field, statement);
-    if (!keeps_values && is_used_by_rule(field)) doubt(rows, "can compute what depends on");
+    if (keeps_values || !is_used_by_rule(field)) return;
+    doubt(rows, "can compute what depends on");
+    facts->innodb_copies = true;  // it might not, and would then break that rule
     return;
   }
   if (!has_same_expression(old, field, statement)) {
     doubt(rows, "can compute");
+    facts->innodb_copies = true;
   } else if (!is_stored(old)) {
     doubt(field.stored_in_db() ? rows : DoubtKind::index, "can compute");
   }
@@ -166,30 +171,17 @@ bool lowers_counter(TABLE& old, std::uint64_t next_number) {
   return next_number < old.file->stats.auto_increment_value;
 }
 
-// False only for changes of indexes, of NULL and of the counter, which InnoDB is known to make in place.
-bool may_be_copied_by_innodb(const TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {
-  constexpr alter_table_operations kInPlace =
-      ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX | ALTER_DROP_NON_UNIQUE_NON_PRIM_INDEX | ALTER_ADD_UNIQUE_INDEX |
-      ALTER_DROP_UNIQUE_INDEX | ALTER_ADD_PK_INDEX | ALTER_DROP_PK_INDEX | ALTER_INDEX_ORDER | ALTER_COLUMN_NULLABLE |
-      ALTER_COLUMN_NOT_NULLABLE | ALTER_COLUMN_DEFAULT | ALTER_COLUMN_VCOL | ALTER_CHANGE_CREATE_OPTION;
-  if ((info.handler_flags & ~kInPlace) != 0 || info.alter_info->partition_flags != 0) return true;
-  if (old.s->primary_key != MAX_KEY && altered.s->primary_key == MAX_KEY) return true;
-  const std::span old_keys(old.key_info, old.s->keys), keys(altered.key_info, altered.s->keys);
-  if (std::ranges::any_of(old_keys, is_long_unique) || std::ranges::any_of(keys, is_long_unique)) return true;
-  const auto texts = std::ranges::count_if(keys, is_fulltext);
-  const bool only_adds_one = (info.handler_flags & ~ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX) == 0 &&
-                             texts <= std::ranges::count_if(old_keys, is_fulltext) + 1;
-  return texts > 1 && !only_adds_one;
-}
-
 // A copy needs the same room as a rebuild, which a management server can plan.
-bool affords_copy_of(THD* thd, const meta::Table& t) {
+bool affords_copy_of(TABLE& old, const meta::Table& t, const Alter_info& statement) {
   meta::Table rebuilt = t;
   rebuilt.revision = meta::kNextRevision;
-  SchemaClient client(thd);
+  SchemaClient client(old.in_use);
   const auto reply = admin::redefine_table(client, rebuilt, t, true);
   const auto plan = reply ? view::JsonValue::parse(reply->bulk) : reply.failure();
-  return plan && (*plan)["method"].text == "rebuild" && (*plan)["rows"].number() <= schema::kAffordableRows;
+  if (!plan || (*plan)["method"].text != "rebuild") return false;
+  if ((*plan)["rows"].number() <= schema::kAffordableRows) return true;
+  const Result<bool> has_rows = PartitionRemoval(old, t).has_rows(statement);
+  return !has_rows || *has_rows;
 }
 
 AlterFacts::Subject subject_of_alteration(const TABLE& old, const Alter_info& statement) {
@@ -235,7 +227,7 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   const auto has = [&](alter_table_operations flags) { return (info.handler_flags & flags) != 0; };
   const auto doubt = [&](DoubtKind kind, std::string reason) { facts.doubts.push_back({kind, std::move(reason)}); };
   if (altered.s->sequence != nullptr) doubt(obstacle, "a table cannot become a sequence in place");
-  facts.innodb_may_copy = may_be_copied_by_innodb(old, altered, info);
+  facts.innodb_copies = innodb_copies(old, altered, info);
   Field** next = altered.field;
   for (const Create_field& given : items_of(statement.create_list)) {
     const Field& field = **next++;
@@ -252,7 +244,7 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   if (!keeps_all_rows(statement, altered.part_info)) doubt(rows, "only a copy can test the rows against new bounds");
   if (sets_invalid_function(statement, altered.part_info))
     doubt(obstacle, "only a copy judges the partitions' function");
-  if (info.error_if_not_empty || !alteration.takes_rows()) doubt(rows, "a new column has no value for the old rows");
+  if (info.error_if_not_empty) doubt(rows, "a new column has no value for the old rows");
   if (!alteration.obstacle().empty()) doubt(obstacle, alteration.obstacle());
   if (altered.s->primary_key == MAX_KEY && orders_rows(*old.in_use->lex)) doubt(obstacle, "only a copy can sort rows");
   if (altered.s->primary_key == MAX_KEY && old.s->primary_key != MAX_KEY)
@@ -263,11 +255,11 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
 
   const bool has_new_expression = has(ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD);
   if (facts.subject == AlterFacts::Subject::dropped_partition)
-    facts.affords_copy = affords_copy_of(old.in_use, alteration.old());
+    facts.affords_copy = affords_copy_of(old, alteration.old(), statement);
+  facts.splits_default = splits_default_partition(statement, old);
   facts.ignores = info.ignore;
   facts.cost = alteration.obstacle().empty() ? alteration.cost() : schema::Cost::rebuilds;
   facts.key_columns = examine_key_columns(old, altered, statement);
-  facts.adds_server_rule = has_new_expression || adds_check;
   facts.was_never_online = has_new_expression || alteration.computes_column() || !alteration.target().fulltext.empty();
   return facts;
 }

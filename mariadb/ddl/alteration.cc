@@ -17,7 +17,6 @@
 #include "schema/server_image.h"
 #include "server_image.h"
 #include "store/row.h"
-#include "table_copy.h"
 
 namespace ndb::mariadb {
 
@@ -171,12 +170,6 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   return check_definition(target_);
 }
 
-Failure Alteration::needs_copy_of_rows(std::string why) {
-  if (TableCopy::is_possible()) return {Error::not_supported, std::move(why)};
-  takes_rows_ = false;
-  return {};
-}
-
 Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
   if (schema::is_digest(*c)) return {Error::not_supported, "only a copy can build a key on such a text"};
   for (Field** f = altered.field; *f != nullptr; f++) {
@@ -184,7 +177,7 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
     const auto value = (*f)->vcol_info == nullptr && !c->auto_increment ? value_for_old_rows(**f, *c) : unsupported("");
     if (!value) {
       computes_column_ = !c->auto_increment;
-      return needs_copy_of_rows(fmt::format("only a copy can fill column '{}'", c->name));
+      return {Error::not_supported, fmt::format("only a copy can fill column '{}'", c->name)};
     }
     meta::Column filled = *c;
     filled.default_value = *value;
@@ -204,7 +197,7 @@ Failure Alteration::check_new_keys_are_testable() const {
     const auto is_twin = [&](const meta::ForeignKey& former) {
       return same_name(former.parent, key.parent) && renumbered(former.columns) == key.columns;
     };
-    if (tests_keys && TableCopy::is_possible() && std::ranges::any_of(old_.foreign, is_twin))
+    if (tests_keys && std::ranges::any_of(old_.foreign, is_twin))
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' again", key.name)};
     if (!key.unchecked && is_numbered(target_, key))  // a writer of release 1.3 would compare the texts
       return {Error::not_supported, fmt::format("only a copy can test foreign key '{}'", key.name)};
@@ -229,7 +222,7 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
     if (origins.back() == meta::kNewColumn) {
       if (Failure f = give_old_rows_a_value(altered, &c)) return f;
     } else if (is_long(old_.columns[origins.back()].type) && !is_long(c.type)) {
-      if (Failure f = needs_copy_of_rows(fmt::format("only a copy can convert column '{}'", c.name))) return f;
+      return {Error::not_supported, fmt::format("only a copy can convert column '{}'", c.name)};
     }
   }
   auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
@@ -242,15 +235,8 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   cost_ = schema::cost_at_level(old_, change_, level);
   if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
   if (Failure f = check_new_keys_are_testable()) return f;
-  if (const meta::ForeignKey* key = schema::untestable_key(widened(old_, change_.table, level), change_)) {
-    if (TableCopy::is_possible())
-      return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
-    std::vector<meta::ForeignKey>& keys = change_.table.foreign;
-    postponed_keys_.assign(keys.begin() + static_cast<std::ptrdiff_t>(kept_keys_), keys.end());
-    keys.resize(kept_keys_);
-    cost_ = schema::cost_at_level(old_, change_, level);
-  }
-  if (!takes_rows_) return {};
+  if (const meta::ForeignKey* key = schema::untestable_key(widened(old_, change_.table, level), change_))
+    return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
   const meta::Table both = bridge(old_, change_);
   if (cost() == schema::Cost::rebuilds && both.columns.size() > old_.columns.size() && check_definition(both))
     return {Error::not_supported, "a row cannot hold the old and the new columns together"};

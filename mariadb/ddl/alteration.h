@@ -25,9 +25,6 @@ class Alteration {
   const meta::TableChange& change() const { return change_; }  // this and the next REQUIRE: there is no obstacle
   schema::Cost cost() const { return cost_; }
   bool computes_column() const { return computes_column_; }  // the obstacle is the expression of a new one
-  // Where there is no copy (without_copy.h), these two take the place of most obstacles.
-  bool takes_rows() const { return takes_rows_; }
-  const std::vector<meta::ForeignKey>& postponed_keys() const { return postponed_keys_; }
 
  private:
   void find_origins(const Alter_info& statement);
@@ -38,7 +35,6 @@ class Alteration {
   bool had_ascending_ties(const meta::OrderedIndex& index) const;
   void order_ties(const Alter_info& statement);
   Failure give_old_rows_a_value(TABLE& altered, meta::Column* c);
-  Failure needs_copy_of_rows(std::string why);
   Failure check_new_keys_are_testable() const;
   Failure make_change(TABLE& altered, const TableName& name);
 
@@ -51,8 +47,7 @@ class Alteration {
   meta::TableChange change_;
   schema::Cost cost_ = schema::Cost::rebuilds;
   std::string obstacle_;
-  bool takes_rows_ = true, computes_column_ = false, recreates_ = false;
-  std::vector<meta::ForeignKey> postponed_keys_;
+  bool computes_column_ = false, recreates_ = false;
 };
 
 }  // namespace ndb::mariadb

@@ -442,10 +442,9 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
   return std::optional(text);
 }
 
-std::uint64_t first_number_for(THD* thd, std::uint64_t next) {
-  if (next <= INT64_MAX) return next > 1 ? next : 0;
-  warn(thd, "the AUTO_INCREMENT counter starts at 2^63 - 1 or behind the highest row; ALTER TABLE can raise it");
-  return INT64_MAX;
+meta::Table within_first_numbers(meta::Table t) {
+  t.first_number = std::min<std::uint64_t>(t.first_number, INT64_MAX);
+  return t;
 }
 
 std::vector<uint> fields_in(TABLE& form, Virtual_column_info& expression) {

@@ -22,8 +22,8 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
 Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t);
 // Gives each foreign key its index, so that the catalog adds none that the image does not know.
 void add_supporting_indexes(meta::Table* t, const meta::Table* original = nullptr);
-// meta::Table::first_number for a table whose next AUTO_INCREMENT number should be this one.
-std::uint64_t first_number_for(THD* thd, std::uint64_t next);
+// The catalog takes a first AUTO_INCREMENT number below 2^63. SchemaClient::create() raises the counter to a higher one.
+meta::Table within_first_numbers(meta::Table t);
 // Nothing: the cluster does not have it.
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation);
 // The numbers of the columns that the expression uses, also through other generated columns.

@@ -55,6 +55,7 @@ struct KeyEnd {
  private:
   const meta::Column* successor(const std::string& old_name) const;  // null: it is dropped
   const meta::Column* counterpart(std::size_t place) const;          // null: there is none
+  const meta::Column* counterpart_before(std::size_t place) const;   // the same, as it is now
   bool innodb_would_copy() const;
   Failure refuse_column(uint in_child, uint in_parent, const std::string& name) const;
   Failure check_column(std::size_t place, const std::string& name) const;
@@ -67,11 +68,15 @@ const meta::Column* KeyEnd::successor(const std::string& old_name) const {
   return nullptr;
 }
 
-const meta::Column* KeyEnd::counterpart(std::size_t place) const {
+const meta::Column* KeyEnd::counterpart_before(std::size_t place) const {
   if (place >= key.parent_columns.size()) return nullptr;
-  const std::string& name = is_parent ? child.columns[key.columns[place]].name : key.parent_columns[place];
-  if (same_name(key.parent, child.name)) return successor(name);
-  return column_named(is_parent ? &child : catalog.table(key.parent), name);
+  if (is_parent) return &child.columns[key.columns[place]];
+  return column_named(parent_table(catalog, child, key), key.parent_columns[place]);
+}
+
+const meta::Column* KeyEnd::counterpart(std::size_t place) const {
+  const meta::Column* column = counterpart_before(place);
+  return column != nullptr && same_name(key.parent, child.name) ? successor(column->name) : column;
 }
 
 bool KeyEnd::innodb_would_copy() const {
@@ -98,7 +103,10 @@ Failure KeyEnd::check_column(std::size_t place, const std::string& name) const {
   if (is_by_number && column->members.empty() && members_conflict(before, *other)) loses_parents = true;
   if (is_parent && &child != &old && compares_otherwise(before, *column)) loses_parents = true;  // no copy tests these
   if (loses_parents) return refuse_column(ER_FK_COLUMN_CANNOT_CHANGE, ER_FK_COLUMN_CANNOT_CHANGE_CHILD, name);
-  if (!is_by_number && members_conflict(*column, *other)) warn_of_key_by_text(thd, key);
+  if (is_by_number || !members_conflict(*column, *other)) return {};
+  const meta::Column* other_before = counterpart_before(place);
+  if (other_before == nullptr || !members_conflict(before, *other_before)) return key_would_compare_texts(key);
+  warn_of_key_by_text(thd, key);
   return {};
 }
 
@@ -264,6 +272,13 @@ void warn_of_rival_keys(THD* thd, const meta::Table& t, const meta::ForeignKey& 
                                  "order may differ after ALTER TABLE has added one of those",
                                  other.name, key.name));
   }
+}
+
+Failure key_would_compare_texts(const meta::ForeignKey& key) {
+  return {Error::not_supported,
+          fmt::format("foreign key '{}' would join different members by their texts, not their numbers; drop the key, "
+                      "and add it again after this statement",
+                      key.name)};
 }
 
 void warn_of_key_by_text(THD* thd, const meta::ForeignKey& key) {

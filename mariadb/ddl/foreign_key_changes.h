@@ -24,6 +24,8 @@ std::string with_innodb_errno(const Failure& failure);
 // New keys join different ENUM and SET columns by number. Those of `original` compare as before.
 void choose_numbered_keys(meta::Table* t, const meta::Table* original);
 void warn_of_rival_keys(THD* thd, const meta::Table& t, const meta::ForeignKey& key);  // that `t` is about to get
+// Only a new key can join by number, so a statement must not make the members of an existing one differ.
+Failure key_would_compare_texts(const meta::ForeignKey& key);
 void warn_of_key_by_text(THD* thd, const meta::ForeignKey& key);
 
 }  // namespace ndb::mariadb

@@ -58,7 +58,7 @@ void report_no_rows(THD* thd) {
 enum_alter_inplace_result answer_for(THD* thd, const AlterPlan& plan, Alter_inplace_info& info) {
   if (plan.route == AlterPlan::Route::instant) return HA_ALTER_INPLACE_INSTANT;
   if (plan.route == AlterPlan::Route::online) return HA_ALTER_INPLACE_NOCOPY_NO_LOCK;
-  if (plan.route == AlterPlan::Route::deletion) return HA_ALTER_INPLACE_SHARED_LOCK;
+  if (plan.route == AlterPlan::Route::scan) return HA_ALTER_INPLACE_SHARED_LOCK;
   if (plan.route != AlterPlan::Route::copy) return HA_ALTER_INPLACE_COPY_NO_LOCK;
   info.unsupported_reason = thd->strdup(plan.reason.c_str());
   if (plan.overrides_clauses) {
@@ -74,8 +74,7 @@ enum_alter_inplace_result answer_for(THD* thd, const AlterPlan& plan, Alter_inpl
   return HA_ALTER_ERROR;
 }
 
-void warn_of_side_effects(const TABLE& old, const TABLE& altered, const Alter_info& statement) {
-  warn_if_default_loses_rows(statement, old);
+void warn_of_ignored_order(const TABLE& old, const TABLE& altered) {
   if (!orders_rows(*old.in_use->lex) || altered.s->primary_key == MAX_KEY) return;
   push_warning_printf(old.in_use, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
                       "ORDER BY ignored as the rows of table '%s' come in the order of its primary key",
@@ -169,7 +168,7 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   const AlterPlan plan = plan_alter(facts_of_change(*table, *altered, *info, alteration));
   if (adopt_plan(thd, plan) || fails(thd, close_gate_for_copy(thd, plan, definition()))) return HA_ALTER_ERROR;
   if (plan.route != AlterPlan::Route::copy && plan.refusal == AlterPlan::Refusal::none) {
-    warn_of_side_effects(*table, *altered, *info->alter_info);
+    warn_of_ignored_order(*table, *altered);
     auto* change = new (thd->mem_root) OnlineChange(*table, *altered, *info->alter_info, std::move(alteration), plan);
     info->handler_ctx = change;
     if (fails(thd, change->close_gate(AlterPlan::Gate::throughout))) return HA_ALTER_ERROR;
@@ -235,19 +234,20 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
   if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, definition())) return f;
   const bool drops_partition = (statement.partition_flags & ALTER_PARTITION_DROP) != 0;
   if (drops_partition || notes_of(thd).alter_plan->keeps_values) report_no_rows(thd);
-  warn_of_side_effects(*table, altered, statement);
+  warn_of_ignored_order(*table, altered);
   meta::Table result = alteration.target();
   std::vector<std::string> parents;
   for (const meta::ForeignKey& key : std::span(result.foreign).subspan(alteration.kept_keys()))
     parents.push_back(key.parent);
   const auto copy = TableCopy::begin(*table, definition(), parents);
   if (!copy) return copy.failure();
+  if (Failure f = check_default_keeps_rows(statement, *table, altered)) return f;
   result.first_number = 0;
   if (altered.found_next_number_field != nullptr) {
     info(HA_STATUS_AUTO);  // others may have taken numbers since MariaDB asked
     const bool is_given = (options.used_fields & HA_CREATE_USED_AUTO) != 0 || options.auto_increment_value == 0;
     const ulonglong next = is_given ? options.auto_increment_value : stats.auto_increment_value;
-    result.first_number = first_number_for(thd, next);
+    result.first_number = next > 1 ? next : 0;
   }
   return (*copy)->create(path, std::move(result), alteration.kept_keys(), statement);
 }

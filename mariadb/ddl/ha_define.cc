@@ -92,16 +92,16 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   if (!failure && info->alter_info != nullptr) failure = add_foreign_keys(thd, *info->alter_info, &*t);
   if (!failure) failure = check_keys_on_generated_columns(*form, *t);
   if (!failure) failure = check_encryption(thd, *form->s);
+  if (!failure) failure = check_types_of_waiting_children(thd, *t);
   if (failure) return report(thd, failure);
-  warn_of_waiting_children(thd, *t);
   warn_of_differences(thd, *form->s, *t);
   for (meta::OrderedIndex& index : t->ordered) follow_descending_key(thd, *t, &index);
   add_supporting_indexes(&*t);
   take_storage_of_model(thd, &*t);
   take_storage_options(thd, *info, &*t);
   if (form->found_next_number_field != nullptr && info->auto_increment_value > 1)
-    t->first_number = first_number_for(thd, info->auto_increment_value);
-  auto image = stored_image(*t, *form, nullptr);
+    t->first_number = info->auto_increment_value;
+  auto image = stored_image(within_first_numbers(*t), *form, nullptr);
   if (!image) return report(thd, image.failure());
   t->server_image = std::move(*image);
   failure = prepare_to_fill(*form, *t);

@@ -66,22 +66,20 @@ void warn_if_name_is_taken(THD* thd, const meta::Table& t, const std::string& na
   }
 }
 
-void warn_if_types_differ(THD* thd, const meta::Table& child, const meta::ForeignKey& key, const meta::Table& parent,
-                          bool is_new) {
+Failure check_joined_types(THD* thd, const meta::Table& child, const meta::ForeignKey& key, const meta::Table& parent,
+                           bool is_new) {
   for (std::size_t i = 0; i < std::min(key.columns.size(), key.parent_columns.size()); i++) {
     const int referenced = parent.column(key.parent_columns[i]);
     if (referenced < 0) continue;
     const meta::Column& own = child.columns[key.columns[i]];
     const meta::Column& other = parent.columns[static_cast<std::size_t>(referenced)];
-    if (own.members.empty() != other.members.empty()) return warn_of_key_by_text(thd, key);
-    if (members_conflict(own, other)) {
-      if (is_new || is_numbered(child, key)) return;  // choose_numbered_keys() warns
-      return warn_of_key_by_text(thd, key);
-    }
+    if (own.members.empty() != other.members.empty()) warn_of_key_by_text(thd, key);  // InnoDB refuses such a key
+    if (!is_new && members_conflict(own, other) && !is_numbered(child, key)) return key_would_compare_texts(key);
     if (!is_new && (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) != 0) continue;  // InnoDB accepts any
     if (is_integer(own.type) && is_integer(other.type) && own.type != other.type)
-      return warn_as_unportable(thd, fmt::format("foreign key '{}' joins integers of different types", key.name));
+      warn_as_unportable(thd, fmt::format("foreign key '{}' joins integers of different types", key.name));
   }
+  return {};
 }
 
 // InnoDB takes such a key, but refuses each update that would run its action.
@@ -196,8 +194,9 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
       made.parent_columns.emplace_back(view_of(part.field_name));
     if (Failure f = resolve_parent(thd, *t, parent, &made)) return f;
     if (given.constraint_name.length != 0) warn_if_name_is_taken(thd, *t, made.name);
-    if (const auto known = dictionary().find(parent))
-      warn_if_types_differ(thd, *t, made, (*known)->table.definition(), true);
+    if (const auto known = dictionary().find(parent)) {
+      if (Failure f = check_joined_types(thd, *t, made, (*known)->table.definition(), true)) return f;
+    }
     warn_if_it_updates_its_table(thd, *t, made);
     warn_of_rival_keys(thd, *t, made);
     if (old && made.unchecked) {
@@ -208,15 +207,17 @@ Failure add_foreign_keys(THD* thd, const Alter_info& statement, meta::Table* t) 
   return {};
 }
 
-void warn_of_waiting_children(THD* thd, const meta::Table& parent) {
+Failure check_types_of_waiting_children(THD* thd, const meta::Table& parent) {
   const auto catalog = dictionary().catalog();
-  if (!catalog) return;
+  if (!catalog) return catalog.failure();
   for (const TableId id : (*catalog)->tables.without_parents()) {
     const meta::Table& child = *(*catalog)->table(id);
     for (const meta::ForeignKey& key : child.foreign) {
-      if (same_name(key.parent, parent.name)) warn_if_types_differ(thd, child, key, parent, false);
+      if (!same_name(key.parent, parent.name)) continue;
+      if (Failure f = check_joined_types(thd, child, key, parent, false)) return f;
     }
   }
+  return {};
 }
 
 std::string violated_constraint(const meta::Table& t, const Failure& failure) {

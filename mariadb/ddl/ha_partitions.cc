@@ -44,9 +44,7 @@ bool ha_ndb::truncate_partitions(const Alter_info& statement) {
   const auto named = named_partitions(statement, *table);
   if (!named) return false;
   if (std::ranges::count(*named, false) == 0) return truncate() == 0 && log_ignored_statement(thd);
-  PartitionRemoval removal(*table, definition());
-  Failure failure = removal.find(statement);
-  if (!failure) failure = removal.remove();
+  const Failure failure = PartitionRemoval(*table, definition()).truncate(statement);
   if (failure) report_change(thd, failure);
   return !failure && log_ignored_statement(thd);
 }

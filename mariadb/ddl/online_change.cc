@@ -2,13 +2,13 @@
 
 #include "connections.h"
 #include "duplicates.h"
+#include "partitions.h"
 #include "row_conversion.h"
 #include "schema/instant.h"
 #include "schema_client.h"
 #include "statement.h"
 #include "session.h"
 #include "stop_points.h"
-#include "without_copy.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -90,7 +90,7 @@ Failure OnlineChange::blame_row(Failure failure) const {
 bool OnlineChange::needs_job() const {
   if (alteration_.cost() != schema::Cost::reads_rows) return alteration_.cost() == schema::Cost::rebuilds;
   const auto catalog = dictionary().catalog();
-  if (!catalog || !alteration_.postponed_keys().empty()) return true;
+  if (!catalog) return true;
   const meta::CommandResult trial =
       dry_run(**catalog, {{}, 0, meta::ChangeTable{alteration_.old().name, alteration_.change()}});
   return trial.error != Error::ok || !trial.ids.empty();
@@ -120,20 +120,16 @@ Failure OnlineChange::redefine() {
       SchemaClient(thd_).redefine(alteration_.old(), alteration_.change(), alteration_.next_number());
   if (failure) return blame_row(failure);
   is_committed_ = true;
-  return add_postponed_keys(thd_, alteration_);
+  return {};
 }
 
-// Against the rule, this takes two commits (partition_removal.h).
-Failure OnlineChange::drop_partitions() {
+Failure OnlineChange::drop_empty_partitions() {
   if (Failure f = SchemaClient(thd_).reach()) return f;
-  if (Failure f = removal_->remove()) return f;
-  // A replica must get the partition's rows and their deletion while it still has that partition.
+  if (Failure f = removal_->lock_table()) return f;
+  // A replica must get the partition's former rows and their deletion while it still has that partition.
   const auto cluster = Session::of(thd_).connection();
-  Failure failure = cluster ? (*cluster)->wait_for_record(limits::kClientDeadline) : cluster.failure();
-  if (!failure && plan_.tests_rows) failure = test_rows_instead_of_copy(old_, altered_, statement_, alteration_);
-  if (!failure) failure = redefine();
-  if (failure) failure.text = failure.sentence() + "; the partition is empty, so repeat the statement";
-  return failure;
+  if (Failure f = cluster ? (*cluster)->wait_for_record(limits::kClientDeadline) : cluster.failure()) return f;
+  return redefine();
 }
 
 Failure OnlineChange::run_job() {
@@ -162,11 +158,10 @@ Failure OnlineChange::prepare() {
     const servers::Mode mode = plan_.waits == AlterPlan::Waits::all ? servers::Mode::exclusive : servers::Mode::shared;
     if (Failure f = lock_for_change(thd_, {servers::Resource::of(alteration_.old(), mode)})) return f;
   }
-  if (plan_.route == AlterPlan::Route::deletion) {
-    if (Failure f = removal_.emplace(old_, alteration_.old()).find(statement_)) return f;
-  } else if (plan_.tests_rows) {
-    if (Failure f = test_rows_instead_of_copy(old_, altered_, statement_, alteration_)) return f;
+  if ((statement_.partition_flags & ALTER_PARTITION_DROP) != 0) {
+    if (Failure f = removal_.emplace(old_, alteration_.old()).check_is_empty(statement_)) return f;
   }
+  if (Failure f = check_default_keeps_rows(statement_, old_, altered_)) return f;
   if (!plan_.begins_late && needs_job()) {
     if (Failure f = run_job()) return f;
   }
@@ -178,7 +173,7 @@ Failure OnlineChange::commit() {
   if (Failure f = stop_point(thd_, "alter.locked")) return f;
   Failure failure;
   if (removal_) {
-    failure = drop_partitions();
+    failure = drop_empty_partitions();
   } else if (held_job_ != 0) {
     failure = SchemaClient(thd_).commit_held(alteration_.old(), held_job_, alteration_.next_number());
   } else if (!is_committed_) {

@@ -33,7 +33,7 @@ class OnlineChange final : public inplace_alter_handler_ctx {
   Failure check_indexed_dates() const;
   Failure run_job();
   Failure redefine();
-  Failure drop_partitions();
+  Failure drop_empty_partitions();
   Failure blame_row(Failure failure) const;
   void report_misfit() const;
   void afterwards(const std::function<Failure()>& await) const;

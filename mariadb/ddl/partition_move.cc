@@ -189,6 +189,7 @@ Failure PartitionMove::convert_to_partition(const char* path, meta::Table result
   Failure f = partition ? await_readers(other) : partition.failure();
   if (!f) f = lock_existing(other, meta::TableLockMode::drop).failure();
   if (!f) f = check_rows_belong(other, altered, partition->number);
+  if (!f) f = check_default_keeps_rows(statement, table_, altered);
   if (f) return f;
   result.first_number = std::max(next_number_of(table_), next_number_of(other));
   f = copy_->create(path, std::move(result), 0, statement);

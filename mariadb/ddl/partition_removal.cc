@@ -15,39 +15,62 @@ bool PartitionRemoval::goes() const {
   return partition && partitions_[*partition];
 }
 
-Failure PartitionRemoval::find(const Alter_info& statement) {
-  THD* thd = table_.in_use;
+Failure PartitionRemoval::choose_partitions(const Alter_info& statement) {
   auto named = named_partitions(statement, table_);
   if (!named) return {Error::bad_definition, {}};
-  if (!t_.children.empty()) return unsupported("emptying partitions of a table that foreign keys refer to");
   partitions_ = std::move(*named);
-  if (TableCopy::is_possible()) {
-    const auto cluster = Session::of(thd).connection();
-    if (!cluster) return cluster.failure();
-    auto lock = HeldLock::take(thd, *cluster, {{t_.name, meta::TableLockMode::read}});
-    if (!lock) return lock.failure();
-    lock_ = std::move(*lock);
-  }
-  const Strictness quiet(thd, Strictness::silent);
-  auto keys = rows_.keys_of([this] { return goes(); });
-  if (keys) keys_ = std::move(*keys);
-  return keys.failure();
+  return {};
 }
 
-Failure PartitionRemoval::remove() {
-  THD* thd = table_.in_use;
-  const Strictness quiet(thd, Strictness::silent);
-  const auto still_goes = [this] { return goes(); };
-  if (lock_ == nullptr) return rows_.remove_in_parts(keys_, still_goes);
-  if (Failure f = begin_rewrite(thd, t_)) return f;
+Failure PartitionRemoval::stop_writers() {
+  if (!TableCopy::is_possible()) return {};
+  const auto cluster = Session::of(table_.in_use).connection();
+  if (!cluster) return cluster.failure();
+  auto lock = HeldLock::take(table_.in_use, *cluster, {{t_.name, meta::TableLockMode::read}});
+  if (lock) lock_ = std::move(*lock);
+  return lock.failure();
+}
+
+Failure PartitionRemoval::lock_table() {
+  if (lock_ == nullptr) return {};
+  if (Failure f = begin_rewrite(table_.in_use, t_)) return f;
   if (Failure f = std::exchange(lock_, nullptr)->check()) return f;
-  if (Failure f = stop_point(thd, "deletion.before_commit")) return f;
-  Failure failure = rows_.remove_at_once(keys_, still_goes);
+  return stop_point(table_.in_use, "deletion.before_commit");
+}
+
+Result<bool> PartitionRemoval::has_rows(const Alter_info& statement) {
+  if (Failure f = choose_partitions(statement)) return f;
+  const Strictness quiet(table_.in_use, Strictness::silent);
+  bool found = false;
+  const Failure failure = rows_.read([&](std::uint64_t) {
+    found = goes();
+    return !found;
+  });
+  if (failure) return failure;
+  return found;
+}
+
+Failure PartitionRemoval::check_is_empty(const Alter_info& statement) {
+  if (Failure f = stop_writers()) return f;
+  const Result<bool> found = has_rows(statement);
+  if (!found || !*found) return found.failure();
+  return {Error::not_supported,
+          "the partition has rows, and a copy of the table has no room or is ruled out; run TRUNCATE PARTITION first"};
+}
+
+Failure PartitionRemoval::truncate(const Alter_info& statement) {
+  if (Failure f = choose_partitions(statement)) return f;
+  if (!t_.children.empty()) return unsupported("emptying partitions of a table that foreign keys refer to");
+  if (Failure f = stop_writers()) return f;
+  const Strictness quiet(table_.in_use, Strictness::silent);
+  const auto is_named = [this] { return goes(); };
+  const auto keys = rows_.keys_of(is_named);
+  if (!keys) return keys.failure();
+  if (Failure f = lock_table()) return f;
+  Failure failure = rows_.remove(*keys, is_named);
   if (failure.error != Error::txn_too_large) return failure;
-  push_warning(
-      thd, Sql_condition::WARN_LEVEL_WARN, ER_UNKNOWN_ERROR,
-      "NDB deletes these rows in several transactions, because they exceed one; retry the statement if it fails");
-  return rows_.remove_in_parts(keys_, still_goes);
+  return {Error::not_supported,
+          "the partition's rows exceed the memory for one transaction; DELETE them in steps, or raise DataMemory"};
 }
 
 }  // namespace ndb::mariadb

@@ -1,11 +1,11 @@
-// DROP PARTITION and TRUNCATE PARTITION delete their rows in place.
+// TRUNCATE PARTITION, and a DROP PARTITION without a copy. Each has one commit.
 //
-//   writers wait     a scan finds the keys             a failure changes nothing
+//                    TRUNCATE PARTITION                 DROP PARTITION
+//   writers wait     a scan finds the keys              a scan finds no row, or else the statement is refused
 //   everybody waits  one transaction deletes the rows
-//   ================ its durable commit =============
-//                    DROP PARTITION changes the definition; a crash before that leaves the partition, empty
+//   ================ its durable commit =============== one entry changes the definition
 //
-// Rows that exceed one transaction go in several, with a warning. So do all rows below feature level 10, without locks.
+// Below feature level 10, TRUNCATE PARTITION takes no locks.
 #pragma once
 #include "server.h"
 
@@ -19,17 +19,21 @@ class PartitionRemoval {
  public:
   PartitionRemoval(TABLE& table, const meta::Table& t) : table_(table), t_(t), rows_(table, TableName::of(t)) {}
 
-  Failure find(const Alter_info& statement);
-  Failure remove();  // the table stays locked until the statement ends
+  Failure truncate(const Alter_info& statement);
+  Result<bool> has_rows(const Alter_info& statement);  // the partitions that it names; takes no lock
+
+  Failure check_is_empty(const Alter_info& statement);
+  Failure lock_table();  // after check_is_empty(), until the statement ends
 
  private:
+  Failure choose_partitions(const Alter_info& statement);
+  Failure stop_writers();
   bool goes() const;  // record[0]
 
   TABLE& table_;
   const meta::Table t_;
   TableRows rows_;
   std::vector<bool> partitions_;
-  std::vector<std::string> keys_;
   std::unique_ptr<HeldLock> lock_;  // against writers
 };
 

@@ -1,6 +1,8 @@
 #include "partitions.h"
 
+#include "row_conversion.h"
 #include "statement.h"
+#include "table_rows.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -21,6 +23,13 @@ bool is_named_in(const Alter_info& statement, const partition_element& partition
 bool names_directory(const partition_element& partition) {
   if (partition.data_file_name != nullptr || partition.index_file_name != nullptr) return true;
   return std::ranges::any_of(items_of(partition.subpartitions), names_directory);
+}
+
+// Of record[0].
+bool is_in_default_partition(TABLE& table) {
+  const partition_info& partitions = *table.part_info;
+  const std::optional<std::size_t> number = partition_of(table);
+  return number && *number / std::max(partitions.num_subparts, 1U) == partitions.default_partition_id;
 }
 
 }  // namespace
@@ -91,12 +100,25 @@ bool sets_invalid_function(const Alter_info& statement, const partition_info* af
   return is_invalid(after->part_expr) || is_invalid(after->subpart_expr);
 }
 
-void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table) {
-  if ((statement.partition_flags & ALTER_PARTITION_ADD) == 0 || table.part_info == nullptr) return;
-  if (!table.part_info->has_default_partititon()) return;
-  warn(table.in_use,
-       "rows of the DEFAULT partition that have the new values now belong to the new partition; "
-       "DROP PARTITION would delete them, and a new PARTITION BY would keep them");
+bool splits_default_partition(const Alter_info& statement, const TABLE& old) {
+  constexpr ulong kGivesValues = ALTER_PARTITION_ADD | ALTER_PARTITION_REORGANIZE | ALTER_PARTITION_CONVERT_IN;
+  if ((statement.partition_flags & kGivesValues) == 0) return false;
+  if (old.part_info == nullptr || !old.part_info->has_default_partititon()) return false;
+  return !is_named_in(statement, items_of(old.part_info->partitions).at(old.part_info->default_partition_id));
+}
+
+Failure check_default_keeps_rows(const Alter_info& statement, TABLE& old, TABLE& altered) {
+  if (!splits_default_partition(statement, old)) return {};
+  const Strictness quiet(old.in_use, Strictness::silent);
+  RowConversion conversion(altered, statement);
+  return TableRows(old, TableName::of_path(old.s->normalized_path.str)).read([&](std::uint64_t) -> Result<bool> {
+    compute_virtual_columns(old);
+    if (!is_in_default_partition(old)) return true;
+    conversion.convert();
+    if (is_in_default_partition(altered)) return true;
+    return Failure{Error::not_supported,
+                   "the DEFAULT partition has rows with the new values; to move them, name it in REORGANIZE PARTITION"};
+  });
 }
 
 // The conditions include all under which MariaDB would skip its question, because a later one must get the truth.

@@ -16,8 +16,11 @@ std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, c
 bool keeps_all_rows(const Alter_info& statement, const partition_info* after);
 // MariaDB refuses such a function only when it creates a table, for example one that depends on the time zone.
 bool sets_invalid_function(const Alter_info& statement, const partition_info* after);
-// After ADD PARTITION, MariaDB's partition engine leaves such rows where they are, and no longer finds them by value.
-void warn_if_default_loses_rows(const Alter_info& statement, const TABLE& table);
+// The statement may give values of the DEFAULT partition to another one, and does not name the former.
+bool splits_default_partition(const Alter_info& statement, const TABLE& old);
+// MariaDB's partition engine then leaves the rows with such values in DEFAULT. Here they would change their partition,
+// and a later DROP PARTITION would delete them. REQUIRES: nobody writes.
+Failure check_default_keeps_rows(const Alter_info& statement, TABLE& old, TABLE& altered);
 
 // MariaDB copies the table for ORDER BY, and for any change of partitions unless the engine partitions all tables by
 // itself. The first call has it ask the engine instead: it hides the clause, and lets the second one claim that, once.

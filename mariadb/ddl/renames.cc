@@ -44,8 +44,8 @@ Failure Renames::add(THD* thd, const TableName& from, const TableName& to) {
     // A local table may hide what seemed to be the last table of the cluster.
     Statement::of(thd).finally([thd, &noted] {
       Renames left = *std::exchange(noted, nullptr);
-      if (const Failure f = thd->is_error() ? Failure{} : left.submit())
-        push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ERROR_ON_RENAME, ("NDB: " + f.sentence()).c_str());
+      const Failure failure = thd->is_error() ? Failure{} : left.submit();
+      if (failure) report_change_at_end(thd, failure);
     });
   }
   Renames& all = *noted;

@@ -140,7 +140,12 @@ Failure SchemaClient::prepare_name(const TableName& name) {
 
 Failure SchemaClient::create(const meta::Table& t) {
   if (Failure f = prepare_name(TableName::of(t))) return f;
-  return in_turn([&] { return schema_->create_table(t, false); });
+  const meta::Table stored = within_first_numbers(t);
+  if (Failure f = in_turn([&] { return schema_->create_table(stored, false); })) return f;
+  if (stored.first_number == t.first_number) return {};
+  Failure failure = raise_counter_of(t, t.first_number);
+  if (failure) (void)drop(t, true);
+  return failure;
 }
 
 Failure SchemaClient::create_copy(const meta::Table& copy, const meta::Table& source) {

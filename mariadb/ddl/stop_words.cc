@@ -13,7 +13,8 @@ namespace {
 
 using Words = std::set<std::string>;
 
-Failure unsuitable(std::string why) { return {Error::not_supported, std::move(why)}; }
+// InnoDB, too, then goes on with its built-in list.
+Failure unsuitable(std::string why) { return {Error::no_such_table, std::move(why)}; }
 
 Result<Words> words_in(TABLE& table) {
   Field& field = *table.field[0];
@@ -34,7 +35,7 @@ Result<Words> words_in(TABLE& table) {
     if (!codec.to_utf8(&word, &scratch)) continue;  // no indexed text can have it
     if (const auto [place, is_new] = words.emplace(word); is_new) bytes += meta::stop_word_bytes(*place);
     if (bytes > meta::kStopWordBytesMax)
-      return unsuitable(fmt::format("its words take more than {} bytes", meta::kStopWordBytesMax));
+      return unsupported(fmt::format("stop words of more than {} bytes; shorten the list", meta::kStopWordBytesMax));
   }
   if (status == HA_ERR_END_OF_FILE) return words;
   table.file->print_error(status, MYF(0));
@@ -66,7 +67,8 @@ Result<Words> read_words(THD* thd, const TableName& name) {
 Result<Words> words_at(THD* thd, const std::string& path) {
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
-  if ((*catalog)->feature_level < meta::kLevelWithStopWords) return unsuitable("that needs 'ndb-mgm upgrade'");
+  if ((*catalog)->feature_level < meta::kLevelWithStopWords)
+    return unsupported("a table of stop words before 'ndb-mgm upgrade'");
   if (std::ranges::count(path, '/') != 1) return unsuitable("its name is not of the form 'database/table'");
   const TableName name = TableName::of_path(("./" + path).c_str());
   if (!is_local_table(name)) return unsuitable("this server has no such local table");
@@ -79,7 +81,7 @@ Failure take_stop_words(THD* thd, meta::FullTextIndex* index) {
   const std::string path = settings::stop_word_table(thd);
   if (path.empty()) return {};
   const Result<Words> words = words_at(thd, path);
-  if (words.error() == Error::not_supported) {
+  if (words.error() == Error::no_such_table) {
     warn(thd,
          fmt::format("index '{}' does not take the stop words of '{}': {}", index->name, path, words.failure().text));
     return {};

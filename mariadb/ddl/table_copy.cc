@@ -1,6 +1,7 @@
 #include "table_copy.h"
 
 #include "copy_facts.h"
+#include "definition.h"
 #include "meta/names.h"
 #include "partitions.h"
 #include "row_conversion.h"
@@ -102,6 +103,7 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
   keeps_all_rows_ = !only_moves_rows_ && !thd_->lex->ignore;
   path_ = TableName::of_path(path);
   keeps_values_ = notes_of(thd_).alter_plan->keeps_values;
+  spares_values_ = notes_of(thd_).alter_plan->spares_values;
   for (const Create_field& given : items_of(statement.create_list)) origins_.push_back(given.field);
   binlog::describe_copy(old_, facts_of_copy(source_, old_, statement), &result);
   return create(std::move(result), first_new_key);
@@ -128,7 +130,12 @@ TableName TableCopy::name() const {
 
 // MariaDB restores the sql_mode after the last row, and opens the table anew.
 void TableCopy::spare_old_values(TABLE& copy) const {
-  if (!keeps_values_) return;
+  if (keeps_stored_columns()) {  // MariaDB would not read them
+    for (const Field* origin : origins_) {
+      if (origin != nullptr && origin->stored_in_db()) bitmap_set_bit(source_.read_set, origin->field_index);
+    }
+  }
+  if (!spares_values_) return;
   thd_->variables.sql_mode &= ~(MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE);
   copy.check_constraints = nullptr;
 }
@@ -136,7 +143,6 @@ void TableCopy::spare_old_values(TABLE& copy) const {
 // Where a column becomes NOT NULL, InnoDB stores its former default. MariaDB's copy has stored zero.
 void TableCopy::fill_in_defaults(TABLE& copy) const {
   const my_ptrdiff_t to_defaults = source_.s->default_values - source_.record[0];
-  bool has_filled = false;
   for (std::size_t i = 0; i < origins_.size(); i++) {
     Field* origin = origins_[i];
     if (origin == nullptr || copy.field[i]->real_maybe_null() || !origin->is_real_null()) continue;
@@ -144,19 +150,18 @@ void TableCopy::fill_in_defaults(TABLE& copy) const {
     origin->move_field_offset(to_defaults);
     copy.field[i]->store_field(origin);
     origin->move_field_offset(-to_defaults);
-    has_filled = true;
   }
-  if (has_filled && copy.vfield != nullptr) compute_virtual_columns(copy);
 }
 
-// MariaDB's copy has computed columns again, perhaps in another time zone. Its partition engine would not have.
+// MariaDB's copy has computed them again, perhaps in another time zone. InnoDB or the partition engine would not have.
 void TableCopy::restore_stored_columns(TABLE& copy) const {
   if (keeps_values_) fill_in_defaults(copy);
-  if (!only_moves_rows_ || copy.vfield == nullptr) return;
-  for (Field** field = copy.vfield; *field != nullptr; field++) {
-    if (!(*field)->stored_in_db()) continue;
+  if (!keeps_stored_columns() || copy.vfield == nullptr) return;
+  for (std::size_t i = 0; i < origins_.size(); i++) {
+    Field* field = copy.field[i];
+    if (origins_[i] == nullptr || field->vcol_info == nullptr || !field->stored_in_db()) continue;
     Copy_field value;
-    value.set(*field, source_.field[(*field)->field_index], false);
+    value.set(field, origins_[i], false);
     value.do_copy(&value);
   }
   compute_virtual_columns(copy);
@@ -169,7 +174,7 @@ bool TableCopy::leaves_out(TABLE& copy) const {
 }
 
 Failure TableCopy::exchange(const TableName& name) {
-  meta::ExchangeTable exchange{old_.name, result_};
+  meta::ExchangeTable exchange{old_.name, within_first_numbers(result_)};
   if (!name.is(TableName::of(old_))) place(&exchange.result, name.cluster_database(), name.table);
   if (Failure f = stop_point(thd_, "copy.filled")) return f;
   if (Failure f = SchemaClient(thd_).exchange(exchange)) return f;

@@ -54,6 +54,7 @@ class TableCopy {
  private:
   TableCopy(TABLE& source, meta::Table old, std::unique_ptr<HeldLock> lock)
       : source_(source), thd_(source.in_use), old_(std::move(old)), lock_(std::move(lock)) {}
+  bool keeps_stored_columns() const { return keeps_values_ || only_moves_rows_; }
   void fill_in_defaults(TABLE& copy) const;
 
   TABLE& source_;  // open while the rows are copied
@@ -66,8 +67,8 @@ class TableCopy {
   bool reorganises_partitions_ = false;
   bool only_moves_rows_ = false;  // between partitions
   bool keeps_all_rows_ = false;
-  bool keeps_values_ = false;    // schema::AlterPlan::keeps_values
-  std::vector<Field*> origins_;  // in the source, of the copy's fields; null for a new one
+  bool keeps_values_ = false, spares_values_ = false;  // see schema::AlterPlan
+  std::vector<Field*> origins_;                        // in the source, of the copy's fields; null for a new one
 };
 
 }  // namespace ndb::mariadb

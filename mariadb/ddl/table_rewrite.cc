@@ -15,13 +15,14 @@ bool is_filled_by_statement(const TABLE& table) {
 
 }  // namespace
 
-Failure begin_rewrite(THD* thd, const meta::Table& t) {
+Failure begin_rewrite(THD* thd, const meta::Table& t, const std::vector<std::string>& unchanged) {
   Session& session = Session::of(thd);
   NDB_CHECK(session.statement().copy() == nullptr);
   const auto cluster = session.connection();
   if (!cluster) return cluster.failure();
-  auto lock =
-      HeldLock::take(thd, *cluster, {{t.name, meta::TableLockMode::alter}, {t.name, meta::TableLockMode::write}});
+  std::vector<meta::LockedTable> tables{{t.name, meta::TableLockMode::alter}, {t.name, meta::TableLockMode::write}};
+  for (const std::string& name : unchanged) tables.push_back({name, meta::TableLockMode::read});
+  auto lock = HeldLock::take(thd, *cluster, std::move(tables));
   if (!lock) return lock.failure();
   (*lock)->end_everywhere();  // a worker that is behind would refuse the session's next snapshot
   session.statement().rewrite_lock() = std::move(*lock);

@@ -7,7 +7,6 @@
 
 namespace ndb::mariadb {
 namespace {
-constexpr std::size_t kRemovedTogether = 64;
 constexpr std::size_t kKeysInRequest = 512;
 constexpr std::size_t kCopiedBytesTogether = std::size_t{256} << 10;
 
@@ -83,7 +82,7 @@ Failure TableRows::read(const Visit& visit, Order order) {
   return repeat([&] { return scan(visit, std::exchange(order, Order::any)); });
 }
 
-Failure TableRows::remove_batch(std::span<const std::string> keys, const std::function<bool()>& goes, bool durable) {
+Failure TableRows::try_to_remove(std::span<const std::string> keys, const std::function<bool()>& goes) {
   handler::Transaction x;
   x.attach(*cluster_);
   x.begin();
@@ -102,7 +101,7 @@ Failure TableRows::remove_batch(std::span<const std::string> keys, const std::fu
       if (Failure f = writes.remove(key, {.collects = true})) return f;
     }
   }
-  return x.commit(durable);
+  return x.commit(true);
 }
 
 Result<std::vector<std::string>> TableRows::keys_of(const std::function<bool()>& goes) {
@@ -116,23 +115,13 @@ Result<std::vector<std::string>> TableRows::keys_of(const std::function<bool()>&
   return keys;
 }
 
-Failure TableRows::remove_at_once(std::span<const std::string> keys, const std::function<bool()>& goes) {
+Failure TableRows::remove(std::span<const std::string> keys, const std::function<bool()>& goes) {
   return repeat([&] {
-    Failure failure = remove_batch(keys, goes, true);
+    Failure failure = try_to_remove(keys, goes);
     if (failure.error == Error::memory_full || failure.error == Error::too_many_open)
       failure.error = Error::txn_too_large;
     return failure;
   });
-}
-
-Failure TableRows::remove_in_parts(std::span<const std::string> keys, const std::function<bool()>& goes) {
-  while (!keys.empty()) {
-    const auto part = keys.first(std::min(kRemovedTogether, keys.size()));
-    keys = keys.subspan(part.size());
-    if (Failure f = repeat([&] { return remove_batch(part, goes, keys.empty()); })) return f;
-    reader_.interrupted = [thd = form_.in_use] { return thd->killed >= KILL_SERVER; };  // there is no way back
-  }
-  return {};
 }
 
 // A pass that began again would write its first rows twice, so a temporary error ends it.

@@ -22,9 +22,8 @@ class TableRows {
 
   // In the following, `goes` judges the record.
   Result<std::vector<std::string>> keys_of(const std::function<bool()>& goes);
-  // These two take the result of keys_of(), and wait for the disks. txn_too_large: nothing is removed.
-  Failure remove_at_once(std::span<const std::string> keys, const std::function<bool()>& goes);
-  Failure remove_in_parts(std::span<const std::string> keys, const std::function<bool()>& goes);
+  // It takes the result of keys_of(), and commits once, durably. txn_too_large: nothing is removed.
+  Failure remove(std::span<const std::string> keys, const std::function<bool()>& goes);
   // Writes the other rows to an empty table with the same definition. REQUIRES: nobody else writes to either.
   Failure copy_to(const TableName& copy, const std::function<bool()>& goes);
 
@@ -33,7 +32,7 @@ class TableRows {
   Failure repeat(const std::function<Failure()>& work);
   Failure scan(const Visit& visit, Order order);
   Result<bool> decode(Bytes image);
-  Failure remove_batch(std::span<const std::string> keys, const std::function<bool()>& goes, bool durable);
+  Failure try_to_remove(std::span<const std::string> keys, const std::function<bool()>& goes);
 
   TABLE& form_;
   const TableName name_;

@@ -1,12 +1,10 @@
 #include "table_writer.h"
 
-#include "backup_lock.h"
 #include "errors.h"
 #include "ha_ndb.h"
 #include "load_statement.h"
 #include "os/files.h"
 #include "partitions.h"
-#include "settings.h"
 #include <sql_trigger.h>
 
 namespace ndb::mariadb {
@@ -258,7 +256,7 @@ Result<handler::Verdict> TableWriter::insert_image(const handler::RowOrigin& ori
 void TableWriter::begin_bulk(Bulk bulk) {
   NDB_CHECK(bulk != Bulk::none);
   bulk_ = bulk;
-  if (StatementTraits::of(thd_).is_load) budget_ = budget_of_load(thd_, binding_.table().definition());
+  if (StatementTraits::of(thd_).is_load && LargeLoad::may_commit(*thd_)) load_.emplace(binding_, session_);
 }
 
 int TableWriter::end_bulk() {
@@ -267,8 +265,11 @@ int TableWriter::end_bulk() {
     if (const Failure failure = rows_.table().conflicts().release_reserved()) status = session_.fail(failure);
   }
   bulk_ = Bulk::none;
-  budget_.reset();
   if (const Failure failure = numbering_.raise_counter()) status = session_.fail(failure);
+  if (load_ && status == 0 && !thd_->is_error()) {
+    if (const Failure failure = load_->finish()) status = session_.fail(failure);
+  }
+  load_.reset();
   correct_counts_of_load(thd_, std::exchange(skipped_rows_, 0), loader_.take_replaced_rows());
   return status;
 }
@@ -296,17 +297,10 @@ bool TableWriter::suits_loader() const {
 Failure TableWriter::advance_load() {
   const bool ends_batch = loader_.is_full();
   if (!ends_batch && !loader_.is_empty()) return {};
-  if (budget_) {
-    const bool was_in_parts = budget_->is_in_parts();
-    if (budget_->must_commit(buffer_.footprint(), ends_batch)) {
-      if (!was_in_parts && thd_->lex->sql_command == SQLCOM_LOAD) {
-        if (Failure failure = exclude_backups(thd_)) return failure;
-      }
-      if (!was_in_parts) warn_of_parts(thd_);
-      if (Failure failure = buffer_.flush()) return failure;
-      if (Failure failure = numbering_.raise_counter()) return failure;
-      if (Failure failure = buffer_.commit_part(settings::durable(thd_))) return failure;
-    }
+  if (load_ && load_->is_part_due(ends_batch)) {
+    if (Failure failure = buffer_.flush()) return failure;
+    if (Failure failure = numbering_.raise_counter()) return failure;
+    if (Failure failure = load_->commit_part()) return failure;
   }
   return ends_batch ? settle_load(loader_.send()) : Failure{};
 }

@@ -4,8 +4,8 @@
 #include "server.h"
 
 #include "direct_update.h"
-#include "handler/load_budget.h"
 #include "handler/loader.h"
+#include "large_load.h"
 #include "next_inserts.h"
 #include "refusal_report.h"
 #include "row_numbering.h"
@@ -75,7 +75,7 @@ class TableWriter {
   bool handles_duplicates_ = false;
   bool has_warned_of_limit_ = false;
   Bulk bulk_ = Bulk::none;
-  std::optional<handler::LoadBudget> budget_;
+  std::optional<LargeLoad> load_;
   std::uint64_t skipped_rows_ = 0;  // that MariaDB does not know of
   std::optional<NextInserts> next_inserts_;
   Result<DirectUpdate::Counts> direct_counts_ = DirectUpdate::Counts{};

@@ -32,7 +32,8 @@ setup() { new_database; }
           CREATE PROCEDURE getuser$n() DO 1; CREATE OR REPLACE PROCEDURE getUser$n() DO 2"
   done
   on 1 'CREATE TABLE parts (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2));
-        SET ndb_allow_copying_alter_table = OFF; INSERT INTO parts VALUES (1), (2); ALTER TABLE parts DROP PARTITION b'
+        SET ndb_allow_copying_alter_table = OFF; INSERT INTO parts VALUES (1), (2);
+        ALTER TABLE parts TRUNCATE PARTITION b; ALTER TABLE parts DROP PARTITION b'
   replica_is_equal
   on 3 'CALL getUser1()'
 }

@@ -58,7 +58,8 @@ END
   on 1 "ALTER ONLINE TABLE p MODIFY id INT AUTO_INCREMENT"
   [[ $(on 1 "ALTER TABLE t CHANGE p parent INT, MODIFY f FLOAT, LOCK = NONE" --show-warnings) == *'writers wait'* ]]
   on 1 "ALTER TABLE p ADD f FLOAT"
-  [[ $(on 1 "ALTER TABLE p RENAME COLUMN id TO k, MODIFY f DOUBLE, LOCK = NONE" --show-warnings) == *'has not tested'* ]]
+  fails 1 "ALTER TABLE p RENAME COLUMN id TO k, MODIFY f DOUBLE, LOCK = NONE" 1846 'foreign key are renamed'
+  on 1 "ALTER TABLE p RENAME COLUMN id TO k, LOCK = NONE; ALTER TABLE p MODIFY f DOUBLE, LOCK = NONE"
   gives 2 "SELECT id, f, d, s, e, parent, n FROM t" "1 1.5 2.5 7 b 1 1"
   fails 1 "ALTER TABLE t ADD CHECK (id > 1), LOCK = NONE" 4025
   fails 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE" 1846 "only a copy can fill column 'twice'"

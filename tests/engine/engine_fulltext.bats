@@ -78,7 +78,7 @@ END
   finds 2 the '1;2'
   finds 2 'tea*' ''
   create='CREATE OR REPLACE TABLE t (body TEXT, FULLTEXT (body)); SHOW WARNINGS'
-  [[ $(on 1 "$use_list; INSERT INTO stop SELECT lpad(seq, 30, 'x') FROM seq_1_to_9000; $create") == *'take more than'* ]]
+  fails 1 "$use_list; INSERT INTO stop SELECT lpad(seq, 30, 'x') FROM seq_1_to_9000; $create" 1235 'shorten the list'
   [[ $(on 1 "$use_list; DROP TABLE stop; $create") == *'no such local table'* ]]
 }
 

@@ -96,17 +96,16 @@ same_constraints() { python3 -B "$BATS_TEST_DIRNAME/constraint_order.py" "$@"; }
   warns 'ALTER TABLE t DROP INDEX up' 'index of foreign key'
 }
 
-@test "a key that joins different members by text keeps its parents, and warns" {
+@test "no statement makes a key join different members by their texts" {
   new_database
   on 1 "CREATE TABLE p (e ENUM('a', 'b') PRIMARY KEY); CREATE TABLE c (e ENUM('a', 'b') REFERENCES p (e) ON DELETE CASCADE);
         INSERT INTO p VALUES ('a'), ('b'); INSERT INTO c SELECT * FROM p"
-  for change in "MODIFY e ENUM('b', 'a')" 'ADD n INT'; do
-    [[ $(on 1 "ALTER TABLE c $change" --show-warnings) == *'by their texts'* ]]
-  done
-  gives 1 "DELETE FROM p WHERE e = 'a'; SELECT e FROM c" b
-  run on 1 "SET foreign_key_checks = 0; CREATE TABLE early (e ENUM('b', 'a') REFERENCES late (e)); CREATE TABLE late LIKE p" \
-    --show-warnings
-  [[ $output == *'by their texts'* ]]
+  fails 1 "ALTER TABLE c MODIFY e ENUM('b', 'a')" 1235 'by their texts'
+  gives 1 "ALTER TABLE c MODIFY e ENUM('a', 'b', 'c'); DELETE FROM p WHERE e = 'a'; SELECT e FROM c" b
+  fails 1 "SET foreign_key_checks = 0; CREATE TABLE early (e ENUM('b', 'a') REFERENCES late (e)); CREATE TABLE late LIKE p" \
+    1235 'by their texts'
+  on 1 "ALTER TABLE early DROP FOREIGN KEY early_ibfk_1; CREATE TABLE late LIKE p;
+        ALTER TABLE early ADD FOREIGN KEY (e) REFERENCES late (e)"
 }
 
 @test "a new unique key warns if InnoDB would test it after an older key" {

@@ -96,7 +96,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
 @test "a restore names a table that was losing a partition" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id % 2) (PARTITION a VALUES IN (0), PARTITION b VALUES IN (1));
     INSERT INTO t VALUES (1), (2)"
-  begin_until deletion.before_commit 1 'SET ndb_allow_copying_alter_table = OFF; ALTER TABLE t DROP PARTITION a'
+  begin_until deletion.before_commit 1 'ALTER TABLE t TRUNCATE PARTITION a'
   back_up
   resume 1
   outcome

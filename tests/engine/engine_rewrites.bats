@@ -77,34 +77,54 @@ listed_table() {
   ndb-sql --database="$DB" -e 'ALTER TABLE "t#sql-copy" RENAME TO t; START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT * FROM t'
 }
 
-@test "DROP and TRUNCATE PARTITION work in a table that fills most of the memory" {
+@test "in a table that fills most of the memory, a partition can be truncated, and dropped once it is empty" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, raw VARBINARY(1000)) PARTITION BY RANGE (id)
         (PARTITION a VALUES LESS THAN (501), PARTITION b VALUES LESS THAN (1101), PARTITION c VALUES LESS THAN MAXVALUE)"
   for i in {0..9}; do on 1 "INSERT INTO t SELECT seq + $i * 1000, repeat('r', 1000) FROM seq_1_to_1000"; done
   gives 1 "ALTER TABLE t TRUNCATE PARTITION b; SELECT count(*) FROM t" 9400
-  gives 2 "ALTER TABLE t DROP PARTITION a; SELECT count(*) FROM t" 8900
-  gives 1 "ALTER TABLE t DROP PARTITION c; SELECT count(*) FROM t" 0
+  fails 2 "ALTER TABLE t DROP PARTITION a" 1235 'run TRUNCATE PARTITION first'
+  gives 1 "SELECT count(*) FROM t" 9400
+  gives 2 "ALTER TABLE t TRUNCATE PARTITION a; ALTER TABLE t DROP PARTITION a; SELECT count(*) FROM t" 8900
+  gives 1 "ALTER TABLE t TRUNCATE PARTITION c; ALTER TABLE t DROP PARTITION c; SELECT count(*) FROM t" 0
 }
 
-@test "a partition that takes rows from the DEFAULT one draws a warning, and can give them back" {
-  on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION rest DEFAULT); INSERT INTO t VALUES (1), (2)"
-  [[ $(on 1 "ALTER TABLE t ADD PARTITION (PARTITION two VALUES IN (2))" --show-warnings) == *'DROP PARTITION would delete'* ]]
-  gives 2 "ALTER TABLE t PARTITION BY LIST (id) (PARTITION rest DEFAULT); SELECT id FROM t ORDER BY id" '1;2'
-}
-
-@test "DROP PARTITION waits for another server's transaction, and deletes its rows too" {
-  listed_table
+@test "a partition takes no row from the DEFAULT one, unless the statement names that" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id) (PARTITION one VALUES IN (1), PARTITION rest DEFAULT);
+        CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)"
+  for change in 'ADD PARTITION (PARTITION two VALUES IN (2))' 'REORGANIZE PARTITION one INTO (PARTITION one VALUES IN (1, 2))' \
+    'CONVERT TABLE u TO PARTITION two VALUES IN (2)'; do
+    fails 1 "ALTER TABLE t $change" 1235 'name it in REORGANIZE PARTITION'
+  done
+  gives 2 "ALTER TABLE t ADD PARTITION (PARTITION four VALUES IN (4)); ALTER TABLE t DROP PARTITION four; SELECT count(*) FROM t" 3
   open_session 2
-  say "BEGIN; INSERT INTO t VALUES (5), (6)"
-  begin 1 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
+  say "BEGIN; INSERT INTO t VALUES (5)"
+  begin 1 "ALTER TABLE t ADD PARTITION (PARTITION five VALUES IN (5))"
   until_waiting 1
   say COMMIT
   outcome
-  gives 2 "SELECT id FROM t ORDER BY id" "2;4;6"
+  [[ $OUTCOME == 'ERROR 1235'* ]]
+  gives 2 "ALTER TABLE t REORGANIZE PARTITION rest INTO (PARTITION two VALUES IN (2), PARTITION rest DEFAULT);
+           ALTER TABLE t DROP PARTITION two; SELECT id FROM t ORDER BY id" '1;3;5'
+}
+
+@test "DROP and TRUNCATE PARTITION wait for another server's transaction, and find its rows too" {
+  listed_table
+  open_session 2
+  for change in TRUNCATE DROP; do
+    say "BEGIN; REPLACE INTO t VALUES (5), (6)"
+    begin 1 "$IN_PLACE ALTER TABLE t $change PARTITION odd"
+    until_waiting 1
+    say COMMIT
+    outcome
+    if [ $change = TRUNCATE ]; then gives 2 "SELECT id FROM t ORDER BY id" "2;4;6"; fi
+  done
+  [[ $OUTCOME == 'ERROR 1235'* ]]
+  gives 2 "ALTER TABLE t DROP PARTITION odd; SELECT id FROM t ORDER BY id" "2;4;6"
 }
 
 @test "a statement that outlasts DROP PARTITION on another server writes no row into that partition" {
   listed_table
+  on 1 "ALTER TABLE t TRUNCATE PARTITION odd"
   open_session 2
   odd="6 + GET_LOCK('pause', 600)"
   for write in "INSERT INTO t VALUES ($odd)" "BEGIN; INSERT INTO t VALUES ($odd), (8); COMMIT"; do
@@ -172,7 +192,7 @@ listed_table() {
   for fault in query server; do
     open_session 1
     say "BEGIN; SELECT count(*) FROM t"
-    begin 1 "$IN_PLACE ALTER TABLE t DROP PARTITION odd"
+    begin 1 "ALTER TABLE t DROP PARTITION odd"
     until_waiting 1
     gives 2 "SELECT count(*) FROM t" 4
     case $fault in

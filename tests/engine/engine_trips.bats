@@ -98,14 +98,6 @@ write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
   gives 2 'SELECT * FROM t' '55001 -1'
 }
 
-@test "a load that memory cannot hold as one transaction commits in parts, and says so" {
-  on 1 "CREATE TABLE t (id INT PRIMARY KEY, body VARBINARY(4000))"
-  seq 20000 | sed "s/$/\t$(printf 'x%.0s' {1..3900})/" >"$BATS_TEST_TMPDIR/rows"
-  run on 1 "LOAD DATA INFILE '$BATS_TEST_TMPDIR/rows' INTO TABLE t" --show-warnings
-  [[ $status == 0 && $output == *'commits in parts'* ]]
-  gives 2 'SELECT count(*), sum(id) FROM t; DROP TABLE t' '20000 200010000'
-}
-
 @test "a cascade may be wide and deep" {
   on 1 "CREATE TABLE p (id INT PRIMARY KEY, up INT REFERENCES p (id) ON DELETE CASCADE);
         CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE);

@@ -167,7 +167,8 @@ class Comparison:
         tolerated = {self.both(f"INSERT INTO t (id) VALUES ({id_})") for id_ in EARLY_IDS if with_writers}
         old_rows = stored_rows(self.innodb, self.tables)
         survivors = self.survivors_in_aria(statement) if "IGNORE" in statement.text else None
-        expected = self.innodb.ask(statement.copying)
+        fills_nulls = "NOT NULL" in statement.text and ("STRICT" not in self.settings or "IGNORE" in statement.text)
+        expected = self.innodb.ask(statement.text if fills_nulls else statement.copying)  # a copy fills in other values
         if expected.error in LIMITS_OF_INNODB:
             return
         self.script.append(statement.text)

@@ -51,6 +51,10 @@ CREATE TABLE t (id BIGINT UNSIGNED PRIMARY KEY AUTO_INCREMENT, a INT);
 INSERT INTO t VALUES (9223372036854775900, 1);
 ALTER TABLE t ADD CHECK (a > 0);
 INSERT INTO t (a) VALUES (2);
+DELETE FROM t; ALTER TABLE t ALGORITHM = COPY, FORCE; INSERT INTO t (a) VALUES (3);
+CREATE TABLE u (id BIGINT UNSIGNED PRIMARY KEY AUTO_INCREMENT) AUTO_INCREMENT = 9223372036854776000;
+INSERT INTO u () VALUES ();
+CREATE TABLE v (id BIGINT UNSIGNED PRIMARY KEY AUTO_INCREMENT) AUTO_INCREMENT = 9223372036854776000 SELECT 1 a;
 
 --case foreign keys are shown with the session's quotes
 CREATE TABLE parents (id INT PRIMARY KEY);
@@ -68,6 +72,17 @@ CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, s VARCHAR(10) DEFAULT 'new', n IN
 INSERT INTO t VALUES (1, NULL, NULL, NULL, NULL, NULL), (2, 'old', 2, 2, 'two', 2);
 ALTER TABLE t ${change};
 SELECT id, s, n, b + 0, x, z FROM t ORDER BY id;
+--end
+
+--case NOT NULL beside another clause gives InnoDB's value
+SET sql_mode = '';
+--for alter in ALTER | ALTER IGNORE
+--for beside in FIRST | , ADD mail INT | , DROP fax | , RENAME COLUMN fax TO phone | , MODIFY word VARCHAR(20) | , MODIFY word VARCHAR(9) COLLATE utf8mb4_bin | , MODIFY fax BIGINT | , ADD UNIQUE (fax) | , ADD v INT AS (fax) | , ADD n SERIAL | , ADD at DATETIME DEFAULT now() | , ADD n INT DEFAULT (fax) | , ADD CHECK (id > 0) | , FORCE
+CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, state VARCHAR(9) DEFAULT 'open', fax INT, word VARCHAR(9)) CHARSET utf8mb4;
+INSERT INTO t VALUES (1, NULL, 5, 'a');
+${alter} TABLE t MODIFY state VARCHAR(9) NOT NULL DEFAULT 'new' ${beside};
+SELECT state FROM t;
+--end
 --end
 
 --case a new index judges no old value

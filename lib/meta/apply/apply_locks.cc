@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/loads.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -212,11 +213,32 @@ bool drop_unfinished_table(Change& change, const TableLock& lock) {
   return change.c.sealed(t->id) || run(change, DropTable{t->name, true, true}).error == Error::ok;
 }
 
+// A sealed copy is as good as dropped (meta/loads.h). False: a job prevents the truncation.
+bool undo_unfinished_load(Change& change, const TableLock& lock) {
+  const Catalog& c = change.c;
+  if (c.feature_level < kLevelWithUndoneLoads || lock.ended || lock.result || lock.rewritten() == nullptr) return true;
+  const Table* loaded = c.table(lock.rewritten()->name);
+  const Table* copy = loaded != nullptr ? c.table(copy_name(*loaded)) : nullptr;
+  if (copy == nullptr || c.seals.contains(copy->id) || c.seals.contains(loaded->id)) return true;
+  const std::uint64_t first_number = copy->first_number;
+  AlterTable truncate;
+  truncate.change = AlterTable::Change::truncate;
+  truncate.table = loaded->name;
+  truncate.unchecked = true;
+  if (run(change, truncate).error != Error::ok) return false;
+  Table emptied = *c.table(truncate.table);
+  emptied.first_number = first_number;
+  change.definition(std::move(emptied));
+  return true;
+}
+
 bool end_lock(Change& change, TableLockId id) {
   Catalog& c = change.c;
-  // Nobody must write to a table that is bound to go. Data nodes try again to end a lock that has no owner.
-  if (!drop_unfinished_table(change, TableLock(c.locks.at(id)))) return std::exchange(c.locks.at(id).owner, 0) != 0;
-  TableLock lock = c.locks.extract(id).mapped();
+  TableLock lock = c.locks.at(id);
+  // Nobody must use rows that are bound to go. Data nodes try again to end a lock that has no owner.
+  if (!drop_unfinished_table(change, lock) || !undo_unfinished_load(change, lock))
+    return std::exchange(c.locks.at(id).owner, 0) != 0;
+  c.locks.erase(id);
   forbid_lock(&c, id, lock.owner);
   if (std::exchange(lock.result, {})) {
     NDB_PROBE("meta.lock_ends_before_exchange");

@@ -1,11 +1,22 @@
 #include "txn/locks/table_gate.h"
 
 #include "base/probe.h"
+#include "meta/loads.h"
 #include "meta/names.h"
 #include "txn/commit/operation_input.h"
 #include "wire/table_lock.h"
 
 namespace ndb::txn {
+namespace {
+
+// A load takes its lock in the middle of a transaction, and would otherwise wait for itself (meta/loads.h).
+bool lets_owner_go_on(const meta::Catalog& c, Version since) {
+  if (c.feature_level < meta::kLevelWithUndoneLoads) return false;
+  return std::ranges::any_of(
+      c.locks, [&](const auto& entry) { return entry.second.since == since && entry.second.rewritten() != nullptr; });
+}
+
+}  // namespace
 
 // Every write changes the table itself, so its indexes and its side table need no gate.
 bool TableGate::Lock::excludes(std::uint64_t session, TableId table, wire::Op op, const meta::Catalog& c) const {
@@ -85,11 +96,15 @@ Error TableGate::admit_scan(std::uint64_t session, TableId table) {
 // A transaction whose coordinator has died is no worker's user, but its changes are at the primaries.
 bool TableGate::users_are_gone(const Lock& lock) const {
   if (!context_.roles_settled) return false;
-  if (std::ranges::any_of(lock.users, [&](const TxnId& user) { return coordinator_.knows(user); })) return false;
+  const bool owner_goes_on = lets_owner_go_on(*context_.catalog, lock.since);
+  const auto is_awaited = [&](const TxnId& user) { return !owner_goes_on || user.session != lock.owner; };
+  if (std::ranges::any_of(lock.users, [&](const TxnId& user) { return is_awaited(user) && coordinator_.knows(user); }))
+    return false;
   const Pool<Branch>& branches = participant_.branches();
   for (const std::uint32_t n : branches) {
     const Branch& b = branches[n];
     if (b.replica == nullptr || b.moves_rows() || !lock.tables.contains(b.replica->ref.table)) continue;
+    if (!is_awaited(b.txn)) continue;
     if (lock.users.contains(b.txn) || !b.changes.empty()) return false;
   }
   const auto is_settled = [](const std::unique_ptr<Replica>& r) {

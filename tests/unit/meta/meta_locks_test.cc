@@ -1,4 +1,5 @@
 // Table locks, and the exchange of a table for its copy.
+#include "meta/loads.h"
 #include "meta/names.h"
 #include "unit/meta/meta_journal.h"
 #include "unit/meta/meta_story.h"
@@ -91,6 +92,30 @@ TEST_CASE("a rewrite may lock a table before its owner creates it") {
   CHECK(s.under_lock(s.create("new")).changed);
   s.ok(UnlockTables{kLock, kOwner});
   CHECK(s.c.table("new") != nullptr);
+}
+
+TEST_CASE("the end of a rewrite truncates a table whose load has not dropped its copy") {
+  enum Stage : std::uint8_t { locked, marked, sealed, dropped };
+  const Stage stage = GENERATE(locked, marked, sealed, dropped);
+  const bool has_level = GENERATE(true, false);
+  Locks s;
+  s.ok(RaiseLevel{static_cast<std::uint8_t>(has_level ? kLevelWithUndoneLoads : kLevelWithUndoneLoads - 1)});
+  s.ok(CreateTable{child_of("t", "child")});
+  const TableId loaded = s.c.table("t")->id;
+  s.ok(LockTables{kLock, kOwner, {{"t", Mode::alter}, {"t", Mode::write}}});
+  Table copy = table_named(kCopy);
+  copy.first_number = 500;
+  if (stage >= marked) REQUIRE(s.under_lock(CreateTable{copy}).changed);
+  if (stage >= sealed) REQUIRE(s.under_lock(SealTable{kCopy}).changed);
+  if (stage >= dropped) s.end_seal();
+  s.ok(UnlockTables{kLock, kOwner});
+  if (!s.c.seals.empty()) s.end_seal();
+  const bool is_undone = has_level && stage == marked;
+  CHECK((s.c.table("t")->id != loaded) == is_undone);
+  CHECK(s.c.table("t")->first_number == (is_undone ? 500U : 0U));
+  CHECK(s.c.table("t")->children == std::vector<std::string>{"child"});
+  CHECK(s.c.table(kCopy) == nullptr);
+  CHECK(s.under_lock(SealTable{kCopy}).error == Error::lease_expired);
 }
 
 TEST_CASE("a late proposal does not bring a lock back") {

@@ -27,7 +27,7 @@ bool draw_facts(unsigned number, AlterFacts* f) {
   for (bool* fact : {&f->is_strict, &f->may_copy_implicitly, &f->awaits_primary, &f->has_children}) *fact = draw(true);
   if (f->subject == Subject::dropped_partition) f->affords_copy = draw(true);
   if (f->subject != Subject::definition) return number == 0;
-  for (bool* fact : {&f->ignores, &f->adds_server_rule, &f->restricts_rows, &f->was_never_online}) *fact = draw(true);
+  for (bool* fact : {&f->ignores, &f->innodb_copies, &f->restricts_rows, &f->was_never_online}) *fact = draw(true);
   f->cost = draw(Cost::rebuilds);
   f->key_columns = draw(AlterFacts::KeyColumns::may_lose_values);
   return number == 0;
@@ -44,6 +44,8 @@ const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {
   if (f.algorithm > Algorithm::inplace) return "NOCOPY and INSTANT never copy";
   if (p.overrides_clauses != (f.algorithm == Algorithm::inplace || f.lock == AskedLock::none)) return "wrong warning";
   if (p.hides_key_columns && (f.ignores || f.key_columns != AlterFacts::KeyColumns::keep_values)) return "orphans";
+  if (p.keeps_values != (!f.innodb_copies && f.algorithm != Algorithm::copy)) return "InnoDB stores other values";
+  if (p.spares_values && has_doubt(f, Doubt::Kind::rows)) return "a new rule is not tested";
   if (f.subject == Subject::definition && f.algorithm != Algorithm::copy && f.doubts.empty() && !f.ignores)
     return "the copy is needless";
   return nullptr;
@@ -51,9 +53,8 @@ const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {
 
 const char* fault_of_change_in_place(const AlterFacts& f, const AlterPlan& p) {
   if (f.algorithm == Algorithm::copy || has_doubt(f, Doubt::Kind::obstacle)) return "only a copy will do";
-  if (has_doubt(f, Doubt::Kind::rows) && !p.tests_rows) return "nobody tests the rows";
+  if (has_doubt(f, Doubt::Kind::rows)) return "nobody tests the rows";
   if (has_doubt(f, Doubt::Kind::difference) && p.warnings.empty()) return "the difference is silent";
-  if (p.tests_rows && f.adds_server_rule && f.level >= 10) return "writers could break the new rule";
   if ((p.route == Route::rebuild) != (f.cost == Cost::rebuilds)) return "the cost is another";
   if (p.route == Route::instant) return f.cost == Cost::instant ? nullptr : "it is not instant";
   if (f.ignores) return "no rows are left out";
@@ -78,10 +79,12 @@ const char* fault_of_plan(const AlterFacts& f, const AlterPlan& p) {
   if (f.subject == Subject::definition) return fault_of_change_in_place(f, p);
   if (f.subject == Subject::engine || f.subject == Subject::moved_partition) return "only a copy will do";
   if (f.subject == Subject::placement && p.waits != Waits::nobody) return "a reorganisation takes a lock";
-  if (f.subject == Subject::dropped_partition && (f.has_children || f.level == 10)) return "the deletion is unsafe";
+  if (f.subject == Subject::dropped_partition && (f.has_children || f.level < 11)) return "the scan is unsafe";
+  if (f.subject == Subject::dropped_partition && p.route != Route::scan) return "it takes two commits";
   if (f.affords_copy && f.may_copy_implicitly && f.algorithm == Algorithm::any && f.level >= 10)
-    return "it takes two commits without need";
-  return p.route == Route::deletion && p.waits < Waits::writers ? "rows would outlast their partition" : nullptr;
+    return "a partition with rows is refused without need";
+  const bool reads_partition = p.route == Route::deletion || p.route == Route::scan;
+  return reads_partition && p.waits < Waits::writers ? "rows would outlast their partition" : nullptr;
 }
 
 }  // namespace
@@ -101,7 +104,7 @@ TEST_CASE("every plan of ALTER TABLE is safe, and obeys the statement's clauses"
       }
     }
   }
-  CHECK(routes.size() == 6);
+  CHECK(routes.size() == 7);
 }
 
 TEST_CASE("the first doubt that counts is the reason for a copy") {
@@ -113,8 +116,10 @@ TEST_CASE("the first doubt that counts is the reason for a copy") {
   facts.lock = AskedLock::none;
   facts.was_never_online = true;
   CHECK(describe(plan_alter(facts)) == "route: copy; waiting: writers; reason: rows; refused by: LOCK");
-  facts.key_columns = AlterFacts::KeyColumns::may_lose_values;
-  CHECK(plan_alter(facts).tests_rows);
-  facts.doubts.push_back({obstacle, "obstacle"});
-  CHECK(plan_alter(facts).route == Route::copy);
+}
+
+TEST_CASE("writers wait while a new partition is compared with the rows of the DEFAULT one") {
+  const AlterPlan plan = plan_alter({.splits_default = true});
+  CHECK(plan.route == Route::scan);
+  CHECK(plan.waits == Waits::writers);
 }

@@ -1,0 +1,130 @@
+#!/usr/bin/env bats
+# Loads and removals that exceed one transaction leave all their rows or none.
+load ../cli/cluster
+load engine
+load engine_beside
+load engine_traffic
+
+# The rows take 36 MB, which a transaction would need three times.
+setup_file() {
+  start_sql --sql-servers=2 --set=DataMemory=64M
+  seq 9000 | sed "s/$/\t$(printf 'x%.0s' {1..3990})/" >"$DIR/rows"
+  cat "$DIR/rows" - <<<$'5\tagain' >"$DIR/duplicate"
+}
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  on 1 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, body VARBINARY(4000))'
+}
+teardown() {
+  close_session
+  resume 1
+  on 2 "DROP DATABASE $DB"
+}
+
+load_of() { echo "LOAD DATA INFILE '$DIR/$1' INTO TABLE t"; }
+has_rows() {
+  gives 2 'SELECT count(*) FROM t' "$1" && gives 1 'SELECT count(*) FROM t' "$1" &&
+    [[ $(ndb-sql --database="$DB" -e 'SHOW TABLES') != *sql-copy* ]]
+}
+kill_data_nodes() {
+  local nodes
+  mapfile -t nodes < <(cat "$DIR"/box/ndb_[12].pid)
+  kill -KILL "${nodes[@]}"
+  for node in "${nodes[@]}"; do until_true gone "$node"; done
+}
+
+@test "a load into an empty table is whole, and survives a crash of all data nodes" {
+  gives 1 "SET GLOBAL innodb_flush_log_at_trx_commit = 0; $(load_of rows); SHOW WARNINGS" ''
+  kill_data_nodes
+  on 1 'SET GLOBAL innodb_flush_log_at_trx_commit = 1'
+  start_again
+  until_true has_rows 9000
+}
+
+@test "a load that fails after some parts leaves no row, and does not lower the counter" {
+  on 1 'INSERT INTO t VALUES (50000, NULL); DELETE FROM t'
+  fails 1 "$(load_of duplicate)" 1062 "'5'"
+  has_rows 0
+  gives 2 'INSERT INTO t () VALUES (); SELECT id > 50000 FROM t' 1
+}
+
+@test "a load under LOCK TABLES can be repeated after its failure" {
+  open_session 1
+  [[ $(say "LOCK TABLES t WRITE; $(load_of duplicate)") == *'ERROR 1062'* ]]
+  [ "$(say "$(load_of rows); SELECT count(*) FROM t; UNLOCK TABLES")" = 9000 ]
+  has_rows 9000
+}
+
+@test "nobody sees the parts of a load, or refers to them" {
+  on 1 'CREATE TABLE child (id INT PRIMARY KEY REFERENCES t (id))'
+  begin_until load.part_committed 1 "$(load_of duplicate)"
+  for server in 1 2; do
+    for statement in 'SELECT count(*) FROM t' 'INSERT INTO t () VALUES ()' 'INSERT INTO child VALUES (1)'; do
+      fails $server "SET lock_wait_timeout = 0; $statement" 1205
+    done
+  done
+  resume 1
+  outcome
+  has_rows 0
+  fails 2 'INSERT INTO child VALUES (1)' 1452
+  on 2 "$(load_of rows); INSERT INTO child VALUES (1)"
+}
+
+@test "KILL, the death of the server and a crash of the cluster leave no row of a load" {
+  for fault in query:part_committed {server,cluster}:{part_committed,filled}; do
+    begin_until "load.${fault#*:}" 1 "$(load_of rows)"
+    case $fault in
+      query*) on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE state LIKE 'Paused%'")" ;;
+      server*) kill_server sql/1 ;;
+      cluster*) kill_data_nodes ;;
+    esac
+    start_again
+    resume 1
+    outcome
+    [[ $OUTCOME == ERROR* ]]
+    until_true has_rows 0
+  done
+}
+
+@test "a large load is refused if emptying the table would not undo it" {
+  on 1 'INSERT INTO t VALUES (50000, NULL)'
+  fails 1 "$(load_of rows)" 1235 'a table that has rows; split the file'
+  has_rows 1
+  on 1 'DELETE FROM t; CREATE TABLE log (id INT); CREATE TRIGGER logs AFTER INSERT ON t FOR EACH ROW INSERT INTO log VALUES (NEW.id)'
+  fails 1 "$(load_of rows)" 1235 'other tables'
+  has_rows 0
+  gives 2 'SELECT count(*) FROM log' 0
+}
+
+@test "a load spares a row that another transaction commits before it has its lock" {
+  for server in 1 2; do
+    open_session $server
+    say 'BEGIN; INSERT INTO t VALUES (50000, NULL)'
+    begin 1 "$(load_of rows)"
+    until_waiting 1
+    say COMMIT
+    outcome
+    [[ $OUTCOME == 'ERROR 1235'* ]]
+    close_session
+    gives 2 'SELECT id FROM t; DELETE FROM t' 50000
+  done
+}
+
+@test "a large CREATE .. SELECT leaves nothing when it fails, or is refused if its function writes" {
+  rows="repeat('x', 3990) body FROM seq_1_to_9000"
+  fails 1 "CREATE TABLE u (id INT PRIMARY KEY, body VARBINARY(4000)) SELECT seq % 8999 id, $rows" 1062
+  on 1 'DELIMITER //
+        CREATE FUNCTION logged(n INT) RETURNS INT BEGIN IF n = 1 THEN INSERT INTO t () VALUES (); END IF; RETURN n; END'
+  fails 1 "CREATE TABLE u (id INT PRIMARY KEY, body VARBINARY(4000)) SELECT logged(seq) id, $rows" 1235 'functions that write'
+  fails 2 'SELECT * FROM u' 1146
+  has_rows 0
+}
+
+# bats test_tags=long
+@test "TRUNCATE PARTITION is refused if its rows exceed one transaction" {
+  on 1 "CREATE TABLE u (id INT PRIMARY KEY) PARTITION BY RANGE (id)
+        (PARTITION a VALUES LESS THAN (1200000), PARTITION b VALUES LESS THAN MAXVALUE) SELECT seq id FROM seq_1_to_1200000"
+  fails 1 'ALTER TABLE u TRUNCATE PARTITION a' 1235 'DELETE them in steps'
+  gives 2 'SELECT count(*) FROM u' 1200000
+}
