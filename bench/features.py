@@ -134,7 +134,8 @@ def feeds(source, target):
             followed.append(full_speed())
         ages += seen
     rate = statistics.median(followed)
-    with follower(source, f"{PROGRAMS}/ndb-apply", "-c", target.connectstring), repeating(applied_ms_ago) as lags:
+    applier = [f"{PROGRAMS}/ndb-apply", "-c", target.connectstring, "--accept-losses"]  # the earlier rows do not matter
+    with follower(source, *applier), repeating(applied_ms_ago) as lags:
         update(250_000, "--rate=50000")
     return {"feed_changes_per_second": rate, "feed_lag_ms": max(ages), "apply_lag_ms": statistics.median(lags),
             "feed_writer_ratio": rate / statistics.median(alone)}

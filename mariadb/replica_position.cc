@@ -12,7 +12,6 @@ namespace ndb::mariadb {
 namespace {
 
 constexpr std::string_view kReplicaFile = "ndb_replica", kPositionPrefix = "gtid_slave_pos_ndb_server";
-constexpr Time kPositionRetry = 60 * kSecond;
 
 // Empty: this server has none.
 std::string own_position_table() {
@@ -31,16 +30,13 @@ class PositionTables {
   bool is_complete() const { return !table_of(ndbcluster_hton).empty() && !table_of(ndb_hton).empty(); }
   std::string any_table() const { return std::string(std::max(table_of(ndbcluster_hton), table_of(ndb_hton))); }
 
-  // True if gtid_pos_auto_engines names the engine. MariaDB then leaves it to the engine to create the table.
-  bool take_over_creation() {
-    bool wanted = false;
+  // If gtid_pos_auto_engines names the engine, MariaDB would create a table itself.
+  void take_over_creation() {
     for (auto* entry = state_.gtid_pos_tables.load(); entry != nullptr; entry = entry->next) {
       if (!is_ours(static_cast<handlerton*>(entry->table_hton))) continue;
       if (entry->state == rpl_slave_state::GTID_POS_AUTO_CREATE)
         entry->state = rpl_slave_state::GTID_POS_CREATE_IN_PROGRESS;
-      wanted = true;
     }
-    return wanted;
   }
 
   // Both names of the engine share one transaction, and so one table.
@@ -88,28 +84,27 @@ Failure adopt_position_table() {
   return {};
 }
 
-// Once for each start of a replica's thread.
-void warn_of_repeats(THD* thd, const std::string& reason) {
-  if (!std::exchange(Session::of(thd).notes().has_warned_of_repeats, true))
-    sql_print_warning("NDB: this replica may apply transactions twice after a crash: %s", reason.c_str());
+// Once for each start of a replica's thread. InnoDB's position is no safer without GTIDs.
+void warn_of_repeats(THD* thd) {
+  if (std::exchange(Session::of(thd).notes().has_warned_of_repeats, true)) return;
+  sql_print_warning(
+      "NDB: this replica may apply transactions twice after a crash: it does not use GTIDs; see CHANGE MASTER TO "
+      "master_use_gtid = slave_pos");
 }
 
 }  // namespace
 
-void keep_position_in_cluster(THD* thd) {
-  if (thd->rgi_slave == nullptr || !thd->in_multi_stmt_transaction_mode()) return;  // not a replicated transaction
-  if (thd->rgi_slave->rli->mi->using_gtid == Master_info::USE_GTID_NO)
-    warn_of_repeats(thd, "it does not use GTIDs; see CHANGE MASTER TO master_use_gtid = slave_pos");
+Failure keep_position_in_cluster(THD* thd) {
+  if (thd->rgi_slave == nullptr || !thd->in_multi_stmt_transaction_mode()) return {};  // not a replicated transaction
+  if (thd->rgi_slave->rli->mi->using_gtid == Master_info::USE_GTID_NO) warn_of_repeats(thd);
   static std::mutex mutex;
-  Time& next_attempt = Session::of(thd).notes().next_position_attempt;
   const std::lock_guard lock(mutex);
-  if (PositionTables().is_complete()) return;
-  if (!PositionTables().take_over_creation()) return warn_of_repeats(thd, "gtid_pos_auto_engines lacks ndbcluster");
-  if (os::monotonic_now() < next_attempt) return;
+  if (PositionTables().is_complete()) return {};
+  PositionTables().take_over_creation();
   const Failure failure = adopt_position_table();
-  if (!failure) return;
-  next_attempt = os::monotonic_now() + kPositionRetry;
-  warn_of_repeats(thd, "the cluster has no table for its position: " + failure.sentence());
+  if (!failure) return {};
+  return {failure.error,
+          "the replica cannot create the table for its position in the database mysql: " + failure.sentence()};
 }
 
 // Only scan_all_gtid_slave_pos_table() and DROP DATABASE list a database under this lock.

@@ -9,8 +9,8 @@
 
 namespace ndb::mariadb {
 
-// Call it before a thread of the replica uses an NDB table. It warns in the server's log if the position is not safe.
-void keep_position_in_cluster(THD* thd);
+// Call it before a thread of the replica uses an NDB table. The replica stops if that fails.
+Failure keep_position_in_cluster(THD* thd);
 
 // MariaDB takes its position from all tables of `mysql` that have a fitting name.
 bool looks_for_position(THD* thd, const std::string& database);  // that is why it lists this database

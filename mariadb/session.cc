@@ -80,7 +80,7 @@ Failure Session::join(handlerton* engine) {
   const bool begins = !in_statement_;
   if (begins) {
     statement_.repetition().save_state(*thd_);
-    if (thd_->slave_thread) keep_position_in_cluster(thd_);
+    if (Failure f = thd_->slave_thread ? keep_position_in_cluster(thd_) : Failure{}) return f;
     if (Failure f = snapshot_failure_ ? snapshot_failure_ : connect()) return f;
     if (Failure f = locked_tables_ && thd_->locked_tables_mode != LTM_NONE ? locked_tables_->check() : Failure{})
       return f;
@@ -271,6 +271,7 @@ void Session::end_statement() {
 }
 
 void Session::end_transaction() {
+  commit_order_.end_transaction();
   row_waits_.end_transaction();
   listed_.end();
   buffer_.end_transaction();
@@ -333,6 +334,7 @@ int Session::prepare(bool all) {
   const bool ends = all || !in_transaction();
   if (const Failure mixed = ends ? check_commit_is_unmixed(thd_) : Failure{}) return report(thd_, mixed);
   Failure failure = buffer_.prepare();
+  if (!failure && all && !commit_order_.await_turn()) return HA_ERR_GENERIC;
   if (!failure && all) failure = begin_commit();
   return failure ? fail(failure) : 0;
 }
@@ -366,6 +368,7 @@ int Session::roll_back(bool all) {
   if (all || !in_transaction()) {
     // The next statement may take these locks with NOWAIT or SKIP LOCKED.
     if (thd_->lex->sql_command == SQLCOM_ROLLBACK && x_.open()) x_.client().abort_and_wait();
+    log_position_.note_rollback();
     end_transaction();
     return 0;
   }

@@ -5,6 +5,7 @@
 
 #include <functional>
 
+#include "commit_order.h"
 #include "handler/seen_commits.h"
 #include "handler/write_buffer.h"
 #include "held_answer.h"
@@ -22,11 +23,9 @@ class TableWriter;
 // What a hook leaves for a later one, beyond the end of a statement.
 struct SessionNotes {
   bool is_logging_in = false;
-  bool is_limited_to_one_statement = false;   // until the rewritten query has ended
-  bool is_event_run_decided = false;          // each run has a session of its own
-  bool has_warned_of_repeats = false;         // a replica's thread has
-  bool is_position_only_local_write = false;  // of its present transaction
-  Time next_position_attempt = 0;
+  bool is_limited_to_one_statement = false;  // until the rewritten query has ended
+  bool is_event_run_decided = false;         // each run has a session of its own
+  bool has_warned_of_repeats = false;        // a replica's thread has
 };
 
 class Session {
@@ -109,6 +108,7 @@ class Session {
   struct Sources;
   std::unique_ptr<Sources> sources_;
   RowWaits row_waits_{thd_, x_};
+  CommitOrder commit_order_{thd_};
   ListedTransaction listed_{thd_};
   std::vector<TableWriter*> writers_;
   std::vector<TableId> used_;

@@ -51,12 +51,14 @@ Failure explain(const cli::Tool& tool, const follow::Conflict& c, const Failure&
 struct Apply final : cli::Command {
   std::string conflicts = "source-wins";
   std::uint64_t report_s = 0;
-  bool status = false, position = false, keep_dropped = false;
+  bool status = false, position = false, keep_dropped = false, accept_losses = false, no_durable = false;
 
   void declare(cli::Options& o) override {
     o.choice("--conflicts", &conflicts, "last-epoch-wins: the two clusters write to each other",
              {"source-wins", "last-epoch-wins"});
     o.flag("--keep-dropped", &keep_dropped, "keep the tables, databases and data files that the source drops");
+    o.flag("--accept-losses", &accept_losses, "go on although the input lacks earlier rows");
+    o.flag("--no-durable", &no_durable, "report a position without waiting until it is on disk");
     o.number("--report", &report_s, "print position and lag this often; 0 = only at the end", "SECONDS");
     o.flag("--status", &status, "print position and lag of each source, and exit");
     o.flag("--position", &position, "print the value for --from of ndb-changes, and exit");
@@ -72,7 +74,8 @@ struct Apply final : cli::Command {
     client::ClientOptions client = admin::client_options(*servers);
     client.catalog = (*cluster)->catalog();
     client.replays = true;
-    Pipeline pipeline(tool, **cluster, std::move(client), {conflicts == "last-epoch-wins", keep_dropped});
+    Pipeline pipeline(tool, **cluster, std::move(client),
+                      {conflicts == "last-epoch-wins", keep_dropped, accept_losses});
     if (const Failure f = apply(tool, pipeline)) {
       const follow::Conflict* conflict = pipeline.applier() != nullptr ? pipeline.applier()->conflict() : nullptr;
       return tool.fail(conflict != nullptr ? explain(tool, *conflict, f) : f);
@@ -88,28 +91,34 @@ struct Apply final : cli::Command {
     Time reported = os::monotonic_now();
     for (Line line;;) {
       const auto more = input.next(&line);
-      if (more && !*more) return pipeline.commit();
+      if (more && !*more) return pipeline.commit(!no_durable);
       if (Failure f = more ? pipeline.take(line) : more.failure()) {
         if (f.error == Error::definition_conflict) return f;
-        if (Failure earlier = pipeline.commit()) return earlier;
+        if (Failure earlier = pipeline.commit(false)) return earlier;
         return {f.error, fmt::format("line {}: {}", input.line_number(), f.sentence())};
       }
       if (line.operation != "epoch" || pipeline.applier()->repeats_split()) continue;
       if (pipeline.applier()->rows_waiting() < kRowsTogether && input.ready()) continue;
-      if (Failure f = pipeline.commit()) return f;
-      if (report_s == 0 || static_cast<std::uint64_t>((os::monotonic_now() - reported) / kSecond) < report_s) continue;
+      const auto quiet_s = static_cast<std::uint64_t>((os::monotonic_now() - reported) / kSecond);
+      const bool reports = report_s != 0 && quiet_s >= report_s;
+      if (Failure f = pipeline.commit(reports && !no_durable)) return f;
+      if (!reports) continue;
       reported = os::monotonic_now();
       report(tool, pipeline);
     }
   }
 
   int show(const cli::Tool& tool, client::Cluster& cluster) const {
+    const View restart = client::last_restart(*cluster.catalog());
     const auto stored = replay::read_status(cluster);
     if (!stored) return tool.fail(stored.failure());
     std::vector<follow::StatusRow> rows = stored->positions();
     // After a reversal, the backup has brought along how far its cluster had followed this one.
     const std::string own = hex(cluster.catalog()->cluster_id);
     std::erase_if(rows, [&](const follow::StatusRow& r) { return r.number == 0 || r.source == own; });
+    if (!rows.empty() && !no_durable) {
+      if (const Failure f = cluster.wait_for_seen_commits(restart)) return tool.fail(f);
+    }
     if (position) {
       if (rows.size() > 1) {
         return tool.refuse(fmt::format(

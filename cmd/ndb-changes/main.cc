@@ -159,6 +159,19 @@ struct Changes final : cli::Command {
     return {};
   }
 
+  // The target of a script cannot tell that it lacks earlier rows.
+  Failure check_has_all_rows(const feed::Batch& first) const {
+    if (options.after != client::FeedOptions::kOldest || first.after == 0) return {};
+    for (const feed::Event& e : first.events) {
+      if (!e.existing || !e.newest || e.emptied_later || same_name(e.after->database, "mysql")) continue;
+      return {
+          Error::feed_gap,
+          fmt::format("the redo logs lack the rows that table '{}' had before epoch {}; load a dump, and give --from",
+                      e.after->name, first.after + 1)};
+    }
+    return {};
+  }
+
   Failure print_sql(const cli::Tool& tool, client::Cluster& cluster, const std::set<std::uint64_t>& skipped) {
     client::Feed feed = cluster.feed(options);
     SqlScript script(tool, cluster, skipped);
@@ -167,6 +180,7 @@ struct Changes final : cli::Command {
       const auto found = next(tool, feed);
       if (!found) return found.failure();
       const feed::Batch& batch = **found;
+      if (Failure f = first ? check_has_all_rows(batch) : Failure{}) return f;
       last = !follow && batch.epoch >= feed.reader().head();
       if (batch.changes.empty() && batch.events.empty() && !first && !last && cluster.now() - marked < kSecond)
         continue;

@@ -63,7 +63,7 @@ struct Restore final : cli::Command {
   StockOptions stock;
   std::vector<std::string> tables, excluded, renamed;
   std::uint64_t id = 0, node = 0, timeout_s = 600;
-  bool dry_run = false, replace = false, quiet = false, prints_config = false;
+  bool dry_run = false, replace = false, quiet = false, prints_config = false, no_durable = false;
 
   void declare(cli::Options& o) override {
     o.text("PATH", &directory,
@@ -86,6 +86,8 @@ struct Restore final : cli::Command {
     o.flag("--replace", &replace, "replace rows that already exist");
     o.flag("--accept-violations", &options.accept_violations,
            "succeed although rows violate foreign keys or CHECK constraints");
+    o.flag("--accept-losses", &options.accept_losses, "restore although that changes values or loses constraints");
+    o.flag("--no-durable", &no_durable, "do not wait until the rows are on disk");
     o.flag("--restore-epoch", &options.restore_epoch, "record where ndb-apply has to continue");
     o.flag("--dry-run", &dry_run, "read and check everything, change nothing");
     o.flag("--quiet", &quiet, "no progress");
@@ -271,6 +273,7 @@ struct Restore final : cli::Command {
     o->schema = only != "data";
     o->data = only != "schema";
     o->dry_run = dry_run;
+    o->durable = !no_durable;
     o->load.replace = replace;
     o->load.patience = static_cast<Time>(std::min<std::uint64_t>(timeout_s, 1u << 30)) * kSecond;
     o->one_node = node != 0;

@@ -27,8 +27,10 @@ void Applier::end_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable) {
   read_ = {read_.source, "", epoch, time_ms, durable};
 }
 
-void Applier::commit() {
-  if (stage_ == Stage::idle) refresh(0);
+void Applier::commit(bool durable) {
+  if (stage_ != Stage::idle) return;
+  wants_durable_ = durable && read_.number != 0;
+  refresh(0);
 }
 
 void Applier::close(client::ClientMachine& m) {
@@ -154,14 +156,16 @@ Failure Applier::begin() {
         fmt::format("the input begins after epoch {}, but this cluster is at epoch {}; run ndb-changes with --from={}",
                     target_.source.after, read_.number, read_.number)};
   }
-  if (read_.number == 0 && target_.source.after != 0) {
+  if (target_.begins_late()) {
     if (std::ranges::count(status.positions(), target_.source.after, &StatusRow::number) != 0) {
       return {Error::feed_gap,
               fmt::format("the input begins after epoch {}, which is the position of another source; for a new source, "
                           "run ndb-changes without --from, or begin with its backup",
                           target_.source.after)};
     }
-    target_.warn(fmt::format("rows from before epoch {} are copied only by a restore", target_.source.after + 1));
+    if (!target_.source.has_events) {  // else they tell which tables are older
+      if (Failure f = target_.lose_earlier_rows("the source")) return f;
+    }
   }
   if (target_.source.has_events && !target_.follows_events)
     target_.warn(
@@ -190,14 +194,19 @@ Failure Applier::plan(Time now, client::ClientMachine& m) {
   }
   // What precedes an order must be durable, like the order itself. Even if it is, another applier may have moved on.
   const bool moves = read_.number != target_.position.number, unsaved = target_.status.unsaved() != 0;
-  if (!moves && !order_ && !unsaved) return stage_ = Stage::idle, Failure{};
+  const bool must_wait = wants_durable_ && !durable_;
+  if (!moves && !order_ && !unsaved && !must_wait) {
+    wants_durable_ = false;
+    stage_ = Stage::idle;
+    return {};
+  }
   for (Row& row : std::span(rows_).first(complete_)) {
     if (Failure f = aim(target_, *definitions_, &row)) return f;
   }
   if (moves) read_.local_epoch = local_ ? local_->forgotten() : 0;
-  writer_.emplace(target_, local_ ? &*local_ : nullptr, std::span(rows_).first(complete_), read_,
-                  !moves && (unsaved || !durable_));
-  durable_ = !moves;
+  const bool is_durable = moves ? wants_durable_ : unsaved || !durable_;
+  writer_.emplace(target_, local_ ? &*local_ : nullptr, std::span(rows_).first(complete_), read_, is_durable);
+  durable_ = is_durable || !moves;
   stage_ = Stage::write;
   return write(now, m).failure();
 }

@@ -26,7 +26,8 @@ class Applier {
   }
   void add(Row row) { rows_.push_back(std::move(row)); }
   void end_epoch(Epoch epoch, std::uint64_t time_ms, Epoch durable);
-  void commit();  // the epochs that are complete
+  // The epochs that are complete. `durable`: afterwards, no restart of the target can undo position().
+  void commit(bool durable = false);
 
   bool busy() const { return !failure_ && stage_ != Stage::idle; }
   // Call it again when the machine has had a step, or after some milliseconds.
@@ -70,7 +71,7 @@ class Applier {
   Epoch goal_ = 0;  // of the last commit that an earlier run has split
   std::vector<Row> rows_;
   std::size_t complete_ = 0;  // so many of them belong to complete epochs
-  bool events_due_ = false, durable_ = false, revised_ = false;
+  bool events_due_ = false, durable_ = false, wants_durable_ = false, revised_ = false;
   Order order_, sent_;
 
   int answers_wanted_ = 2;  // the first one may be to an earlier question

@@ -8,6 +8,10 @@ namespace ndb::follow {
 Failure Definitions::take(feed::Event e) {
   const bool past = e.epoch <= target_.position.number ||
                     (e.existing ? !opened_ : target_.follows_events && e.number < target_.next_event());
+  const bool keeps_earlier_rows = e.existing && !opened_ && e.newest && !e.emptied_later;
+  if (keeps_earlier_rows && target_.source.has_events && target_.begins_late()) {
+    if (Failure f = target_.lose_earlier_rows("table '" + e.after->name + "'")) return f;
+  }
   if (Failure f = past ? Failure{} : open()) return f;
   if (target_.source.has_events && e.before) target_.source_tables.erase(e.before->name);
   if (!target_.source.has_events) guesser_.hear(e);

@@ -245,8 +245,10 @@ Result<Order> TableEvent::meet(const meta::Table* paired) {
   const bool lasts = e_.newest && !e_.emptied_later;
   const bool lacks_rows = e_.existing ? target_.next_event() != 0 : e_.before && !e_.truncates();
   if (paired == nullptr && lacks_rows) {
-    if (e_.existing && lasts)
-      target_.warn(fmt::format("table '{}' is left out, because the feed lacks its earlier rows", e_.after->name));
+    if (!e_.existing || !lasts) return Order{};
+    const std::string loss =
+        fmt::format("table '{}' is left out, because the feed lacks its earlier rows", e_.after->name);
+    if (Failure f = target_.lose(loss, "begin again with a backup")) return f;
     return Order{};
   }
   here_ = paired != nullptr ? target_.histories.of(*paired) : counterpart();

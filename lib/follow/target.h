@@ -8,8 +8,9 @@
 namespace ndb::follow {
 
 struct Options {
-  bool two_way = false;        // the two clusters write to each other, and the later write wins
-  bool keeps_dropped = false;  // tables, databases and files that the source drops
+  bool two_way = false;         // the two clusters write to each other, and the later write wins
+  bool keeps_dropped = false;   // tables, databases and files that the source drops
+  bool accepts_losses = false;  // the copy may lack rows, or have values in other columns
 };
 
 struct Counts {
@@ -52,6 +53,18 @@ struct Target {
 
   void warn(const std::string& sentence) {  // once
     if (warnings.insert(sentence).second) notes.push_back("warning: " + sentence);
+  }
+  // The copy would not be complete. `remedy`: what makes it so.
+  Failure lose(const std::string& sentence, const std::string& remedy) {
+    if (!options.accepts_losses)
+      return {Error::feed_gap, fmt::format("{}; {}, or give --accept-losses", sentence, remedy)};
+    warn(sentence);
+    return {};
+  }
+  bool begins_late() const { return position.number == 0 && source.after != 0; }
+  Failure lose_earlier_rows(const std::string& whose) {
+    return lose(fmt::format("the input lacks the rows that {} had before epoch {}", whose, source.after + 1),
+                "begin with a backup and 'ndb-restore --restore-epoch'");
   }
   Failure stop_at(Conflict c, const std::string& why) {
     conflict = std::move(c);

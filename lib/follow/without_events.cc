@@ -237,9 +237,11 @@ Result<Order> Guesser::change(const meta::Table& here, meta::Table source, const
     const meta::Column& own = here.columns[i];
     meta::Column& c = old.columns[i];
     if (two_way && here.revision != 0 && here.revision == source.revision && former == nullptr) {  // it renames nothing
-      if (!have_same_name(c, own) && !c.name.starts_with(meta::kDropped))
-        target_.warn(
-            fmt::format("the source's column '{}' of table '{}' goes into '{}'", c.name, source.name, own.name));
+      if (!have_same_name(c, own) && !c.name.starts_with(meta::kDropped)) {
+        const std::string loss =
+            fmt::format("the source's column '{}' of table '{}' goes into '{}'", c.name, source.name, own.name);
+        if (Failure f = target_.lose(loss, "make the definitions equal and add --definitions to ndb-changes")) return f;
+      }
       source.columns[i].name = own.name;
     }
     const bool follows = !two_way || former != nullptr || (c.auto_increment && here.side == 0);

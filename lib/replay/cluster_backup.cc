@@ -24,6 +24,10 @@
 
 namespace ndb::restore {
 
+static std::string loss_of(const RestoredObject& object) {
+  return fmt::format("{} is not restored: {}", object.title, view::printable(object.obstacle));
+}
+
 Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t backup) {
   Failure damage;  // of a header, so it may be of any backup
   archive::drop_stray_copies(&parts);
@@ -118,8 +122,7 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
   }
   if (best.written_ms != 0 && !best.whole && options_.include.empty()) {
     if (!unreadable.empty()) return unreadable.rbegin()->second;
-    tool_.note(
-        fmt::format("warning: backup {} has only chosen tables, and none of all tables precedes that point", best.id));
+    losses_.add(fmt::format("backup {} has only chosen tables, and none of all tables precedes that point", best.id));
   }
   for (const auto& [id, failure] : unreadable) {
     if (id > best.id) tool_.note(fmt::format("warning: backup {} is left out: {}", id, failure.sentence()));
@@ -146,14 +149,14 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   const bool latest = until.epoch == UINT64_MAX && until.time_ms == UINT64_MAX;
   const bool gap = replay.gap() || epoch_ < written.head.epoch;
   if (replay.doubtful()) {
-    tool_.note(
-        "warning: tables were dropped or truncated while the archive was behind, and it cannot tell when; "
+    losses_.add(
+        "tables were dropped or truncated while the archive was behind, and it cannot tell when; "
         "those may be missing, or have earlier rows than at that point");
   }
   if (replay.reached() && replay.changes_follow() && until.time_ms != UINT64_MAX &&
       until.time_ms > replay.time_ms() + 1000) {
-    tool_.note(
-        fmt::format("warning: the last point before that time is {} UTC; the archive knows no times between that "
+    losses_.add(
+        fmt::format("the last point before that time is {} UTC; the archive knows no times between that "
                     "and its next point, which has more changes",
                     when(replay.time_ms())));
   }
@@ -214,12 +217,44 @@ bool ClusterBackup::picks_objects(const meta::Catalog& catalog) const {
   return options_.chooses() || (options_.data && catalog.table(table->name) != nullptr);
 }
 
+// Objects come with the rows, so a run without those loses none.
+Failure ClusterBackup::find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& /*missing*/) {
+  if (!picks_objects_ || !writes_rows() || losses_.are_accepted()) return {};
+  Options trial = options_;
+  trial.dry_run = true;
+  const auto outcomes = ObjectRestorer(tool_, cluster, trial, reader_).run(selection_);
+  if (!outcomes) return outcomes.failure();
+  for (const RestoredObject& object : *outcomes) {
+    if (!object.obstacle.empty()) losses_.add(loss_of(object));
+  }
+  return {};
+}
+
+Failure ClusterBackup::each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) {
+  const meta::Table& t = reader_.tables().at(table);
+  const store::RowShape shape = *store::RowShape::make(t);
+  return reader_.each_row_once(table, [&](Bytes image) {
+    const store::Value v = shape.get(image, column);
+    if (v.is_null() || v.reference) return Failure{};
+    std::string text;
+    store::value_to_text(t.columns[column], v, &text);
+    take(text);
+    return Failure{};
+  });
+}
+
 Failure ClusterBackup::restore_objects(client::Cluster& cluster) {
   if (!picks_objects_ || !(options_.schema || writes_rows())) return {};
   cluster.refresh();
-  auto outcomes = ObjectRestorer(tool_, cluster, options_, reader_).run(selection_);
-  if (outcomes) objects_ = std::move(*outcomes);
-  return outcomes.failure();
+  ObjectRestorer restorer(tool_, cluster, options_, reader_);
+  auto outcomes = restorer.run(selection_);
+  if (!outcomes) return outcomes.failure();
+  objects_ = std::move(*outcomes);
+  for (const RestoredObject& object : objects_) {
+    if (!object.obstacle.empty()) tool_.note("warning: " + loss_of(object));
+  }
+  for (const std::string& warning : restorer.warnings()) tool_.note("warning: " + warning);
+  return options_.dry_run || objects_.empty() ? Failure{} : await_durable(cluster);
 }
 
 // Otherwise a write just after the restore could miss its table's triggers.
@@ -266,14 +301,14 @@ Failure ClusterBackup::run() {
   if (Failure f = restore_definitions()) return f;
   if (options_.dry_run) return restore_objects(**cluster);
   if (!options_.data && !options_.restore_epoch) {
-    if (Failure f = fill_new_sequences()) return f;
+    if (Failure f = fill_new_sequences(**cluster)) return f;
     if (Failure f = restore_objects(**cluster)) return f;
     return options_.check_only ? check_constraints() : Failure{};
   }
   if (Failure f = restore_contents(**cluster)) return f;
   const auto is_left_out = [](const RestoredObject& object) { return !object.obstacle.empty(); };
-  if (options_.chooses() || options_.renames() || std::ranges::none_of(objects_, is_left_out)) return {};
-  return {Error::row_exists, "some views, triggers, routines or events differ from those of the backup"};
+  if (losses_.are_accepted() || !writes_rows() || std::ranges::none_of(objects_, is_left_out)) return {};
+  return {Error::row_exists, "the rows are restored, but not all views, triggers, routines and events"};
 }
 
 Failure ClusterBackup::restore_definitions() {
@@ -299,7 +334,7 @@ Failure ClusterBackup::restore_definitions() {
 }
 
 // The row of a sequence holds its definition.
-Failure ClusterBackup::fill_new_sequences() {
+Failure ClusterBackup::fill_new_sequences(client::Cluster& cluster) {
   for (auto& [id, r] : restored_) {
     if (!r.created || !schema::is_sequence(reader_.tables().at(id))) continue;
     if (Failure f = open_loader(r, Loading::images)) return f;
@@ -308,7 +343,8 @@ Failure ClusterBackup::fill_new_sequences() {
     const Failure end = close_loader();
     if (f || end) return f ? f : end;
   }
-  return {};
+  const auto has_rows = [](const auto& r) { return r.second.written != 0; };
+  return std::ranges::any_of(restored_, has_rows) ? await_durable(cluster) : Failure{};
 }
 
 Failure ClusterBackup::keep_advanced_sequences(client::Cluster& cluster) {

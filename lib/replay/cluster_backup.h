@@ -24,12 +24,14 @@ class ClusterBackup final : public Restoration {
   Failure read_newest_before(const feed::PointInTime& until);
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
+  Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) override;
+  Failure each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) override;
   Failure print_rows();
   bool picks_objects(const meta::Catalog& catalog) const;
   Failure restore_definitions();
   Failure restore_and_verify();
   Failure restore_contents(client::Cluster& cluster);
-  Failure fill_new_sequences();
+  Failure fill_new_sequences(client::Cluster& cluster);
   Failure keep_advanced_sequences(client::Cluster& cluster);
   Failure restore_objects(client::Cluster& cluster);
   void publish_objects();

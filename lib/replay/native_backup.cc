@@ -46,19 +46,30 @@ Failure Restorer::define_tables() {
   if (!level) return level.failure();
   std::map<std::uint32_t, meta::Table> tables;
   for (const auto& [id, r] : restored_) {
-    auto t = definitions_.define(backup_.tables.at(id), *level >= meta::kLevelWithDetails);
+    auto t = definitions_.define(backup_.tables.at(id), static_cast<std::uint8_t>(*level));
     if (!t) return t.failure();
     t->name = r.name;
     tables[id] = std::move(*t);
   }
   disk_objects_ = definitions_.disk_objects();
-  Failure failure = create_tables(tables, true);
-  std::set<std::uint32_t> created;
-  for (const auto& [id, r] : restored_) {
-    if (r.created) created.insert(id);
-  }
-  for (const std::string& warning : definitions_.warnings(created)) tool_.note("warning: " + warning);
-  return failure;
+  return create_tables(tables, true);
+}
+
+Failure Restorer::find_losses(client::Cluster& /*cluster*/, const std::set<std::uint32_t>& missing) {
+  for (std::string& loss : definitions_.losses(missing)) losses_.add(std::move(loss));
+  if (options_.dry_run) return {};
+  for (const std::string& difference : definitions_.differences(missing)) tool_.note("warning: " + difference);
+  return {};
+}
+
+Failure Restorer::each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) {
+  texts_.assign(backup_.tables.at(table).columns.size(), {});
+  return each_row({table}, [&](const native::Table& t, const StoredRow& row) {
+    loading::TextField field;
+    const bool is_readable = value_text(t, row, column, &field).empty();  // else its row will be rejected
+    if (is_readable && field.kind != loading::TextField::Kind::null) take(field.text);
+    return Failure{};
+  });
 }
 
 Failure Restorer::take_part(const native::Table& parts, const StoredRow& row) {
@@ -209,22 +220,30 @@ Failure Restorer::end_table() {
   return close_loader();
 }
 
-Failure Restorer::write_rows() {
+// As they were at the moment of the backup.
+Failure Restorer::each_row(const std::set<std::uint32_t>& tables, const TakeRow& take) {
   StoredRow row;
   for (const native::FileSet& files : backup_.files) {
     Failure failure = native::each_row(
         backup_, files, options_.password, &fragments_, [&](const native::Table& t, Bytes bytes) -> Failure {
-          if (restored_.count(t.id) == 0) return {};
+          if (!tables.contains(t.id)) return {};
           if (!native::split_row(t, bytes, &row)) return {Error::bad_row_image, {}};
           native::Change* change = changes_.find(t, native::key_of(t, row));
-          return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : put(t, row);
+          return change != nullptr && !native::Changes::apply(*change, &row) ? Failure{} : take(t, row);
         });
     if (failure) return failure;
   }
-  for (const auto& [id, r] : restored_) {
+  for (const std::uint32_t id : tables) {
     const native::Table& t = backup_.tables.at(id);
-    if (Failure f = changes_.each_new(t, [&](const StoredRow& x) { return put(t, x); })) return f;
+    if (Failure f = changes_.each_new(t, [&](const StoredRow& x) { return take(t, x); })) return f;
   }
+  return {};
+}
+
+Failure Restorer::write_rows() {
+  std::set<std::uint32_t> tables;
+  for (const auto& [id, r] : restored_) tables.insert(id);
+  if (Failure f = each_row(tables, std::bind_front(&Restorer::put, this))) return f;
   return end_table();
 }
 

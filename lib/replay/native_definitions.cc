@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "meta/features.h"
 #include "schema/key_order.h"
 #include "store/charset.h"
 #include "store/value.h"
@@ -111,6 +112,19 @@ meta::Charset charset_here(const native::Column& c) {
   return charset ? *charset : meta::Charset::binary;
 }
 
+// MySQL's collations of Unicode 9.0 get those that MariaDB takes for them. These count trailing blanks, too.
+Result<meta::FoundCollation> collation_here(std::uint32_t number, std::uint8_t feature_level) {
+  static constexpr std::pair<std::uint32_t, meta::Collation> kEquivalents[] = {
+      {255, meta::Collation::utf8mb4_uca1400_nopad_ai_ci},
+      {305, meta::Collation::utf8mb4_uca1400_nopad_as_ci},
+      {278, meta::Collation::utf8mb4_uca1400_nopad_as_cs},
+      {309, meta::Collation::utf8mb4_nopad_bin}};
+  for (const auto& [mysql, ours] : kEquivalents) {
+    if (number == mysql && meta::at_level(ours, feature_level).collation == ours) return meta::FoundCollation{ours};
+  }
+  return meta::collation_numbered(number);
+}
+
 bool may_be_malformed(const native::Column& c) {
   const meta::Charset charset = charset_here(c);
   return is_short_text(c) && charset != meta::Charset::binary && charset != meta::Charset::latin1;
@@ -135,7 +149,8 @@ void NativeDefinitions::see(const native::Table& t, const native::StoredRow& row
 }
 
 // A _bin collation takes no two keys for equal that the backup's has told apart, except for blanks at their ends.
-void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t number, meta::Column* to) {
+void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t number, std::uint8_t feature_level,
+                                         meta::Column* to) {
   const native::Column& c = t.columns[number];
   const meta::Charset charset = charset_here(c);
   const Texts seen = texts_.contains(t.id) ? texts_.at(t.id)[number] : Texts{};
@@ -143,19 +158,21 @@ void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t num
   if (!seen.valid)
     return lose(
         t, fmt::format("column '{}' holds bytes that are no {}, so it has no collation", c.name, name_of(charset)));
-  const auto found = meta::collation_numbered(c.collation());
+  const auto found = collation_here(c.collation(), feature_level);
   const meta::Collation collation = found ? found->collation : bin_collation(charset);
   if (!found) lose(t, fmt::format("collation number {} is replaced by {}", c.collation(), name_of(collation)));
   if (found && !found->warning.empty()) lose(t, found->warning);
   const std::uint32_t declared = std::max(1u, c.length / bytes_per_character(charset));
   const std::uint32_t characters = std::max(declared, seen.characters);
   if (characters > declared)
-    lose(t, fmt::format("column '{}' grows from {} to {} characters, which a row has", c.name, declared, characters));
+    differ(t, fmt::format("column '{}' grows from {} to {} characters, which a row has", c.name, declared, characters));
   if (c.type == Type::character) to->type = characters <= UINT8_MAX ? meta::Type::character : meta::Type::varchar;
   set_collation(to, collation, characters);
 }
 
-Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, std::size_t number, bool details) {
+Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, std::size_t number,
+                                                      std::uint8_t feature_level) {
+  const bool details = feature_level >= meta::kLevelWithDetails;
   constexpr std::uint32_t kJsonPartBytes = 8100;  // MySQL gives no other BLOB such parts
   const native::Column& c = t.columns[number];
   meta::Column column{.name = c.name, .nullable = c.nullable};
@@ -164,14 +181,14 @@ Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, st
   const bool collated = (is_short_text(c) || c.type == Type::text) && charset_here(c) != meta::Charset::binary;
   const bool hidden = c.name == meta::kHiddenKey && c.key && c.type == Type::ubigint && t.columns.size() > 1 &&
                       std::ranges::count_if(t.columns, &native::Column::key) == 1;
-  if (details && collated) set_collation_of(t, number, &column);
+  if (details && collated) set_collation_of(t, number, feature_level, &column);
   if (!details && (collated || hidden))
     lose(t, "until 'ndb-mgm upgrade', new tables compare text byte by byte, and have no hidden keys");
   column.hidden = details && hidden;
   column.auto_increment = (c.auto_increment && meta::is_integer(column.type)) || column.hidden;
   if (c.auto_increment && !column.auto_increment) lose(t, "column '" + c.name + "' loses AUTO_INCREMENT");
   if (c.on_disk && details) column.storage = meta::Storage::disk;
-  if (c.on_disk && !details) lose(t, "until 'ndb-mgm upgrade', columns that were stored on disk are kept in memory");
+  if (c.on_disk && !details) differ(t, "until 'ndb-mgm upgrade', columns that were stored on disk are kept in memory");
   if (c.has_members) lose(t, "ENUM and SET columns become BINARY, and hold the numbers of their members");
   if (c.type == Type::blob && c.scale == kJsonPartBytes) lose(t, "JSON columns become BLOB, in MySQL's binary form");
   if (c.type == Type::udecimal) lose(t, "DECIMAL columns lose UNSIGNED");
@@ -194,8 +211,8 @@ void NativeDefinitions::set_placement(const native::Table& t, meta::Table* to) {
   if (t.balance >= 1 && t.balance <= std::size(meta::kBalances))
     to->balance = static_cast<meta::Balance>(t.balance - 1);
   else
-    lose(t, "the number of partitions is the cluster's default");
-  if (!t.logged) lose(t, "tables with NOLOGGING are written to disk");
+    differ(t, "the number of partitions is the cluster's default");
+  if (!t.logged) differ(t, "tables with NOLOGGING are written to disk");
 }
 
 void NativeDefinitions::add_foreign_keys(const native::Table& t, meta::Table* to) {
@@ -221,10 +238,10 @@ void NativeDefinitions::add_foreign_keys(const native::Table& t, meta::Table* to
   }
 }
 
-Result<meta::Table> NativeDefinitions::define(const native::Table& t, bool details) {
+Result<meta::Table> NativeDefinitions::define(const native::Table& t, std::uint8_t feature_level) {
   meta::Table out;
   for (std::size_t i = 0; i < t.columns.size(); i++) {
-    auto column = define_column(t, i, details);
+    auto column = define_column(t, i, feature_level);
     if (!column) return column.failure();
     out.columns.push_back(std::move(*column));
   }
@@ -277,10 +294,11 @@ meta::DiskObjects NativeDefinitions::disk_objects() const {
   return meta::DiskObjects(std::move(lists));
 }
 
-std::vector<std::string> NativeDefinitions::warnings(const std::set<std::uint32_t>& tables) const {
+std::vector<std::string> NativeDefinitions::describe(const Findings& findings,
+                                                     const std::set<std::uint32_t>& tables) const {
   constexpr std::size_t kNamed = 3;
   std::vector<std::string> all;
-  for (const auto& [what, ids] : losses_) {
+  for (const auto& [what, ids] : findings) {
     std::string names;
     std::size_t n = 0;
     for (const std::uint32_t id : ids) {

@@ -21,27 +21,34 @@ class NativeDefinitions {
   static bool depends_on_rows(const native::Table& t);
   void see(const native::Table& t, const native::StoredRow& row);
 
-  // Foreign keys name their parents by full_name(). Without `details`, for a cluster below meta::kLevelWithDetails,
-  // texts have no collation and a hidden key is an ordinary column.
-  Result<meta::Table> define(const native::Table& t, bool details);
+  // Foreign keys name their parents by full_name(). Below meta::kLevelWithDetails, texts have no collation and a hidden
+  // key is an ordinary column.
+  Result<meta::Table> define(const native::Table& t, std::uint8_t feature_level);
   meta::DiskObjects disk_objects() const;
-  // One sentence for each kind of loss that these tables have had, by their ids.
-  std::vector<std::string> warnings(const std::set<std::uint32_t>& tables) const;
+  // One sentence for each kind that these tables have, by their ids. A loss changes a value, a comparison or a
+  // constraint, and a difference only how the table is stored.
+  std::vector<std::string> losses(const std::set<std::uint32_t>& tables) const { return describe(losses_, tables); }
+  std::vector<std::string> differences(const std::set<std::uint32_t>& tables) const {
+    return describe(differences_, tables);
+  }
 
  private:
+  using Findings = std::map<std::string, std::set<std::uint32_t>>;
   struct Texts {  // of one column
     std::uint32_t characters = 0;
     bool valid = true;
   };
-  Result<meta::Column> define_column(const native::Table& t, std::size_t number, bool details);
-  void set_collation_of(const native::Table& t, std::size_t number, meta::Column* to);
+  Result<meta::Column> define_column(const native::Table& t, std::size_t number, std::uint8_t feature_level);
+  void set_collation_of(const native::Table& t, std::size_t number, std::uint8_t feature_level, meta::Column* to);
   void set_placement(const native::Table& t, meta::Table* to);
   void add_foreign_keys(const native::Table& t, meta::Table* to);
   void lose(const native::Table& t, const std::string& what) { losses_[what].insert(t.id); }
+  void differ(const native::Table& t, const std::string& what) { differences_[what].insert(t.id); }
+  std::vector<std::string> describe(const Findings& findings, const std::set<std::uint32_t>& tables) const;
 
   const native::Backup& backup_;
   std::map<std::uint32_t, std::vector<Texts>> texts_;  // by table and column
-  std::map<std::string, std::set<std::uint32_t>> losses_;
+  Findings losses_, differences_;
 };
 
 }  // namespace ndb::restore

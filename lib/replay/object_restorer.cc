@@ -56,18 +56,12 @@ Result<std::vector<RestoredObject>> ObjectRestorer::run(const Selection& selecti
   if (chosen_.empty()) return outcomes_;
   const Failure failure = restore_chosen();
   if (lacks_right(failure.error)) {
-    for (const SqlObject& object : chosen_) record({object.title(), false, failure.sentence()});
+    for (const SqlObject& object : chosen_) outcomes_.push_back({object.title(), false, failure.sentence()});
   } else if (failure) {
     return {failure.error, "the rows are restored, but not all views, triggers and routines: " + failure.sentence()};
   }
   warn_of_definers();
   return outcomes_;
-}
-
-void ObjectRestorer::record(RestoredObject outcome) {
-  if (!outcome.obstacle.empty())
-    tool_.note(fmt::format("warning: {} is not restored: {}", outcome.title, view::printable(outcome.obstacle)));
-  outcomes_.push_back(std::move(outcome));
 }
 
 Failure ObjectRestorer::choose(const Selection& selection) {
@@ -91,7 +85,7 @@ Failure ObjectRestorer::choose(const Selection& selection) {
       table = tables[owner];
       const bool is_orphan = !backup_.about().partial && !object.state.empty() && !all_tables.contains(owner);
       if (is_orphan && selection.databases.contains(owner.first))
-        record(
+        outcomes_.push_back(
             {object.title(), false, "its table was being renamed or dropped; another backup or point in time has it"});
       if (table == nullptr && !object.state.empty()) continue;
     } else if (!selection.databases.contains(lowered(object.database))) {
@@ -99,7 +93,7 @@ Failure ObjectRestorer::choose(const Selection& selection) {
     }
     renaming.databases = renaming_of(options_, *cluster_.catalog(), object.database).databases;
     if (const Failure failure = adapt(&object, renaming, table)) {
-      record({object.title(), false, failure.sentence()});
+      outcomes_.push_back({object.title(), false, failure.sentence()});
     } else {
       chosen_.push_back(std::move(object));
     }
@@ -107,7 +101,7 @@ Failure ObjectRestorer::choose(const Selection& selection) {
   return {};
 }
 
-Failure ObjectRestorer::adapt(SqlObject* object, const Renaming& renaming, const Destination* table) const {
+Failure ObjectRestorer::adapt(SqlObject* object, const Renaming& renaming, const Destination* table) {
   const auto catalog = cluster_.catalog();
   if (!options_.data) return {Error::illegal_change, "it comes with the rows"};
   if (object->state.empty()) return {Error::no_such_backup, "it needs the files of all data nodes"};
@@ -124,13 +118,13 @@ Failure ObjectRestorer::adapt(SqlObject* object, const Renaming& renaming, const
     return {Error::table_exists, "a table has its name"};
   const bool has_original = same_name(original, meta::kDefaultDatabase) || catalog->databases.find(original) != nullptr;
   if (has_original && object->database != original && object->disable_event())
-    tool_.note(fmt::format("warning: {} is disabled, so that it does not run beside its original", object->title()));
+    warnings_.push_back(fmt::format("{} is disabled, so that it does not run beside its original", object->title()));
   return {};
 }
 
 Failure ObjectRestorer::restore_chosen() {
   if (options_.dry_run && cluster_.catalog()->table(kObjectsTable) == nullptr) {
-    for (const SqlObject& object : chosen_) record({object.title(), true, {}});
+    for (const SqlObject& object : chosen_) outcomes_.push_back({object.title(), true, {}});
     return {};
   }
   const auto table = open_or_create(kObjectsTable);
@@ -140,13 +134,12 @@ Failure ObjectRestorer::restore_chosen() {
   for (const SqlObject& object : chosen_) {
     Failure failure = client::Retry(cluster_).run([&] {
       const auto outcome = restore(*table, object);
-      if (outcome) record(*outcome);
+      if (outcome) outcomes_.push_back(*outcome);
       return outcome.failure();
     });
     if (failure) return failure;
   }
-  if (options_.dry_run) return {};
-  return cluster_.wait_for_disks(options_.load.patience != 0 ? options_.load.patience : kNever / 2);
+  return {};
 }
 
 Result<client::Table> ObjectRestorer::open_or_create(const std::string& name) {
@@ -186,7 +179,7 @@ Result<RestoredObject> ObjectRestorer::restore(const client::Table& table, SqlOb
     const SqlObject mark{"TRIGGERS", lowered(object.database), lowered(object.table()), {}, object.written_s};
     if (Failure failure = write_object(x, *marks_, mark)) return failure;
   }
-  if (Failure failure = x.commit()) return failure;
+  if (Failure failure = x.commit(false)) return failure;
   return outcome;
 }
 
@@ -214,8 +207,8 @@ void ObjectRestorer::warn_of_definers() {
       const auto live = read_object(cluster_, x, *table, account, client::Lock::shared);
       if (!live || live->has_value()) continue;  // the certificate may not read accounts
     }
-    tool_.note(fmt::format("warning: account '{}', the definer of {}, is not restored; create it",
-                           view::printable(use->first), use->second->title()));
+    warnings_.push_back(fmt::format("account '{}', the definer of {}, is not restored; create it",
+                                    view::printable(use->first), use->second->title()));
   }
 }
 

@@ -1,5 +1,5 @@
 // Restores the triggers of the chosen tables, and the views, routines and events of the chosen databases, one by one.
-// All other objects in the cluster stay as they are. Each one that cannot be restored gets a warning.
+// All other objects in the cluster stay as they are.
 #pragma once
 #include "replay/object_table.h"
 #include "replay/restoration.h"
@@ -12,17 +12,17 @@ class ObjectRestorer {
       : tool_(tool), cluster_(cluster), options_(options), backup_(backup) {}
 
   Result<std::vector<RestoredObject>> run(const Selection& selection);
+  const std::vector<std::string>& warnings() const { return warnings_; }  // of those that are restored
 
  private:
   Failure choose(const Selection& selection);
-  Failure adapt(SqlObject* object, const Renaming& renaming, const Destination* table) const;
+  Failure adapt(SqlObject* object, const Renaming& renaming, const Destination* table);
   Failure restore_chosen();
   Result<client::Table> open_or_create(const std::string& name);
   Result<RestoredObject> restore(const client::Table& table, SqlObject object);
   std::string obstacle(const SqlObject& object, const SqlObject& live) const;
   Failure open_marks();
   void warn_of_definers();
-  void record(RestoredObject outcome);
 
   admin::Client& tool_;
   client::Cluster& cluster_;
@@ -31,6 +31,7 @@ class ObjectRestorer {
   std::vector<SqlObject> chosen_;  // in their new places
   std::optional<client::Table> marks_;
   std::vector<RestoredObject> outcomes_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace ndb::restore

@@ -41,7 +41,7 @@ Failure Pipeline::start(const Line& line) {
     source.positions[line.follows[i]] =
         i < line.positions.size() ? std::strtoull(line.positions[i].c_str(), nullptr, 10) : UINT64_MAX;
   }
-  if (Failure f = commit()) return f;
+  if (Failure f = commit(false)) return f;
   earlier_ = counts();
   if (applier_) applier_->close(machine_);  // an earlier ndb-changes may have ended within an epoch
   applier_.emplace(rules_, std::move(source));
@@ -92,9 +92,9 @@ Failure Pipeline::take_row(const Line& line) {
   return {};
 }
 
-Failure Pipeline::commit() {
+Failure Pipeline::commit(bool durable) {
   if (!applier_ || applier_->failure()) return {};
-  applier_->commit();
+  applier_->commit(durable);
   return run();
 }
 

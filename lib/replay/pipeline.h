@@ -13,7 +13,7 @@ class Pipeline {
   Pipeline(admin::Client& tool, client::Cluster& cluster, client::ClientOptions options, follow::Options rules);
 
   Failure take(const Line& line);
-  Failure commit();                                                                   // the epochs that are complete
+  Failure commit(bool durable);                                                       // the epochs that are complete
   const follow::Applier* applier() const { return applier_ ? &*applier_ : nullptr; }  // null before the first line
   follow::Counts counts() const;
 

@@ -6,10 +6,12 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/declared.h"
+#include "view/letters.h"
 #include "view/numbers.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "replay/constraints.h"
+#include "replay/kept_values.h"
 #include "replay/object_table.h"
 #include "replay/tool_executor.h"
 #include "schema/digests.h"
@@ -32,37 +34,39 @@ Failure Restoration::print_row(const Restored& table, const std::vector<loading:
   return {};
 }
 
-static bool may_round(const meta::Column& from, const meta::Column& to) {
-  using meta::Type;
-  if (to.type == Type::float32) return from.type != Type::float32;
-  if (to.type == Type::float64)
-    return from.type == Type::decimal || from.type == Type::bigint || from.type == Type::ubigint;
-  const bool timed = from.type == Type::datetime || from.type == Type::timestamp;
-  if (to.type == Type::date) return timed;
-  const bool fractions =
-      to.type == Type::decimal || to.type == Type::time || to.type == Type::datetime || to.type == Type::timestamp;
-  return fractions && (from.type == Type::float32 || from.type == Type::float64 || from.scale > to.scale);
+Failure Restoration::find_changed_values(std::uint32_t id, const meta::Table& then, const meta::Table& now) {
+  for (std::uint16_t i = 0; i < then.columns.size(); i++) {
+    const meta::Column& from = then.columns[i];
+    const int place = is_dropped(from) ? -1 : now.column(from.name);
+    if (place < 0) continue;
+    const meta::Column& to = now.columns[static_cast<std::size_t>(place)];
+    if (!may_change_values(from, to)) continue;
+    std::optional<std::string> changed;
+    const auto test = [&](Bytes text) {
+      if (!changed && !keeps_value(from, to, text)) changed = text;
+    };
+    if (Failure f = each_value(id, i, test)) return f;
+    if (!changed) continue;
+    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value '{:.60}', as a new table would",
+                            from.name, now.name, view::printable(*changed)));
+  }
+  return {};
 }
 
-Failure Restoration::check_columns(const meta::Table& then, const meta::Table& now) const {
+Failure Restoration::check_columns(const meta::Table& then, const meta::Table& now) {
   if (Failure f = schema::check_digests(then, now))
     return {f.error, f.sentence() + "; --rename restores into a new table"};
   for (const meta::Column& c : then.columns) {
     if (is_dropped(c)) continue;
-    if (const int i = now.column(c.name); i >= 0 && may_round(c, now.columns[static_cast<std::size_t>(i)])) {
-      tool_.note(fmt::format(
-          "warning: column '{}' of table '{}' keeps fewer digits than the backup's, so values may be rounded", c.name,
-          now.name));
-    }
     if (has_column(now, c.name) || schema::is_digest(c) || options_.exclude_missing_columns) continue;
     return {Error::no_such_column,
             fmt::format("table '{}' lacks the backup's column '{}'; --exclude-missing-columns leaves it out, and "
                         "--rename restores into a new table",
                         now.name, c.name)};
   }
-  if (!now.server_rule.empty() && now.server_image != then.server_image) {
-    tool_.note(
-        fmt::format("warning: table '{}' has changed since the backup, and only MariaDB can apply {}; "
+  if (options_.data && !now.server_rule.empty() && now.server_image != then.server_image) {
+    losses_.add(
+        fmt::format("table '{}' has changed since the backup, and only MariaDB can apply {}; "
                     "to be safe, restore with --rename, and copy the rows in MariaDB",
                     now.name, now.server_rule));
   }
@@ -84,24 +88,22 @@ Failure Restoration::check_columns(const meta::Table& then, const meta::Table& n
   return {};
 }
 
-// An existing table keeps its definition.
-static void warn_of_lost_keys(admin::Client& tool, const meta::Table& then, const meta::Table& now) {
-  for (const meta::ForeignKey& key : then.foreign) {
-    const auto is_alike = [&](const meta::ForeignKey& k) { return now.names(k.columns) == then.names(key.columns); };
-    if (std::ranges::none_of(now.foreign, is_alike))
-      tool.note(fmt::format("warning: table '{}' exists, and lacks the backup's foreign key '{}'", now.name, key.name));
-  }
+Failure Restoration::check_existing(std::uint32_t id, const meta::Table& then, const meta::Table& now) {
+  if (options_.tables_are_new)
+    return {Error::table_exists, "table '" + then.name + "' already exists; drop it, or leave out --restore-meta"};
+  if (Failure f = check_columns(then, now)) return f;
+  if (options_.schema && restored_.at(id).from == then.name) find_missing_constraints(then, now);
+  return options_.data ? find_changed_values(id, then, now) : Failure{};
 }
 
-static void warn_of_view(admin::Client& tool, client::Cluster& cluster, const meta::Table& t) {
+static bool is_hidden_by_view(client::Cluster& cluster, const meta::Table& t) {
   const auto objects = cluster.known_table(kObjectsTable);
-  if (!objects) return;
+  if (!objects) return false;
   const std::string database = sql_database(t.database);
   client::Transaction x = cluster.begin();
   const auto view =
       read_object(cluster, x, *objects, {"VIEW", database, std::string(own_name(t))}, client::Lock::shared);
-  if (view && view->has_value())
-    tool.note(fmt::format("warning: a view of the same name hides table '{}' in MariaDB; drop the view", t.name));
+  return view && view->has_value();
 }
 
 static std::uint64_t bytes_beside_image(const meta::Table& t) {
@@ -157,10 +159,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   std::set<std::string> databases;
   for (const auto& [id, t] : definitions) {
     if (const meta::Table* now = catalog->table(t.name)) {
-      if (options_.tables_are_new)
-        return {Error::table_exists, "table '" + t.name + "' already exists; drop it, or leave out --restore-meta"};
-      if (Failure f = check_columns(t, *now)) return f;
-      if (options_.schema && restored_[id].from == t.name) warn_of_lost_keys(tool_, t, *now);
+      if (Failure f = check_existing(id, t, *now)) return f;
     } else if (options_.exclude_missing_tables) {
       restored_.erase(id);
       selection_.tables.erase(id);
@@ -170,87 +169,62 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
       return {f.error,
               "table '" + restored_[id].from + "': " + f.sentence() + "; create a table that fits, and repeat"};
     } else {
-      warn_of_view(tool_, **cluster, t);
+      if (is_hidden_by_view(**cluster, t))
+        losses_.add(fmt::format("a view of the same name hides table '{}' in MariaDB; drop the view", t.name));
       missing.push_back(id);
       databases.insert(t.database);
     }
   }
+  plan_foreign_keys(*catalog, &definitions, missing, derived);
+  const std::vector<meta::Database> new_databases = plan_databases(*catalog, std::move(databases));
+  if (Failure f = find_losses(**cluster, {missing.begin(), missing.end()})) return f;
+  if (Failure f = losses_.refusal()) return f;
   if (Failure f = check_memory(definitions, missing)) return f;
   if (options_.dry_run) return {};
   ToolExecutor of_tool(tool_, **cluster, options_.load.patience);
   schema::Executor& executor = of_tool.get();
-  if (Failure f = create_databases(executor, *catalog, std::move(databases))) return f;
+  if (Failure f = create_databases(executor, new_databases)) return f;
   if (Failure f = create_tablespaces(executor, *catalog, &definitions, missing)) return f;
-  return create_missing(executor, *catalog, definitions, std::move(missing), derived);
+  return create_missing(executor, definitions, std::move(missing));
 }
 
-bool Restoration::restores(const std::string& table) const {
-  return std::ranges::any_of(restored_, [&](const auto& r) { return r.second.name == table; });
-}
-
-// A copy beside its original gets no key to the original's parent, because that would restrict the parent's changes.
-const meta::Table* Restoration::existing_parent(const meta::Catalog& catalog, const Restored& child,
-                                                const std::string& parent) const {
-  for (const auto& [from, to] : options_.prefixes) {
-    if (lowered(parent).starts_with(lowered(from) + ".")) return catalog.table(to + parent.substr(from.size()));
-  }
-  return catalog.table(child.from) == nullptr ? catalog.table(parent) : nullptr;
-}
-
-// The cluster refuses some foreign keys of NDB, and those whose parent has changed since the backup. The table is
-// created without those.
-Failure Restoration::create_table(schema::Executor& executor, meta::Table t, bool derived, Restored* r) {
+// Only the cluster can tell that the certificate has no right to a parent, or that its feature level allows no cycle.
+Failure Restoration::create_table(schema::Executor& executor, meta::Table t, Restored* r) {
   while (true) {
     const Failure refusal = executor.in_turn([&] { return admin::create_table(tool_, t, true, r->provenance); });
     if (!refusal) return r->created = tool_.last_reply().value("changed") == "1", Failure{};
     const std::string why = refusal.sentence();
     const auto key = std::ranges::find_if(t.foreign, [&](const meta::ForeignKey& k) {
-      const bool is_outside = !k.unchecked && !restores(k.parent);
-      if (!derived && !is_outside) return false;
       if (refusal.error == Error::not_authorised) return why.ends_with("'" + k.parent + "'");
       return refusal.error == Error::illegal_change ? k.unchecked : why.starts_with("foreign key \"" + k.name + '"');
     });
     if (key == t.foreign.end()) return {refusal.error, "table '" + t.name + "': " + why};
-    tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': {}", t.name, key->name, why));
+    lose_foreign_key(t, *key, refusal);
+    if (Failure f = losses_.refusal()) return f;
     t.foreign.erase(key);
   }
 }
 
-// Parents come first, and one table of a cycle waits for its parents. A foreign key is left out if its parent is
-// neither restored nor in the cluster, unless it had none in the backup either.
-Failure Restoration::create_missing(schema::Executor& executor, const meta::Catalog& catalog,
-                                    const std::map<std::uint32_t, meta::Table>& definitions,
-                                    std::deque<std::uint32_t> missing, bool derived) {
+// Parents come first, and one table of a cycle waits for its parents.
+Failure Restoration::create_missing(schema::Executor& executor, const std::map<std::uint32_t, meta::Table>& definitions,
+                                    std::deque<std::uint32_t> missing) {
   for (std::size_t deferred = 0; !missing.empty();) {
     const std::uint32_t id = missing.front();
     missing.pop_front();
     meta::Table t = definitions.at(id);
     bool waits = false;
-    std::vector<meta::ForeignKey> lost;
-    for (meta::ForeignKey key : std::exchange(t.foreign, {})) {
-      const auto parent = std::ranges::find(restored_, key.parent, [](const auto& r) { return r.second.from; });
-      if (parent != restored_.end()) {
-        key.unchecked = std::ranges::count(missing, parent->first) > 0;
-        waits = waits || key.unchecked;
-        key.parent = parent->second.name;
-      } else if (const meta::Table* existing = existing_parent(catalog, restored_[id], key.parent)) {
-        key.parent = existing->name;
-      } else if (!key.unchecked) {
-        lost.push_back(std::move(key));
-        continue;
-      }
-      t.foreign.push_back(std::move(key));
+    for (meta::ForeignKey& key : t.foreign) {
+      const auto is_parent = [&](std::uint32_t other) { return restored_.at(other).name == key.parent; };
+      if (std::ranges::none_of(missing, is_parent)) continue;
+      key.unchecked = true;
+      waits = true;
     }
     if (waits && deferred++ <= missing.size()) {
       missing.push_back(id);
       continue;
     }
     deferred = 0;
-    for (const meta::ForeignKey& key : lost) {
-      tool_.note(fmt::format("warning: table '{}' loses its foreign key '{}': table '{}' is not restored", t.name,
-                             key.name, key.parent));
-    }
-    if (Failure f = create_table(executor, std::move(t), derived, &restored_[id])) return f;
+    if (Failure f = create_table(executor, std::move(t), &restored_[id])) return f;
   }
   return {};
 }
@@ -262,6 +236,15 @@ Failure Restoration::load_row(Restored& r, Bytes image, Bytes long_values) {
   }
   r.checksums.push_back(block_hash(image));
   return loader_->add({&place_, r.rows, long_values}, image);
+}
+
+Failure Restoration::await_durable(client::Cluster& cluster) const {
+  const Time patience = options_.load.patience != 0 ? options_.load.patience : kNever / 2;
+  Failure failure = options_.durable ? cluster.wait_for_seen_commits(restart_, patience) : Failure{};
+  cluster.refresh();
+  if (client::last_restart(*cluster.catalog()) > restart_)
+    return {Error::outcome_unknown, "the cluster has restarted meanwhile, which may have undone some of the rows"};
+  return failure;
 }
 
 Failure Restoration::verify() {
@@ -276,10 +259,7 @@ Failure Restoration::verify() {
     const auto column = static_cast<std::uint16_t>(numbered - columns.begin());
     if (Failure f = client::SideTable(**cluster, *table).recount(column)) return f;
   }
-  if (Failure f = (*cluster)->wait_for_disks(options_.load.patience != 0 ? options_.load.patience : kNever / 2))
-    return f;
-  if (client::last_restart(*(*cluster)->catalog()) > restart_)
-    return {Error::outcome_unknown, "the cluster has restarted meanwhile, which may have undone some of the rows"};
+  if (Failure f = await_durable(**cluster)) return f;
   for (auto& [id, r] : restored_) {
     if (r.rejected != 0 || share_) continue;
     const auto reply = tool_.ask("ndb describe table", {{"name", r.name}});
@@ -346,6 +326,7 @@ Failure Restoration::open_loader(Restored& r, Loading how) {
   client.replays = how != Loading::values;
   place_ = r.name;
   loading::LoadOptions load = options_.load;
+  load.durable = false;  // see await_durable()
   load.unchecked = true;
   // A share cannot tell whether a row of another share refers to a value that one of its own gives up.
   load.restores = how == Loading::images && !share_;

@@ -12,6 +12,7 @@
 #include "load/tsv.h"
 #include "feed/archive.h"
 #include "feed/part.h"
+#include "replay/losses.h"
 #include "replay/qualifiers.h"
 #include "replay/room_watch.h"
 #include "replay/table_names.h"
@@ -46,6 +47,8 @@ struct Options {
   std::string zero_date;        // in place of 0000-00-00: a date, or "null"
   bool schema = true, data = true, dry_run = false;
   bool accept_violations = false;  // of checks and foreign keys
+  bool accept_losses = false;      // replay/losses.h
+  bool durable = true;             // the restore ends when all that it has written is on disk
   bool check_only = false;         // they are looked for although no rows are restored
   loading::LoadOptions load;
 
@@ -106,7 +109,10 @@ class Restoration {
 
  protected:
   Restoration(admin::Client& tool, Options options)
-      : tool_(tool), options_(std::move(options)), share_(options_.one_node) {}
+      : tool_(tool),
+        options_(std::move(options)),
+        share_(options_.one_node),
+        losses_(tool, options_.accept_losses || options_.print || options_.inspect) {}
 
   // Chooses tables by their names, with or without a database, and names them.
   struct Candidate {
@@ -119,9 +125,13 @@ class Restoration {
   };
   // `partial`: the backup is of chosen tables, so its databases matter only as their homes.
   Failure choose(const std::vector<Candidate>& tables, const meta::Databases& databases = {}, bool partial = false);
-  // Checks that all of them fit into the cluster, then creates those that are missing.
+  // Checks that all of them fit into the cluster and that nothing is lost, then creates those that are missing.
   // `derived`: from those of NDB, so they may exceed this cluster's limits.
   Failure create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived = false);
+  // For create_tables(): the losses that only one kind of backup has. `missing`: the tables that are to be created.
+  virtual Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) = 0;
+  // The same: the texts of a column's values, without nulls and those that are stored in parts.
+  virtual Failure each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) = 0;
   // Even if every row of the backup were as long as these tables allow. Then they need not be measured.
   bool surely_fits(const std::map<std::uint32_t, meta::Table>& definitions);
   void leave_out(std::uint32_t table);  // REQUIRES: before create_tables()
@@ -136,6 +146,7 @@ class Restoration {
   Failure load_row(Restored& r, Bytes image, Bytes long_values = {});
   Failure close_loader();
   Failure print_row(const Restored& table, const std::vector<loading::TextField>& fields) const;  // --print-data
+  Failure await_durable(client::Cluster& cluster) const;  // all that was written; nothing before waits for a disk
   Failure verify();  // compares row counts and checksums of the tables with what was sent
   // Rows arrive in any order, so the cluster does not test them. This does, and fails unless violations are accepted.
   Failure check_constraints();
@@ -143,6 +154,7 @@ class Restoration {
   admin::Client& tool_;
   const Options options_;
   bool share_;  // the rows of other data nodes come with other runs
+  Losses losses_;
   std::map<std::uint32_t, Restored> restored_;
   Selection selection_;  // complete after create_tables()
   std::vector<RestoredObject> objects_;
@@ -155,20 +167,28 @@ class Restoration {
   std::string place_;               // of the rows, for messages
 
  private:
-  Failure check_columns(const meta::Table& then, const meta::Table& now) const;
-  Failure create_missing(schema::Executor& executor, const meta::Catalog& catalog,
-                         const std::map<std::uint32_t, meta::Table>& definitions, std::deque<std::uint32_t> missing,
-                         bool derived);
-  Failure create_table(schema::Executor& executor, meta::Table t, bool derived, Restored* r);
-  const meta::Table* existing_parent(const meta::Catalog& catalog, const Restored& child,
+  Failure check_existing(std::uint32_t id, const meta::Table& then, const meta::Table& now);
+  Failure check_columns(const meta::Table& then, const meta::Table& now);
+  Failure find_changed_values(std::uint32_t id, const meta::Table& then, const meta::Table& now);
+  void find_missing_constraints(const meta::Table& then, const meta::Table& now);
+  // The keys of missing tables get the names of their parents here. One whose parent is missing waits for it.
+  void plan_foreign_keys(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions,
+                         const std::deque<std::uint32_t>& missing, bool derived);
+  Failure aim_foreign_key(const meta::Catalog& catalog, const std::map<std::uint32_t, meta::Table>& definitions,
+                          std::uint32_t child, bool derived, meta::ForeignKey* key) const;
+  std::string name_of_outside_parent(const meta::Catalog& catalog, const Restored& child,
                                      const std::string& parent) const;
-  bool restores(const std::string& table) const;
+  void lose_foreign_key(const meta::Table& t, const meta::ForeignKey& key, const Failure& why);
+  Failure create_missing(schema::Executor& executor, const std::map<std::uint32_t, meta::Table>& definitions,
+                         std::deque<std::uint32_t> missing);
+  Failure create_table(schema::Executor& executor, meta::Table t, Restored* r);
   Failure check_memory(const std::map<std::uint32_t, meta::Table>& definitions,
                        const std::deque<std::uint32_t>& missing);
   Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);
-  Failure create_databases(schema::Executor& executor, const meta::Catalog& catalog,
-                           std::set<std::string> names);  // and the whole ones
+  // Those of the missing tables and the whole ones, unless they exist.
+  std::vector<meta::Database> plan_databases(const meta::Catalog& catalog, std::set<std::string> names);
+  Failure create_databases(schema::Executor& executor, const std::vector<meta::Database>& databases);
   // A missing table whose tablespace is not there afterwards gets the default one.
   Failure create_tablespaces(schema::Executor& executor, const meta::Catalog& catalog,
                              std::map<std::uint32_t, meta::Table>* definitions,

@@ -34,14 +34,20 @@ class BackupNames {
   std::set<std::string> names_;
 };
 
-std::string note_on_rewrite(feed::Rewrite rewrite, const std::string& table, bool is_named) {
-  if (rewrite == feed::Rewrite::none) return {};
-  if (rewrite == feed::Rewrite::deleting)
-    return fmt::format("warning: table '{}' may keep some rows of an unfinished LOAD DATA or TRUNCATE PARTITION",
-                       table);
-  const bool is_restored = is_named || rewrite == feed::Rewrite::doubtful;
-  return fmt::format("warning: table '{}' {}, because the statement that creates it had not ended", table,
-                     is_restored ? "may have only a part of its rows" : "is left out");
+// False: the table is left out, as it would be if its statement had failed.
+bool admits_unfinished(feed::Rewrite rewrite, const std::string& table, bool is_named, const admin::Client& tool,
+                       Losses* losses) {
+  constexpr const char* kCause = "because the statement that creates it had not ended";
+  if (rewrite == feed::Rewrite::filling && !is_named) {
+    tool.note(fmt::format("warning: table '{}' is left out, {}", table, kCause));
+    return false;
+  }
+  if (rewrite == feed::Rewrite::deleting) {
+    losses->add(fmt::format("table '{}' may keep some rows of an unfinished LOAD DATA or TRUNCATE PARTITION", table));
+  } else if (rewrite != feed::Rewrite::none) {
+    losses->add(fmt::format("table '{}' may have only a part of its rows, {}", table, kCause));
+  }
+  return true;
 }
 
 Failure check_given_names(const Options& o, const BackupNames& tables, const BackupNames& databases) {
@@ -138,13 +144,9 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
     if (!(takes_whole(options_, database_names, t.database()) || named(options_.include)) || named(options_.exclude))
       continue;
     if (options_.exclude_intermediate && t.name.starts_with("#sql")) continue;
-    if (const std::string note = note_on_rewrite(t.rewrite, t.name, named(options_.include)); !note.empty())
-      tool_.note(note);
-    if (t.rewrite == feed::Rewrite::filling && !named(options_.include)) continue;
-    if (t.full_name.find("#sql-alter-") != std::string::npos && !options_.restore_epoch) {
-      tool_.note(fmt::format("warning: table '{}' is the copy of an ALTER TABLE that had not ended, and may lack rows",
-                             t.name));
-    }
+    const bool is_unfinished_copy = t.full_name.find("#sql-alter-") != std::string::npos && !options_.restore_epoch;
+    const feed::Rewrite rewrite = is_unfinished_copy ? feed::Rewrite::filling : t.rewrite;
+    if (!admits_unfinished(rewrite, t.name, named(options_.include), tool_, &losses_)) continue;
     const std::string* new_name = table_names.replacement(options_.renamed, t.full_name);
     if (new_name == nullptr) new_name = table_names.replacement(options_.renamed, t.name);
     const Destination& to = destinations_[t.id] =
@@ -179,7 +181,7 @@ Failure Restoration::drop_databases_if_unknown() {
     }
     to = {{}, to.short_name};
   }
-  tool_.note("warning: the cluster has no databases until 'ndb-mgm upgrade', so the backup's are not kept");
+  losses_.add("the cluster has no databases until 'ndb-mgm upgrade', so the backup's are not kept");
   return {};
 }
 
@@ -198,7 +200,7 @@ Failure Restoration::name_tables(const meta::Catalog& catalog, std::map<std::uin
     const Renaming renaming = renaming_of(options_, catalog, sql_database(t.database));
     if (Failure f = name_in_cluster(catalog, to, &t)) return f;
     if (const Failure f = rename_in_server_image(&t, renaming))
-      tool_.note(fmt::format("warning: table '{}' may use a sequence of its old database: {}", t.name, f.sentence()));
+      losses_.add(fmt::format("table '{}' may use a sequence of its old database: {}", t.name, f.sentence()));
     r.name = t.name;
     selection_.tables[id] = {t.database, std::string(own_name(t))};
     if (const auto [other, fresh] = taken.emplace(lowered(t.name), r.from); !fresh)
@@ -207,18 +209,24 @@ Failure Restoration::name_tables(const meta::Catalog& catalog, std::map<std::uin
   return {};
 }
 
-Failure Restoration::create_databases(schema::Executor& executor, const meta::Catalog& catalog,
-                                      std::set<std::string> names) {
+std::vector<meta::Database> Restoration::plan_databases(const meta::Catalog& catalog, std::set<std::string> names) {
   if (options_.schema && !options_.exclude_missing_tables)
     names.insert(whole_databases_.begin(), whole_databases_.end());
+  std::vector<meta::Database> missing;
   for (const std::string& name : names) {
     if (name.empty() || catalog.databases.find(name) != nullptr) continue;
     const meta::Database* stored = databases_.find(name);
-    const meta::Database database = stored != nullptr ? at_level(*stored, catalog.feature_level) : meta::Database{name};
-    if (stored != nullptr && !same_options(*stored, database))
-      tool_.note("warning: database '" + name + "' loses its comment or collation; these need 'ndb-mgm upgrade'");
+    missing.push_back(stored != nullptr ? at_level(*stored, catalog.feature_level) : meta::Database{name});
+    if (stored != nullptr && !same_options(*stored, missing.back()))
+      losses_.add("database '" + name + "' loses its comment or collation; these need 'ndb-mgm upgrade'");
+  }
+  return missing;
+}
+
+Failure Restoration::create_databases(schema::Executor& executor, const std::vector<meta::Database>& databases) {
+  for (const meta::Database& database : databases) {
     if (const Failure f = executor.in_turn([&] { return admin::create_database(tool_, {database, true}); }))
-      return {f.error, "database '" + name + "': " + f.sentence()};
+      return {f.error, "database '" + database.name + "': " + f.sentence()};
     created_databases_ = true;
   }
   return {};

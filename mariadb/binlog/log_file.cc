@@ -31,7 +31,58 @@ sql_mode_t sql_mode_named(const std::string& list) {
   return mode;
 }
 
+// As MYSQL_BIN_LOG::write(), but it does not rotate the file. False: the log has failed.
+bool append_alone(THD* thd, Log_event& event) {
+  SCOPE_VALUE(thd->transaction->stmt.m_unsafe_rollback_flags, uint{THD_TRANS::DID_DDL});
+  mysql_mutex_lock(mysql_bin_log.get_log_lock());
+  SCOPE_EXIT([] { mysql_mutex_unlock(mysql_bin_log.get_log_lock()); });
+  if (!mysql_bin_log.is_open() || mysql_bin_log.write_gtid_event(thd, true, false, 0, false)) return false;
+  if (mysql_bin_log.write_event(&event) || mysql_bin_log.flush_and_sync(nullptr)) return false;
+  const my_off_t end = my_b_tell(mysql_bin_log.get_log_file());
+  mysql_bin_log.update_binlog_end_pos(end);
+  mysql_mutex_lock(&LOCK_commit_ordered);
+  mysql_bin_log.last_commit_pos_offset = end;
+  mysql_mutex_unlock(&LOCK_commit_ordered);
+  return true;
+}
+
+std::string incident_text(const std::string& reason) { return ("NDB: " + reason).substr(0, UINT8_MAX); }
+
+Failure log_failure(THD* thd) {
+  return {Error::os_failed, thd->is_error() ? thd->get_stmt_da()->message() : "MariaDB cannot write its binary log"};
+}
+
 }  // namespace
+
+std::vector<rpl_gtid> last_gtids() {
+  rpl_gtid* list = nullptr;
+  uint32 size = 0;
+  if (mysql_bin_log.get_most_recent_gtid_list(&list, &size) != 0) throw std::bad_alloc();
+  SCOPE_EXIT([&] { my_free(list); });
+  return {list, list + size};
+}
+
+binlog::Bookmark read_bookmark_file(std::string_view name) {
+  const Result<std::string> bytes = os::read_file(in_data_directory(name), kBookmarkBytesMax);
+  return wire::read_record<binlog::Bookmark>(bytes ? *bytes : "").value_or(binlog::Bookmark{});
+}
+
+Failure write_bookmark_file(std::string_view name, const binlog::Bookmark& bookmark) {
+  return os::write_file_atomically(in_data_directory(name), servers::bytes_of(bookmark), 0660);
+}
+
+// Without a GTID, the incident would also stop a replica that begins behind it. In the domain of the server's sessions,
+// it would take a number of the server's own primary.
+Failure append_incident(THD* thd, std::uint64_t cluster, const std::string& reason) {
+  thd->variables.gtid_domain_id = as_gtid_part(~cluster);
+  thd->variables.server_id = global_system_variables.server_id;
+  thd->set_time();
+  const std::string text = incident_text(reason);
+  const LEX_CSTRING message = lex_string(text);
+  Incident_log_event event(thd, INCIDENT_LOST_EVENTS, &message);
+  if (!append_alone(thd, event) || mysql_bin_log.rotate_and_purge(false) != 0) return log_failure(thd);
+  return {};
+}
 
 std::optional<rpl_gtid> last_gtid_of(std::uint64_t cluster) {
   rpl_gtid last{};
@@ -65,21 +116,14 @@ Failure LogFile::keep_position() {
 }
 
 bool LogFile::has_other_domains() const {
-  rpl_gtid* list = nullptr;
-  uint32 size = 0;
-  if (mysql_bin_log.get_most_recent_gtid_list(&list, &size) != 0) return false;
-  SCOPE_EXIT([&] { my_free(list); });
-  return std::any_of(list, list + size,
-                     [this](const rpl_gtid& gtid) { return gtid.domain_id != as_gtid_part(cluster_); });
+  return std::ranges::any_of(last_gtids(),
+                             [this](const rpl_gtid& gtid) { return gtid.domain_id != as_gtid_part(cluster_); });
 }
 
-binlog::Bookmark LogFile::read_bookmark() {
-  const Result<std::string> bytes = os::read_file(in_data_directory(kBookmarkFile), kBookmarkBytesMax);
-  return wire::read_record<binlog::Bookmark>(bytes ? *bytes : "").value_or(binlog::Bookmark{});
-}
+binlog::Bookmark LogFile::read_bookmark() { return read_bookmark_file(kBookmarkFile); }
 
 Failure LogFile::write_bookmark(const binlog::Bookmark& bookmark) {
-  return os::write_file_atomically(in_data_directory(kBookmarkFile), servers::bytes_of(bookmark), 0660);
+  return write_bookmark_file(kBookmarkFile, bookmark);
 }
 
 void LogFile::begin(const binlog::Group& group) {
@@ -89,9 +133,7 @@ void LogFile::begin(const binlog::Group& group) {
   thd_->set_current_stmt_binlog_format_row();
 }
 
-Failure LogFile::write_failure() const {
-  return {Error::os_failed, thd_->is_error() ? thd_->get_stmt_da()->message() : "MariaDB cannot write its binary log"};
-}
+Failure LogFile::write_failure() const { return log_failure(thd_); }
 
 // MariaDB notes a GTID before it writes the group, and only its recovery from a crash takes one back.
 Failure LogFile::append_failure() const {
@@ -101,21 +143,12 @@ Failure LogFile::append_failure() const {
   std::_Exit(EXIT_FAILURE);
 }
 
-// As MYSQL_BIN_LOG::write(), but the next transaction rotates the file.
+// The next transaction rotates the file.
 Failure LogFile::write_alone(Log_event& event, binlog::Sequence sequence) {
   if (Failure failure = keep_position()) return failure;
   thd_->variables.gtid_seq_no = sequence;
-  SCOPE_VALUE(thd_->transaction->stmt.m_unsafe_rollback_flags, uint{THD_TRANS::DID_DDL});
-  mysql_mutex_lock(mysql_bin_log.get_log_lock());
-  SCOPE_EXIT([] { mysql_mutex_unlock(mysql_bin_log.get_log_lock()); });
-  if (!mysql_bin_log.is_open() || mysql_bin_log.write_gtid_event(thd_, true, false, 0, false)) return append_failure();
-  if (mysql_bin_log.write_event(&event) || mysql_bin_log.flush_and_sync(nullptr)) return append_failure();
+  if (!append_alone(thd_, event)) return append_failure();
   sequence_ = sequence;
-  const my_off_t end = my_b_tell(mysql_bin_log.get_log_file());
-  mysql_bin_log.update_binlog_end_pos(end);
-  mysql_mutex_lock(&LOCK_commit_ordered);
-  mysql_bin_log.last_commit_pos_offset = end;
-  mysql_mutex_unlock(&LOCK_commit_ordered);
   return {};
 }
 
@@ -141,7 +174,7 @@ Failure LogFile::write_incident(const binlog::Group& group, const std::string& r
     sql_print_warning("NDB: the binary log gets an incident, at which replicas stop: %s", reason.c_str());
   roll_back();
   begin(group);
-  const std::string text = ("NDB: " + reason).substr(0, UINT8_MAX);
+  const std::string text = incident_text(reason);
   const LEX_CSTRING message = lex_string(text);
   Incident_log_event event(thd_, INCIDENT_LOST_EVENTS, &message);
   return write_alone(event, group.sequence);

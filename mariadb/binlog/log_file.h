@@ -9,6 +9,14 @@
 namespace ndb::mariadb {
 
 std::optional<rpl_gtid> last_gtid_of(std::uint64_t cluster);
+std::vector<rpl_gtid> last_gtids();  // of all domains
+
+// In the data directory. A file that is missing or damaged gives an empty bookmark.
+binlog::Bookmark read_bookmark_file(std::string_view name);
+Failure write_bookmark_file(std::string_view name, const binlog::Bookmark& bookmark);
+
+// For a log without ndb_log_bin. `thd`: a background session.
+Failure append_incident(THD* thd, std::uint64_t cluster, const std::string& reason);
 
 class LogFile final : public binlog::Output {
  public:

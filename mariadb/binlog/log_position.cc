@@ -18,6 +18,7 @@ constexpr Time kPositionPatience = 30 * kSecond;  // half of the default slave_n
 constexpr Time kMonitorPatience = kSecond;        // a proxy must not take a lagging log for a dead server
 
 std::atomic<std::size_t> logged_commits{0};  // that are under way in the cluster
+std::atomic<bool> has_logged_commit_failed{false};
 
 // LOCK_commit_ordered keeps further ones from beginning.
 Failure await_logged_commits(const THD& thd) {
@@ -65,6 +66,10 @@ class LogHold {
 
 void LogPosition::note_logged() {
   if (!std::exchange(is_logged_, true)) logged_commits++;
+}
+
+void LogPosition::note_rollback() const {
+  if (is_logged_) has_logged_commit_failed = true;
 }
 
 void LogPosition::end_transaction() {
@@ -134,6 +139,10 @@ Failure LogPosition::check_definition(const meta::Table& t) const {
   if (then != nullptr && meta::rules::as_defined(*then) == meta::rules::as_defined(t)) return {};
   return {Error::snapshot_table_changed, {}};
 }
+
+bool are_logged_commits_settled() { return logged_commits == 0 && !has_logged_commit_failed; }
+
+bool take_failed_logged_commit() { return has_logged_commit_failed.exchange(false); }
 
 Failure await_cluster_log(THD* thd, Time patience) {
   if (!logs_cluster()) return {};

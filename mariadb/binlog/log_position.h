@@ -21,6 +21,7 @@ class LogPosition {
   Failure check_definition(const meta::Table& t) const;
 
   void note_logged();  // the server's own log has the transaction, and the cluster is about to commit it
+  void note_rollback() const;
   void end_transaction();
 
   // With ndb_log_bin, a statement that uses a position waits until the log has the earlier commits.
@@ -38,6 +39,10 @@ class LogPosition {
   binlog::PositionUse use_in_query_ = binlog::PositionUse::none;
   bool is_logged_ = false, has_unlogged_commit_ = false, is_behind_ = false;
 };
+
+// Of the commits that the server's own log has.
+bool are_logged_commits_settled();  // none is under way in the cluster, or has failed there unnoticed
+bool take_failed_logged_commit();   // one has failed since the last call
 
 Failure await_cluster_log(THD* thd, Time patience);  // until it has all earlier commits, even if it is frozen
 // Before the engine joins an XA transaction. The log cannot take back an XA PREPARE that the engine then refuses.

@@ -7,7 +7,6 @@
 #include "log_gate.h"
 #include "log_input.h"
 #include "log_settings.h"
-#include "missed_writes.h"
 #include "os/spill_file.h"
 #include "server_dialect.h"
 #include "torn_log.h"
@@ -44,13 +43,15 @@ LogThread& log_thread() {
 void LogThread::start() {
   if (opt_bootstrap || !(logs_cluster() || logs_own_writes())) return;
   if (logs_cluster() && mysqld_server_started == 0) {
-    if (mysql_bin_log.is_open()) cut_torn_group();  // the next start would not look at that file
-    if (const Failure refusal = check_can_log()) {
+    Failure refusal = mysql_bin_log.is_open() ? cut_torn_group() : Failure{};  // the next start would not look there
+    if (!refusal) refusal = check_can_log();
+    if (refusal) {
       sql_print_error("NDB: %s", refusal.sentence().c_str());
       unireg_abort(1);
     }
     log_ignored_settings();
   }
+  if (!logs_cluster()) begin_watch();
   time_ms_ = unix_now_ms();
   log_gate().set_closed(false);
   thread_ = std::thread([this] { run(); });
@@ -94,14 +95,15 @@ void LogThread::run() {
       if (!cluster) {
         failure = cluster.failure();
       } else {
-        failure = logs_cluster() ? write_log(session, **cluster) : watch_log(**cluster);
+        failure = logs_cluster() ? write_log(session, **cluster) : watch_->run(session, **cluster);
       }
     });
-    if (!failure) return;
-    if (!logs_cluster()) {
-      pause = kWatchRetry;
-    } else if (failure.error != Error::cancelled) {
+    if (failure.error == Error::cancelled) continue;
+    if (logs_cluster()) {
       contain([&] { note_trouble("cannot write its binary log, and keeps trying: " + failure.sentence()); });
+    } else if (!is_temporary(failure.error)) {
+      pause = kWatchRetry;
+      contain([&] { note_trouble("cannot tell whether its binary log is complete: " + failure.sentence()); });
     }
   }
 }
@@ -145,18 +147,11 @@ Failure LogThread::write_log(BackgroundSession& session, client::Cluster& cluste
   }
 }
 
-Failure LogThread::watch_log(client::Cluster& cluster) {
-  const std::uint64_t generation = connections().generation();
-  const Result<std::string> table = find_missed_write(cluster, [&] {
-    has_begun_ = true;
-    return !log_gate().is_closed() && generation == connections().generation();
-  });
-  if (!table) return table.failure();
-  note_trouble(
-      fmt::format("has a binary log that misses the writes of other clients, such as to table '{}'; set "
-                  "ndb_log_bin = ON",
-                  *table));
-  return {};
+void LogThread::begin_watch() {
+  const auto tell = [this](const std::string& reason) {
+    note_trouble(fmt::format("has a binary log that {}; set ndb_log_bin = ON, or its replicas stop there", reason));
+  };
+  watch_.emplace(LogWatch::Listener{[this] { has_begun_ = true; }, tell});
 }
 
 }  // namespace ndb::mariadb

@@ -1,5 +1,5 @@
 // The thread of a server with a binary log (docs/internals/FEED.md). With ndb_log_bin it writes the cluster's changes
-// there, and otherwise it watches for changes that the log misses.
+// there, and otherwise it logs an incident where the log misses some.
 #pragma once
 #include "server.h"
 
@@ -9,6 +9,7 @@
 
 #include "background_session.h"
 #include "client/cluster.h"
+#include "log_watch.h"
 
 namespace ndb::mariadb {
 
@@ -25,10 +26,11 @@ class LogThread {
  private:
   void run();
   Failure write_log(BackgroundSession& session, client::Cluster& cluster);
-  Failure watch_log(client::Cluster& cluster);
+  void begin_watch();
   void note_trouble(const std::string& clause);
 
   std::thread thread_;
+  std::optional<LogWatch> watch_;  // without ndb_log_bin
   std::atomic<bool> has_begun_{false};
   std::atomic<Epoch> epoch_{0};
   std::atomic<std::uint64_t> time_ms_{0};

@@ -1,55 +1,71 @@
 #include "missed_writes.h"
 
+#include <rpl_filter.h>
+
 #include "binlog/copies.h"
-#include "client/feed_reader.h"
 #include "connections.h"
-#include "log_gate.h"
 #include "dictionary.h"
-#include "os/spill_file.h"
+#include "log_settings.h"
 
 namespace ndb::mariadb {
 namespace {
 
-std::atomic<std::size_t> defining_statements{0};
-std::atomic<Version> last_own_version{0};
+// The versions of the catalog that arose while a statement of this server was changing definitions.
+class OwnVersions {
+ public:
+  void begin(Version after) {
+    const std::lock_guard lock(mutex_);
+    running_.insert(after);
+  }
 
-bool may_be_own(const feed::Event& e) { return defining_statements != 0 || e.version <= last_own_version; }
+  void end(Version after, Version last) {
+    const std::lock_guard lock(mutex_);
+    running_.erase(running_.find(after));
+    if (logs_own_writes() && last > after) ended_.emplace(last, after);
+  }
+
+  // It forgets earlier versions.
+  bool contains(Version version) {
+    const std::lock_guard lock(mutex_);
+    ended_.erase(ended_.begin(), ended_.lower_bound(version));
+    if (!running_.empty() && *running_.begin() < version) return true;
+    return std::ranges::any_of(ended_, [&](const auto& range) { return range.second < version; });
+  }
+
+ private:
+  std::mutex mutex_;
+  std::multiset<Version> running_;
+  std::multimap<Version, Version> ended_;  // the last version of a statement, and the one before its first
+};
+
+OwnVersions& own_versions() {
+  static OwnVersions instance;
+  return instance;
+}
+
+bool belongs_in_log(const meta::Table& t) {
+  if (!binlog::is_logged(t)) return false;
+  return binlog_filter->db_ok(t.database.empty() ? std::string(meta::kDefaultDatabase).c_str() : t.database.c_str());
+}
 
 }  // namespace
 
-OwnDefinitions::OwnDefinitions() { defining_statements++; }
+OwnDefinitions::OwnDefinitions() : after_(dictionary().catalog_version()) { own_versions().begin(after_); }
 
-OwnDefinitions::~OwnDefinitions() {
-  static std::mutex in_turn;
-  const std::lock_guard lock(in_turn);
-  last_own_version = dictionary().catalog_version();
-  defining_statements--;
-}
+OwnDefinitions::~OwnDefinitions() { own_versions().end(after_, dictionary().catalog_version()); }
 
-Result<std::string> find_missed_write(client::Cluster& cluster, const std::function<bool()>& goes_on) {
-  constexpr Time kRarely = 3600 * kSecond;  // the cluster makes epochs durable by itself
-  os::SpillFile space(mysql_tmpdir);
-  client::Feed feed = cluster.feed({.interval = kRarely, .patience = kSecond, .definitions = true, .spill = &space});
-  std::set<std::uint64_t> own;
-  while (goes_on()) {
-    const Result<const feed::Batch*> batch = feed.next(LogGate::kBeat);
-    if (!batch) return batch.failure();
-    for (const auto& connection : connections().all()) own.insert(connection->options().session);
-    if (*batch == nullptr) {
-      log_gate().rest(10 * LogGate::kBeat);
-      continue;
-    }
-    for (const feed::Event& e : (*batch)->events) {
-      const meta::TableState& t = e.after ? e.after : e.before;
-      if (e.existing || !t || may_be_own(e)) continue;
-      if (binlog::is_logged(*t.table)) return t->name;
-    }
-    for (const feed::Change& change : (*batch)->changes) {
-      if (change.operation >= feed::Operation::define || own.contains(change.txn.session)) continue;
-      if (binlog::is_logged(*change.table->definition)) return change.table->definition->name;
-    }
+std::string MissedWrites::find(const feed::Batch& batch) {
+  for (const auto& connection : connections().all()) own_sessions_.insert(connection->options().session);
+  for (const feed::Event& e : batch.events) {
+    const meta::TableState& t = e.after ? e.after : e.before;
+    if (e.existing || own_versions().contains(e.version)) continue;
+    if (t && belongs_in_log(*t.table)) return t->name;
   }
-  return Failure{Error::cancelled, {}};
+  for (const feed::Change& change : batch.changes) {
+    if (change.operation >= feed::Operation::define || own_sessions_.contains(change.txn.session)) continue;
+    if (belongs_in_log(*change.table->definition)) return change.table->definition->name;
+  }
+  return {};
 }
 
 }  // namespace ndb::mariadb

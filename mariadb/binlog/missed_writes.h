@@ -1,8 +1,8 @@
-// Without ndb_log_bin, a binary log has only the writes of its own server.
+// Without ndb_log_bin, a binary log has only the writes of its own server. These classes tell them from those of others.
 #pragma once
 #include "server.h"
 
-#include "client/cluster.h"
+#include "feed/batch.h"
 
 namespace ndb::mariadb {
 
@@ -13,10 +13,19 @@ class OwnDefinitions {
   ~OwnDefinitions();
   OwnDefinitions(const OwnDefinitions&) = delete;
   OwnDefinitions& operator=(const OwnDefinitions&) = delete;
+
+ private:
+  Version after_;
 };
 
-// Reads the change feed until another client changes a table, and returns its name.
-// `goes_on` is asked between the batches.
-Result<std::string> find_missed_write(client::Cluster& cluster, const std::function<bool()>& goes_on);
+class MissedWrites {
+ public:
+  // The name of a table that another client has changed, and that the log would have; empty = none.
+  // REQUIRES: the batches come in their order.
+  std::string find(const feed::Batch& batch);
+
+ private:
+  std::set<std::uint64_t> own_sessions_;
+};
 
 }  // namespace ndb::mariadb

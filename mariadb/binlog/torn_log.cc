@@ -49,22 +49,25 @@ std::optional<my_off_t> end_of_whole_groups(IO_CACHE* file) {
 
 }  // namespace
 
-void cut_torn_group() {
+Failure cut_torn_group() {
   const std::string name = previous_log_file();
   IO_CACHE file;
   const char* message = nullptr;
   const File descriptor = name.empty() ? -1 : open_binlog(&file, name.c_str(), &message);
-  if (descriptor < 0) return;
+  if (descriptor < 0) return {};
   SCOPE_EXIT([&] {
     end_io_cache(&file);
     mysql_file_close(descriptor, MYF(0));
   });
   const my_off_t size = my_b_filelength(&file);
   const my_off_t end = end_of_whole_groups(&file).value_or(size);
-  if (end == size) return;
-  if (::truncate(name.c_str(), static_cast<off_t>(end)) != 0)
-    return sql_print_warning("NDB: cannot cut the unfinished group off '%s': %s", name.c_str(), strerror(errno));
+  if (end == size) return {};
+  if (::truncate(name.c_str(), static_cast<off_t>(end)) != 0) {
+    return {Error::os_failed, fmt::format("cannot cut the unfinished group off '{}': {}; truncate it to {} bytes", name,
+                                          strerror(errno), end)};
+  }
   sql_print_information("NDB: cut an unfinished group of %llu bytes off '%s'", size - end, name.c_str());
+  return {};
 }
 
 }  // namespace ndb::mariadb

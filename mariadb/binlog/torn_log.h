@@ -6,6 +6,6 @@
 namespace ndb::mariadb {
 
 // REQUIRES: the starting server has recovered, has opened its new file, and has logged nothing yet.
-void cut_torn_group();
+Failure cut_torn_group();
 
 }  // namespace ndb::mariadb

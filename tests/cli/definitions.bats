@@ -131,8 +131,10 @@ for path in sys.argv[1:]:
     open(path, "ab").write(key("on_shelf", parcels, 1, parcels) + key("unlike", parcels, 1, id_of(b"customers")))
 EOF
   run ndb-restore --accept-violations "$DIR/native"
+  [[ $status -eq 1 && $output == *"loses its foreign key 'unlike'"*--accept-losses* ]]
+  run ndb-restore --accept-violations --accept-losses "$DIR/native"
   echo "$output"
-  [[ $status -eq 0 && $output == *'utf8mb4_0900_ai_ci is replaced'* ]]
+  [[ $status -eq 0 && $output != *collation* ]]
   ndb-sql -e 'SHOW CREATE TABLE parcels' | grep -q 'STORAGE DISK'
   [[ $output == *"loses its foreign key 'unlike'"* && $output == *'NO ACTION instead of SET DEFAULT'* ]]
   ndb-sql -e 'SHOW CREATE TABLE parcels' | grep -q '"on_shelf" FOREIGN KEY ("shelf") REFERENCES .*parcels" ("id") ON DELETE CASCADE'

@@ -247,7 +247,7 @@ setup() { new_database; }
   done
 }
 
-@test "without the setting, snapshots have the right position, and missed writes bring a warning" {
+@test "without the setting, snapshots have the right position, and missed writes are reported" {
   is_told() { ndb-mgm why | grep "misses the writes of other clients, such as to table '$DB.other'; set ndb_log_bin"; }
   echo ndb_log_bin=OFF >>"$DIR/box/sql/servers.cnf"
   start_again
@@ -268,7 +268,8 @@ setup() { new_database; }
   kill_server sql/2
   start_again
   on 1 'TRUNCATE t'
-  until_true grep "misses the writes.*'$DB.t'" "$DIR/box/sql/2.log"
+  has_incident() { on 2 "SHOW BINLOG EVENTS IN '$(on 2 'SHOW MASTER STATUS' | cut -f 1)'" | grep "Incident.*'$DB.t'"; }
+  until_true has_incident
 }
 
 @test "without the setting, a refused XA PREPARE and a prepared reader leave nothing in the log" {

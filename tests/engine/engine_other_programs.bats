@@ -113,11 +113,11 @@ EOF
   read -r second socket < <(eval "$(ndb-sandbox env --dir="$DIR/other")" && echo "$NDB_CONNECTSTRING $NDB_SQL_SOCKETS")
   NDB_SQL_SOCKETS+=" $socket"
   from=$(ndb-changes --from=now | tail -n 1 | jq .epoch)
-  pass() { ndb-changes --table="$DB".{t,u} --table=mysql.ndb_objects --from="$1" | ndb-apply -c "$second"; }
+  pass() { ndb-changes --table="$DB".{t,u} --table=mysql.ndb_objects --from="$1" | ndb-apply -c "$second" "${@:2}"; }
   for t in t u; do
     on 1 "CREATE TABLE $t (id INT PRIMARY KEY, a VARCHAR(9)); CREATE TRIGGER of_$t BEFORE INSERT ON $t FOR EACH ROW SET NEW.a = 7"
   done
-  pass "$from"
+  pass "$from" --accept-losses # the objects of earlier tests
   until_true gives 2 "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = '$DB'" 2
   on 1 'ALTER TABLE t MODIFY a INT; TRUNCATE u; INSERT INTO t (id) VALUES (1); INSERT INTO u (id) VALUES (1); CREATE VIEW v AS SELECT 1'
   pass "$(ndb-apply -c "$second" --position)"

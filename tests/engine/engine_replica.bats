@@ -186,3 +186,39 @@ applies_in_parallel() {
   insert t 2
   is_like_primary
 }
+
+# restart_replica LINE..: with these further options.
+restart_replica() {
+  printf '%s\n' "$@" >>"$DIR/box/sql/servers.cnf"
+  kill_server sql/1
+  start_again
+  on 1 'START SLAVE'
+  catches_up 1
+}
+
+# A gap in the numbers is a transaction that a crash would make the replica skip.
+@test "the workers of a replica with a binary log commit to the cluster in the primary's order" {
+  local whole='SELECT count(*) = coalesce(max(n), 0) FROM shop.ordered'
+  for updates in OFF ON; do
+    restart_replica log_bin=binlog binlog_format=ROW slave_parallel_threads=8 "log_slave_updates=$updates"
+    on 3 'CREATE OR REPLACE TABLE shop.ordered (n INT PRIMARY KEY)'
+    catches_up 1
+    on 1 'STOP SLAVE; SET sql_log_bin = 0; DROP TABLE shop.ordered; CREATE TABLE shop.ordered (n INT PRIMARY KEY) ENGINE=NDB'
+    insert ordered 400
+    on 1 'START SLAVE'
+    [ "$(on 2 "$(yes "START TRANSACTION WITH CONSISTENT SNAPSHOT; $whole;" | head -n 600)" | sort -u)" = 1 ]
+    catches_up 1
+    gives 2 'SELECT count(*) FROM shop.ordered' 400
+  done
+}
+
+@test "a replica keeps its position in the cluster without gtid_pos_auto_engines" {
+  on 1 'STOP SLAVE'
+  position=$(on 1 'SELECT @@gtid_slave_pos')
+  on 1 "SET GLOBAL gtid_slave_pos = '$position'; SET sql_log_bin = 0; DROP TABLE mysql.$(cat "$DIR/box/sql/1/ndb_replica")"
+  rm "$DIR/box/sql/1/ndb_replica"
+  restart_replica gtid_pos_auto_engines=
+  insert t 1
+  is_like_primary
+  gives 2 "SELECT max(seq_no) FROM mysql.$(cat "$DIR/box/sql/1/ndb_replica")" "$(on 3 'SELECT @@gtid_binlog_pos' | cut -d - -f 3)"
+}

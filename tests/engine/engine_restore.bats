@@ -21,6 +21,15 @@ setup() {
 
 back_up() { ndb-mgm backup start --wait --to="$DIR/$DB" "$@"; }
 restore() { ndb-restore --quiet "$DIR/$DB" "$@" 2>&1; }
+# loses TEXT OPTION..: the restore refuses, and then goes through once that is accepted.
+loses() {
+  run restore "${@:2}"
+  echo "$output"
+  [[ $status -eq 1 && $output == *"$1"*--accept-losses* ]] || return 1
+  run restore "${@:2}" --accept-losses
+  echo "$output"
+  [[ $status -eq 0 && $output == *"warning: "*"$1"* ]]
+}
 triggered() { gives 1 "SELECT event_object_table FROM information_schema.triggers WHERE trigger_schema = '$1'" "$2"; }
 event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_schema = '$1'" "$2"; }
 
@@ -37,13 +46,13 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   gives 1 "SELECT count(*) FROM ${DB}_copy.earlier" 3
   fails 1 "SELECT * FROM ${DB}_copy.t" 1146
   on 1 'DROP TABLE t'
-  restore --table="$DB.t" | grep 'may have only a part of its rows'
+  loses 'may have only a part of its rows' --table="$DB.t"
   gives 1 'SELECT count(*) < 9 FROM t' 1
 }
 
 @test "a restore to a point in time has the table of a CREATE .. SELECT only after its end" {
   archive() { ndb-mgm backup archive "$1" --to="$DIR/$DB"; }
-  restore_as() { restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_$1" >"$DIR/said"; }
+  restore_as() { restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_$1" "${@:2}" >"$DIR/said"; }
   archive start
   back_up
   on 1 'CREATE TABLE earlier SELECT seq FROM seq_1_to_3; CREATE TABLE empty SELECT 1 AS n LIMIT 0; CREATE SEQUENCE s'
@@ -61,7 +70,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   back_up
   on 1 'SET ndb_durable = ON; INSERT INTO log VALUES (2)'
   archive stop
-  restore_as spanned
+  restore_as spanned --accept-losses
   grep "table '.*t' may have only a part" "$DIR/said"
 
   archive start
@@ -82,7 +91,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep "table '.*s' is left out"
 }
 
-@test "a restore names the copy of a table that was about to join the cluster" {
+@test "a restore leaves out the copy of a table that was about to join the cluster" {
   on 1 'CREATE TABLE t (seq INT PRIMARY KEY) ENGINE=InnoDB SELECT seq FROM seq_1_to_9'
   ndb-mgm backup archive start --to="$DIR/$DB"
   back_up
@@ -90,7 +99,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   ndb-mgm backup archive stop --to="$DIR/$DB"
   resume 1
   outcome
-  restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep 'ALTER TABLE that had not ended'
+  restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep "table '.*#sql-alter-.*' is left out"
 }
 
 @test "a restore names a table that was losing a partition" {
@@ -100,7 +109,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   back_up
   resume 1
   outcome
-  restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep 'may keep some rows'
+  loses 'may keep some rows' --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
   gives 1 "SELECT count(*) FROM ${DB}_copy.t" 2
 }
 
@@ -132,8 +141,8 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
 @test "a restore names a foreign key that stays dropped, and a view that hides its table" {
   back_up
   on 1 'ALTER TABLE crew DROP FOREIGN KEY aboard; DROP TABLE log; CREATE VIEW log AS SELECT 7 AS id'
-  [[ $(restore --table="$DB.crew" --replace) == *"lacks the backup's foreign key 'aboard'"* ]]
-  [[ $(restore --table="$DB.log") == *'a view of the same name hides'* ]]
+  loses "lacks the backup's foreign key 'aboard'" --table="$DB.crew" --replace
+  loses 'a view of the same name hides' --table="$DB.log"
   gives 1 'DROP VIEW log; SELECT * FROM log' 1
 }
 
@@ -151,7 +160,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   on 1 'TRUNCATE u; ALTER TABLE u ADD UNIQUE (b)'
   [[ $(restore --table="$DB.u" --exclude-missing-columns) == *'only MariaDB can compute'* ]]
   gives 1 'ALTER TABLE u DROP KEY a, DROP KEY b; SELECT count(*) FROM u' 0
-  restore --table="$DB.u"
+  restore --table="$DB.u" --only=data
   gives 1 'SELECT * FROM u' '1 a b'
 }
 
@@ -183,13 +192,14 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   done
   gives 1 'SELECT count(*) FROM log; SHOW TABLES' '3;log;ships'
   on 1 'DROP TABLE ships; CREATE TABLE ships (name CHAR(9) PRIMARY KEY)'
-  [[ $(restore --table="$DB.crew") == *"loses its foreign key 'aboard'"*'restored 1 rows'* ]]
+  loses "loses its foreign key 'aboard'" --table="$DB.crew"
+  [[ $output == *'restored 1 rows'* ]]
 }
 
 @test "a copy beside its table takes nothing from the original, and what it lacks is named" {
   back_up
-  run restore --table="$DB.crew" --rename="$DB.crew:earlier" --replace
-  [[ $status -eq 0 && $output == *"loses its foreign key 'aboard'"*"table 'crew' has a trigger of that name"* ]]
+  loses "table 'crew' has a trigger of that name" --table="$DB.crew" --rename="$DB.crew:earlier" --replace
+  [[ $output == *"loses its foreign key 'aboard'"* ]]
   on 1 'DELETE FROM crew; DELETE FROM ships'
   triggered "$DB" crew
   [[ $(restore --table="$DB.crew" --only=schema) == *"trigger '$DB.logging' is not restored: it comes with the rows"* ]]
@@ -201,9 +211,8 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
 @test "the objects of a database under another name use the copy's tables" {
   on 1 "CREATE PROCEDURE wipe() EXECUTE IMMEDIATE 'DELETE FROM $DB.log'"
   back_up
-  run restore --include-databases="$DB" --rewrite-database="$DB,the copy"
-  echo "$output"
-  [[ $status -eq 0 && $output == *"procedure 'the copy.wipe' is not restored"* && $output == *"tidy' is disabled"* ]]
+  loses "procedure 'the copy.wipe' is not restored" --include-databases="$DB" --rewrite-database="$DB,the copy"
+  [[ $output == *"tidy' is disabled"* ]]
   triggered 'the copy' crew
   event_is 'the copy' DISABLED
   event_is "$DB" ENABLED

@@ -57,7 +57,7 @@ teardown_file() { stop_sql; }
           CREATE TRIGGER shop.numbering BEFORE INSERT ON shop.tills FOR EACH ROW SET NEW.id = 7'
     ndb-mgm backup start --wait --to="$DIR/saved"
   )
-  [[ $(ndb-restore --ndb-tls-search-path="$CA/sql" --table=shop.tills "$DIR/saved" 2>&1) == *"is not restored"*'restored 0 rows'* ]]
+  [[ $(ndb-restore --ndb-tls-search-path="$CA/sql" --accept-losses --table=shop.tills "$DIR/saved" 2>&1) == *"is not restored"*'restored 0 rows'* ]]
   ndb-restore --table=shop.tills "$DIR/saved"
   until_true fails 1 'REPLACE INTO shop.tills VALUES (1)' 1296 certificate
 }

@@ -117,6 +117,8 @@ sys.stdout.buffer.write(os.fdopen(kept, "rb").read() + rest)' >"$DIR/piped"
   run ndb-changes --from="$(ndb-apply -c "$TARGET" --position)"
   [[ $status -eq 1 && $output == *"the redo logs lack the changes of epochs"* ]]
   ndb-changes | tail -n 1 | jq -e '.operation == "epoch"'
+  run ndb-changes --format=sql
+  [[ $status -eq 1 && $output == *"the redo logs lack the rows that table"* ]]
 }
 
 @test "a pipeline in the wrong direction does not undo the changes of the first cluster" {
@@ -325,7 +327,7 @@ crash_target() {
   ndb-changes -t t >"$DIR/all"
   lazy_target
   { grep -v '"operation":"epoch"' "$DIR/all" && tail -n 1 "$DIR/all"; } | # as one epoch
-    ndb-apply -c "$TARGET" --format=json | jq -e '.split_epochs == 1'
+    ndb-apply -c "$TARGET" --no-durable --format=json | jq -e '.split_epochs == 1'
   crash_target
   [ "$(rows "$TARGET" t | wc -l)" -gt 16384 ]
   ndb-apply -c "$TARGET" <"$DIR/all"
@@ -338,7 +340,7 @@ crash_target() {
   lazy_target
   ndb-sql -c "$TARGET" --durable -e 'UPDATE t SET n = n' # and with it all before
   ndb-sql -e 'ALTER TABLE t RENAME TO x; ALTER TABLE bank RENAME TO t; ALTER TABLE x RENAME TO bank'
-  copy
+  copy --no-durable
   crash_target
   copy
   equal t bank

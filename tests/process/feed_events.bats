@@ -189,7 +189,7 @@ resolve() {
   same
 }
 
-@test "a table that takes a chosen name enters the feed, and the pipeline goes on without it" {
+@test "a table that takes a chosen name enters the feed, and the pipeline goes on without it only if it may" {
   ndb-sql -e 'CREATE TABLE x (id INT PRIMARY KEY); INSERT INTO x VALUES (1); INSERT INTO bank VALUES (1, 1)'
   ndb-changes --definitions --follow -t t -t bank >"$DIR/lines" 3>&- &
   echo $! >"$DIR/reader.started"
@@ -199,7 +199,9 @@ resolve() {
   has_all() { sed -n '/"id":77/,$p' "$DIR/lines" | grep -q '"operation":"epoch"'; }
   until_true has_all
   [ "$(jq -r 'select(.table == "t") | .change // .row.id' "$DIR/lines" | tail -n 4 | paste -sd ' ')" = 'exists 2 alter 3' ]
-  ndb-apply -c "$TARGET" <"$DIR/lines" 2>&1 | grep "table 't' is left out, because the feed lacks its earlier rows"
+  run ndb-apply -c "$TARGET" <"$DIR/lines"
+  [[ $status -eq 1 && $output == *"table 't' is left out"*--accept-losses* ]]
+  ndb-apply -c "$TARGET" --accept-losses <"$DIR/lines" 2>&1 | grep "table 't' is left out, because the feed lacks its earlier rows"
   equal bank old
   ndb-sql -e 'TRUNCATE t; INSERT INTO t VALUES (4, 4)' # from here on, the feed has all of its rows
   ndb-changes --definitions -t t -t bank --from="$(ndb-apply -c "$TARGET" --position)" | ndb-apply -c "$TARGET"

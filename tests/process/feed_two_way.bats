@@ -208,14 +208,14 @@ END
   [[ $(m) == 'id,p,q 1,10,100 2,20,200' && $(m "$TARGET") == 'id,q,p 1,100,10 2,200,20' ]]
 }
 
-@test "columns that both clusters add at the same time cause a warning" {
+@test "columns that both clusters add at the same time stop the pipeline" {
   ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY)'
   there
   back
   ndb-sql --durable -e 'ALTER TABLE m ADD x INT'
   in_target 'ALTER TABLE m ADD y INT'
   run there
-  [[ $output == *"warning: the source's column 'x' of table 'm' goes into 'y'"* ]]
+  [[ $status -eq 1 && $output == *"the source's column 'x' of table 'm' goes into 'y'"*--accept-losses* ]]
 }
 
 @test "keys that differ only in the place of a quote do not conflict" {
