@@ -12,6 +12,7 @@
 #include "sequence_state.h"
 #include "settings.h"
 #include "statement.h"
+#include "write_gate.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -64,6 +65,8 @@ class SequenceRow {
   static Failure in_transaction(bool is_durable, const std::function<Failure(client::Transaction&)>& work) {
     const auto cluster = connections().get();
     if (!cluster) return cluster.failure();
+    WriteGate::Pass pass(servers::Space::commits);
+    if (Failure failure = pass.enter(current_thd)) return failure;
     return (*cluster)->run([&](client::Transaction& x) {
       const Failure failure = work(x);
       return failure ? failure : x.commit(is_durable);

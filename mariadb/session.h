@@ -23,9 +23,10 @@ class TableWriter;
 // What a hook leaves for a later one, beyond the end of a statement.
 struct SessionNotes {
   bool is_logging_in = false;
-  bool is_limited_to_one_statement = false;  // until the rewritten query has ended
-  bool is_event_run_decided = false;         // each run has a session of its own
-  bool has_warned_of_repeats = false;        // a replica's thread has
+  bool is_limited_to_one_statement = false;   // until the rewritten query has ended
+  bool is_event_run_decided = false;          // each run has a session of its own
+  bool has_warned_of_repeats = false;         // a replica's thread has
+  bool is_position_only_local_write = false;  // of its present transaction
 };
 
 class Session {

@@ -145,14 +145,33 @@ Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<clien
   std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster), std::nullopt));
   lock->metadata_ = std::move(*metadata);
   lock->ends_everywhere_ = lock->metadata_ != nullptr;  // the statements that have waited must not meet it
-  const LockWait shown(thd, kMetadataLockStage);
+  if (Failure f = lock->acquire(thd, std::move(tables), kMetadataLockStage)) return f;
+  return lock;
+}
+
+Result<std::unique_ptr<HeldLock>> HeldLock::stop_other_programs(THD* thd, const meta::Table* table) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  if ((*catalog)->feature_level < meta::kLevelWithGlobalLocks) return std::unique_ptr<HeldLock>();
+  auto cluster = Session::of(thd).connection();
+  if (!cluster) return cluster.failure();
+  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(*cluster), std::nullopt));
+  lock->ends_everywhere_ = true;
+  std::vector<meta::LockedTable> tables{meta::kSpareServers};
+  if (table != nullptr) tables.push_back({table->name, meta::TableLockMode::read});
+  const char* stage = table != nullptr ? kMetadataLockStage : kBackupLockStage;
+  if (Failure f = lock->acquire(thd, std::move(tables), stage)) return f;
+  return lock;
+}
+
+Failure HeldLock::acquire(THD* thd, std::vector<meta::LockedTable> tables, const char* stage) {
+  const LockWait shown(thd, stage);
   const auto patience = [&](const Failure& obstacle) { return may_wait_on(*thd, obstacle); };
-  if (Failure f = client::TableLocker(*lock->cluster_).lock(lock->id_, std::move(tables), patience)) return f;
+  if (Failure f = client::TableLocker(*cluster_).lock(id_, std::move(tables), patience)) return f;
   dictionary().refresh(os::monotonic_now());
   const auto catalog = dictionary().catalog();
-  if (catalog && (*catalog)->locks.contains(lock->id_)) lock->since_ = (*catalog)->locks.at(lock->id_).since;
-  if (Failure f = lock->check()) return f;
-  return lock;
+  if (catalog && (*catalog)->locks.contains(id_)) since_ = (*catalog)->locks.at(id_).since;
+  return check();
 }
 
 std::shared_ptr<ClusterLock> HeldLock::awaited_claim() const {

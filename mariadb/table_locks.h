@@ -15,6 +15,9 @@ class HeldLock {
   // Waits as MariaDB would for a metadata lock. `cluster`: the connection of the session.
   static Result<std::unique_ptr<HeldLock>> take(THD* thd, std::shared_ptr<client::Cluster> cluster,
                                                 std::vector<meta::LockedTable> tables);
+  // Against the programs that are no SQL servers, once metadata locks have stopped those that are. It stops the writers
+  // of `table`, or all commits if that is null. The result is null below meta::kLevelWithGlobalLocks.
+  static Result<std::unique_ptr<HeldLock>> stop_other_programs(THD* thd, const meta::Table* table);
   // A named lock, without waiting: row_locked if another server has it. Its id ends in the 32 bits of `holder`.
   static Result<std::unique_ptr<HeldLock>> try_name(const std::string& name, std::uint32_t holder);
   ~HeldLock();
@@ -31,6 +34,7 @@ class HeldLock {
  private:
   friend void tend_table_locks();
   HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder);
+  Failure acquire(THD* thd, std::vector<meta::LockedTable> tables, const char* stage);
   void await_everywhere(bool is_held) const;
 
   const std::shared_ptr<client::Cluster> cluster_;

@@ -1,8 +1,10 @@
 // The last step of a rolling upgrade: raises the cluster's feature level.
+#include "admin/connect.h"
 #include "cli/tool.h"
 #include "commands.h"
 #include "convert_indexes.h"
 #include "meta/catalog.h"
+#include "objects/table_triggers.h"
 #include "text/json.h"
 
 namespace ndb::cli {
@@ -11,6 +13,15 @@ namespace {
 // Servers of earlier releases name their level only in a sentence.
 unsigned long level_in(const std::string& sentence) {
   return std::strtoul(sentence.c_str() + std::min(sentence.find_first_of("0123456789"), sentence.size()), nullptr, 10);
+}
+
+// The catalog of an earlier level does not know them. Each SQL server notes them, too.
+Failure note_triggers(const Tool& tool) {
+  const auto cluster = admin::connect_cluster(tool.connectstring);
+  if (!cluster) return cluster.failure();
+  if ((*cluster)->catalog()->table("mysql.ndb_objects") == nullptr) return {};
+  (*cluster)->wait_for_nodes();
+  return objects::note_stored_triggers(**cluster);
 }
 
 struct Upgrade final : Command {
@@ -32,6 +43,7 @@ struct Upgrade final : Command {
     if (r->value("would_change") == "1") text = "would raise the cluster to " + r->value("text");
     if (changed)
       text = "raised the cluster to " + r->value("text") + "; servers of earlier releases can no longer join";
+    if (changed && note_triggers(tool)) text += "; triggers bind all programs as soon as an SQL server runs";
     if (const auto tables = unconverted_tables(tool); tables && !tables->empty())
       text += "; run 'ndb-mgm convert-indexes' once the clients are upgraded, too";
     text::Json j;

@@ -69,7 +69,7 @@ struct Context {
   std::shared_ptr<const meta::Catalog> catalog;
   std::shared_ptr<const Routing> routing;  // a scan keeps the one that it began with
   void set_catalog(std::shared_ptr<const meta::Catalog> c) {
-    routing = std::make_shared<Routing>(c);
+    routing = std::make_shared<Routing>(c, !for_sql_server && !options.replays);
     catalog = std::move(c);
   }
 

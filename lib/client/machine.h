@@ -152,7 +152,10 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   const ClientOptions& options() const { return context_.options; }
   std::shared_ptr<const env::Identity> rights() const { return context_.rights; }  // wire/client_rights.h; may be null
   Time draw_pause(int attempts) { return context_.draw_pause(attempts); }          // before a retry by the owner
-  void act_for_sql_server() { context_.for_sql_server = true; }
+  void act_for_sql_server() {
+    context_.for_sql_server = true;
+    if (context_.catalog) context_.set_catalog(context_.catalog);
+  }
   void follow_rebuilds(bool on) { context_.follows_rebuilds = on; }  // rebuilt_table.h
   bool follows_rebuilds() const { return context_.follows_rebuilds; }
   bool acts_for_sql_server() const { return context_.for_sql_server; }

@@ -88,7 +88,7 @@ bool Replays::on_reply(Slot& s, Handle h, Time now, const wire::ExecuteReply& he
     if (head.error == Error::stale_view && head.view == context_.catalog->view) s.replay->refusals_in_own_view++;
     return begin(s, h, now, head.error);
   }
-  const bool has_run = head.results != 0 || s.portion.operations() == 0;
+  const bool has_run = head.results != 0 || (s.portion.operations() == 0 && head.error != Error::not_ready);
   if (head.state == wire::TxnState::undone || (head.state == wire::TxnState::open && has_run))
     note_answer(s, s.portion.of(transactions_.collected(h)), results, {s.undoable() ? s.step : 0, s.undo_from});
   return false;

@@ -164,8 +164,9 @@ class Transactions {
     std::uint32_t weight = 0;        // in a deadlock, besides its changes
     std::uint8_t missed_tables = 0;  // refusals of the request with no_such_table, in the client's own view
     Time lock_wait = kNodesLockWait;
-    View judged = 0;      // the view in which that was decided; 0: nothing is written
-    View rules_view = 0;  // the newest rules that the request obeys
+    View judged = 0;                       // the view in which that was decided; 0: nothing is written
+    View rules_view = 0;                   // the newest rules that the request obeys
+    std::uint64_t trigger_is_sure_at = 0;  // a count of ClientCounts::catalog_answers
     Intent intent = Intent::write;
     std::unique_ptr<SearchBatch> searches;
     std::set<RowName> locked_parents;  // WritePlan::remember_parents_in()
@@ -238,6 +239,7 @@ class Transactions {
   std::uint32_t request_of(const Slot& s, Handle h) const;
   // --- transactions_planned.cc
   bool judge(Slot& s, wire::Op op, TableId table, Bytes payload) const;  // false: the table is not known
+  bool refuse_for_trigger(Slot& s, Handle h, Failure refusal);           // false: not yet
   bool make_plan(Slot& s, Handle h);                                     // false: cannot be sent now, or was finished
   void follow_plan(Slot& s, Handle h);
   void search(Slot& s, Handle h);

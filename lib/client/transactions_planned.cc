@@ -9,6 +9,7 @@
 // A request that fails with a temporary error before anything is open for its owner starts again with the reads, each
 // time as a new transaction at the node.
 #include "base/probe.h"
+#include "client/constraints/triggers.h"
 #include "client/transactions.h"
 #include "wire/operation_list.h"
 
@@ -78,7 +79,8 @@ void Transactions::plan_again(Slot& s, Handle h, Time now, const wire::ExecuteRe
   if (refusal.error == Error::no_such_table && refusal.view == context_.catalog->view) s.missed_tables++;
   s.locked_parents.clear();
   context_.refresh();
-  request_failed(s, h, now, refusal.error);
+  const bool is_held_back = refusal.error == Error::not_ready && meta::has_global_lock(context_.catalog->locks);
+  request_failed(s, h, now, is_held_back && !context_.for_sql_server ? Error::lock_timeout : refusal.error);
 }
 
 // Notes what the catalog says about one operation of the request.
@@ -92,6 +94,20 @@ bool Transactions::judge(Slot& s, wire::Op op, TableId table, Bytes payload) con
   if (s.judged == 0) s.judged = context_.catalog->view;
   s.rules_view = std::max(s.rules_view, context_.routing->rules_view(table));
   return true;
+}
+
+// The trigger may have been dropped. As in Cluster::refresh(), the first answer may be to an earlier question.
+bool Transactions::refuse_for_trigger(Slot& s, Handle h, Failure refusal) {
+  if (s.attempts == 0) s.trigger_is_sure_at = context_.counts.catalog_answers + 2;
+  if (context_.counts.catalog_answers < s.trigger_is_sure_at) {
+    context_.refresh();
+    if (s.attempts <= 8) return false;
+  }
+  const Error error = refusal.error;
+  s.plan = std::make_unique<WritePlan>(rules_, s.intent, s.request.view().substr(kHead));
+  s.plan->refuse(std::move(refusal));
+  end_with(s, h, error);
+  return s.state == SlotState::ready || s.state == SlotState::pausing;
 }
 
 bool Transactions::make_plan(Slot& s, Handle h) {
@@ -112,6 +128,8 @@ bool Transactions::make_plan(Slot& s, Handle h) {
     end_with(s, h, Error::no_such_table);
   } else if (s.needs_plan) {
     if (!rules_) rules_ = std::make_shared<Rules>(context_.catalog);
+    if (Failure refusal = check_triggers(*context_.routing, s.intent, operations))
+      return refuse_for_trigger(s, h, std::move(refusal));
     s.plan = std::make_unique<WritePlan>(rules_, s.intent, operations);
     if (!s.begun) s.locked_parents.clear();
     if (s.begun && s.undo_from == 0) s.plan->offer_locked_rows(s.locked_rows.view());

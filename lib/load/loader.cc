@@ -62,6 +62,10 @@ Failure Loader::open_table(const std::string& name) {
     return {Error::indexes_not_kept,
             "table '" + name + "' holds a unique index: its rows come with those of its table"};
   }
+  if (!machine_.options().replays && !o_.unchecked) {
+    const meta::TriggerEvents writes = o_.replace ? meta::kOnAnyWrite : meta::kOnInsert;
+    if (Failure f = trigger_failure(machine_.catalog()->triggered, *table_, writes)) return f;
+  }
   auto shape = store::RowShape::make(*table_);
   if (!shape) return shape.failure();
   shape_ = std::move(*shape);
@@ -391,6 +395,7 @@ void Loader::split(const Group& g) {
 // What became of the rows of one transaction. Rows in `again` are sent once more.
 Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>* again) {
   const bool committed = r.state == wire::TxnState::committed;
+  if (r.error == Error::server_rule && r.findings != nullptr) return r.findings->refusal;
   if (!committed && is_about_row(r.error) && g.rows.size() > 1) return split(g), Failure{};
   if (committed && !restart_) restart_ = client::last_restart(*machine_.catalog());
   has_written_ |= committed && std::ranges::count(g.rows, Error::ok, &Row::compare) > 0;

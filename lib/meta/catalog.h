@@ -20,6 +20,7 @@
 #include "meta/sql_servers.h"
 #include "meta/table_change.h"
 #include "meta/table_locks.h"
+#include "meta/triggers.h"
 #include "meta/tables.h"
 #include "meta/tablespaces.h"
 
@@ -247,6 +248,7 @@ struct Catalog {
   std::map<std::uint64_t, Backup> backup_jobs;               // the last limits::kBackupsKept
   SharedMap<std::shared_ptr<const Generation>> generations;  // the last limits::kGenerationsKept
   TableLocks locks;
+  TriggeredTables triggered{};
   std::map<std::uint64_t, std::shared_ptr<const TableChange>> changes;  // by the job that will commit them
   Requests requests;  // the last limits::kRequestIdsKept, oldest first
   SqlServers sql_servers{};

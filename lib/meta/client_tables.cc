@@ -26,7 +26,7 @@ void encode_without_details(Writer& w, const Databases& databases) {
 }
 
 void encode_client_tail(Writer& w, const Catalog& c) {
-  const bool with_locks = !c.locks.empty() || c.tables.any_newest();
+  const bool with_locks = !c.locks.empty() || c.tables.any_newest() || !c.triggered.empty();
   if (c.feature_level >= kLevelWithMarks) w.u8(c.feature_level);
   if (!c.disk.unused()) encode(w, c.disk);
   if (!with_locks && std::ranges::none_of(c.databases.all(), &DatabaseDetails::any, &Database::details)) return;
@@ -46,6 +46,7 @@ ClientTables::ClientTables(const Catalog& c, RecentTables recent)
     : recent_(std::move(recent)), any_database_(!c.databases.empty()) {
   encode_without_details(databases_, c.databases);
   encode_client_tail(level_, c);
+  if (!c.triggered.empty()) encode(triggered_, c.triggered);
 }
 
 void ClientTables::add(const Table& t) {
@@ -60,7 +61,7 @@ std::vector<Bytes> ClientTables::parts() {
   for (std::size_t tier = 0; tier < lists_.size(); tier++) {
     lists_[tier].count.clear();
     codec::count(lists_[tier].count, lists_[tier].size);
-    if (lists_[tier].size != 0) last_used = tier;
+    if (lists_[tier].size != 0 || !triggered_.empty()) last_used = tier;
   }
   std::vector<Bytes> all;
   const auto add_list = [&](const List& list) { all.insert(all.end(), {list.count.view(), list.tables.view()}); };
@@ -70,6 +71,7 @@ std::vector<Bytes> ClientTables::parts() {
   add_list(lists_[1]);
   all.push_back(level_.view());
   for (std::size_t tier = 2; tier <= last_used; tier++) add_list(lists_[tier]);
+  if (!triggered_.empty()) all.push_back(triggered_.view());
   return all;
 }
 
@@ -78,6 +80,9 @@ void encode_databases_for_client(Writer& w, const Catalog& c) {
   encode_without_details(w, c.databases);
   codec::count(w, 0);
   encode_client_tail(w, c);
+  if (c.triggered.empty()) return;
+  for (Tables::Tier tier = 2; tier < Tables::kTiers; tier++) codec::count(w, 0);
+  encode(w, c.triggered);
 }
 
 bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* rest) {
@@ -99,7 +104,8 @@ bool decode_client_tables(Reader& r, std::vector<Table>* ascending, Catalog* res
     if (r.bad() || (r.left() > 0 && !append_client_tables(r, ascending))) return false;
     std::ranges::inplace_merge(*ascending, ascending->begin() + before, {}, &Table::id);
   }
-  return std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
+  if (r.left() > 0) decode(r, &rest->triggered);
+  return !r.bad() && std::ranges::adjacent_find(*ascending, {}, &Table::id) == ascending->end();
 }
 
 }  // namespace ndb::meta

@@ -2,7 +2,8 @@
 //
 //   u32 count, tables that are not recent ·  databases · u32 count, recent tables (meta/recent.h) · u8 level ·
 //   tablespaces · u8 the tablespaces are a filler · databases with their details · table locks ·
-//   for each further tier, up to the last that has tables: u32 count, its tables
+//   for each further tier, up to the last that has tables: u32 count, its tables ·
+//   if there are any, behind all tiers: the tables with triggers
 //
 // Clients of release 1.0.1 stop reading after the first list, and those of 1.1.0 after the tablespaces. The rest is
 // left out while it is empty; the feature level is left out below kLevelWithMarks, the first one that clients need.
@@ -31,7 +32,7 @@ class ClientTables {
 
   RecentTables recent_;
   std::array<List, Tables::kTiers> lists_;
-  Writer databases_, level_;
+  Writer databases_, level_, triggered_;
   bool any_database_;
 };
 

@@ -495,6 +495,9 @@ void take(Reader& r, NoteProtection* x) {
   x->note = std::make_shared<const ProtectionNote>(std::move(note));
 }
 
+void put(Writer& w, const NoteTriggers& x) { encode(w, x); }
+void take(Reader& r, NoteTriggers* x) { decode(r, x); }
+
 void put(Writer& w, const ChangeDiskObjects& x) { encode(w, x); }
 void take(Reader& r, ChangeDiskObjects* x) { decode(r, x); }
 
@@ -652,7 +655,8 @@ const char* name_of(const CommandBody& b) {
                                       "unlock tables",
                                       "exchange table",
                                       "change SQL servers",
-                                      "note protection"};
+                                      "note protection",
+                                      "note triggers"};
   static_assert(std::size(names) == std::variant_size_v<CommandBody>);
   return names[b.index()];
 }

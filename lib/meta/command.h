@@ -352,7 +352,7 @@ using CommandBody =
                  RemoveBackup, ChangePace, AlterTable, IndexesReady, RaiseLevel, RedefineTable, AdvanceAlteration,
                  SealTable, EndSeal, DropCopies, CreateDatabase, AlterDatabase, DropDatabase, ChangeDiskObjects,
                  StorageSettled, DataFileDrained, GrowTablespace, ChangeMembers, ChangeTable, RenameTables, LockTables,
-                 UnlockTables, ExchangeTable, ChangeSqlServers, NoteProtection>;
+                 UnlockTables, ExchangeTable, ChangeSqlServers, NoteProtection, NoteTriggers>;
 
 struct Command {
   RequestId request;

@@ -25,6 +25,10 @@ std::vector<LockedTable> TableLock::changed() const {
   return found;
 }
 
+bool has_global_lock(const TableLocks& locks) {
+  return std::ranges::any_of(locks, [](const auto& entry) { return entry.second.is_global(); });
+}
+
 void encode(Writer& w, const std::vector<LockedTable>& tables) {
   codec::count(w, tables.size());
   for (const LockedTable& t : tables) {

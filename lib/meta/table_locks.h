@@ -8,6 +8,10 @@
 // companion is replaced by a copy of its own, and need not exist before. In mode `drop`, it is dropped.
 //
 // A lock *rewrites* a table that it has in both modes, `alter` and `write`. The owner may create that table afterwards.
+//
+// A lock that begins with kSpareServers does not wait for the transactions of SQL servers, which its owner has stopped
+// by metadata locks. If that is its only entry, it is the *global* read lock: it lets transactions work on all tables,
+// but holds back their commits.
 #pragma once
 #include <map>
 
@@ -29,6 +33,9 @@ struct LockedTable {
   friend bool operator==(const LockedTable&, const LockedTable&) = default;
 };
 
+inline constexpr std::uint8_t kLevelWithGlobalLocks = 13;
+inline const LockedTable kSpareServers{};  // no table has that name, so the clients of earlier releases pass over it
+
 struct TableLock {
   std::uint64_t owner = 0;  // a client's session. Its locks do not conflict with each other
   std::vector<LockedTable> tables{};
@@ -39,11 +46,15 @@ struct TableLock {
   std::vector<LockedTable> changed() const;  // that table and its companion
   const LockedTable* rewritten() const;      // null: none
   bool is_named() const { return !tables.empty() && tables.front().mode == TableLockMode::named; }
+  bool spares_servers() const { return !tables.empty() && tables.front() == kSpareServers; }
+  bool is_global() const { return tables.size() == 1 && spares_servers(); }
   friend bool operator==(const TableLock&, const TableLock&) = default;
 };
 
 using TableLockId = std::uint64_t;  // drawn by the owner; 0 = none
 using TableLocks = std::map<TableLockId, TableLock>;
+
+bool has_global_lock(const TableLocks& locks);
 
 inline constexpr std::size_t kTableLocksMax = 1024, kLockedTablesMax = 4096;  // the second counts those of all locks
 inline constexpr std::size_t kNamedLocksMax = 2048, kLockNameBytesMax = 200;

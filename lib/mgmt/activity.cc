@@ -106,9 +106,12 @@ void add_table_locks(const meta::Catalog& c, Activity* a) {
     const wire::PublicId owner = wire::id_of_client(lock.owner);
     const wire::ClientInfo* client = a->client(owner);
     const wire::SqlUser user{client != nullptr && client->name.sql_server ? id & UINT32_MAX : 0, {}};
-    for (const meta::LockedTable& t : lock.tables)
+    if (lock.is_global()) a->locks.push_back({wire::id_of_table_lock(lock.owner, id), owner, user, "read", "*"});
+    for (const meta::LockedTable& t : lock.tables) {
+      if (t == meta::kSpareServers) continue;
       a->locks.push_back(
           {wire::id_of_table_lock(lock.owner, id), owner, user, kModes[static_cast<int>(t.mode)], t.name});
+    }
   }
 }
 

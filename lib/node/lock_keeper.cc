@@ -14,10 +14,21 @@ constexpr Time kOwnerFindsNode = 10 * kSecond;  // that it has never had a link 
 
 }  // namespace
 
+Failure LockKeeper::check_caller(const Reader& in, env::LinkId link, bool stops_writers) const {
+  if (!in.done()) return {Error::bad_message, {}};
+  if (!context_.in_sync()) return {Error::not_ready, {}};
+  if (callers_.size() >= meta::kTableLocksMax) return {Error::too_many_open, {}};
+  const NodeId single = context_.catalog->single_user;
+  if (stops_writers && single != 0 && context_.plane.peers().node_of(link) != single) return {Error::single_user, {}};
+  return {};
+}
+
 Failure LockKeeper::check_rights(env::LinkId link, const std::vector<meta::LockedTable>& tables) const {
   const auto who = context_.out->identity(link);
+  if (who && meta::TableLock{.tables = tables}.is_global() && !who->has(env::Right::write, {}))
+    return {Error::no_write_right, who->lacks(env::Right::write) + " on all tables"};
   for (const meta::LockedTable& locked : tables) {
-    if (locked.mode == meta::TableLockMode::named) continue;
+    if (locked.mode == meta::TableLockMode::named || locked == meta::kSpareServers) continue;
     const meta::Table* t = context_.catalog->table(locked.name);
     meta::Table future;
     const meta::LockedTable altered{locked.name, meta::TableLockMode::alter};
@@ -40,21 +51,35 @@ void LockKeeper::on_call(const wire::Message& m, env::LinkId link, ServerDesk& d
   Caller caller{link, peers.session_of(link), in.u32()};
   meta::LockTables x{in.u64(), caller.session, {}};
   decode(in, &x.tables);
-  const NodeId single = context_.catalog->single_user;
-  const Failure refusal = !in.done()                                ? Failure{Error::bad_message, {}}
-                          : !context_.in_sync()                     ? Failure{Error::not_ready, {}}
-                          : callers_.size() >= meta::kTableLocksMax ? Failure{Error::too_many_open, {}}
-                          : single != 0 && peers.node_of(link) != single && !x.tables.empty()
-                              ? Failure{Error::single_user, {}}
-                              : check_rights(link, x.tables);
+  Failure refusal = check_caller(in, link, !x.tables.empty());
+  if (!refusal) refusal = check_rights(link, x.tables);
   if (refusal) return reply(caller, {refusal.error, refusal.text, {}, false});
   if (!x.tables.empty() && x.tables.front().mode == meta::TableLockMode::named) {
     caller.name = x.tables.front().name;
     if (const Failure f = desk.check_name_is_free(*caller.name, link, x.id))
       return reply(caller, {f.error, f.text, {}, false});
   }
+  propose(caller, x.tables.empty() ? meta::CommandBody(meta::UnlockTables{x.id, x.owner}) : x);
+}
+
+void LockKeeper::on_triggers(const wire::Message& m, env::LinkId link) {
+  const control::Peers& peers = context_.plane.peers();
+  if (!peers.known(link) || peers.kind_of(link) != wire::PeerKind::api) return;
+  Reader in(m.body);
+  const Caller caller{link, peers.session_of(link), in.u32()};
+  meta::NoteTriggers note;
+  decode(in, &note);
+  Failure refusal = check_caller(in, link, true);
+  const auto who = context_.out->identity(link);
+  if (who && !who->has(env::Right::write, "mysql", "ndb_objects"))
+    refusal = {Error::no_write_right, who->lacks(env::Right::write) + " on table 'mysql.ndb_objects'"};
+  if (refusal) return reply(caller, {refusal.error, refusal.text, {}, false});
+  propose(caller, std::move(note));
+}
+
+void LockKeeper::propose(const Caller& caller, meta::CommandBody body) {
   meta::Command command;
-  command.body = x.tables.empty() ? meta::CommandBody(meta::UnlockTables{x.id, x.owner}) : x;
+  command.body = std::move(body);
   // Clients that wait for a lock ask again and again, which must not fill the log.
   if (const meta::CommandResult trial = dry_run(*context_.catalog, command); trial.error != Error::ok)
     return reply(caller, trial);

@@ -229,6 +229,8 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
       return on_client_heartbeat(m, link);
     case wire::Type::table_lock:
       return lock_keeper_.on_call(m, link, server_desk_);
+    case wire::Type::note_triggers:
+      return lock_keeper_.on_triggers(m, link);
     case wire::Type::server_report:
       return on_server_report(m, link);
     case wire::Type::server_probe:

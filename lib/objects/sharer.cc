@@ -51,6 +51,7 @@ void ObjectSharer::prepare() {
   const auto catalog = member_.catalog();
   const auto before = catalog_;
   if (catalog || before == nullptr) catalog_ = catalog ? *catalog : home_.remembered_catalog();
+  if (before && before->triggered != catalog_->triggered) owes_notes_ = true;
   if (catalog && ledger_.cluster() != catalog_->cluster_id) {
     for (const ObjectName& name : ledger_.shared()) {
       scheduler_.note_change(name);
@@ -113,6 +114,7 @@ void ObjectSharer::follow_tables() {
     ledger_.edit(name).unfollowed.clear();
     ledger_.edit(name).is_misspelt = false;
   }
+  owes_notes_ = true;
   bool have_followed = true;
   for (Family& family : families_) {
     ObjectChanges changes = family.objects->following(family.known, *catalog_);
@@ -161,6 +163,7 @@ void ObjectSharer::refresh(Source& source) {
     if (is_newer && concerns_it) ledger_.cancel_push(name);
     ledger_.owe_pull(name);
     ledger_.edit(name).is_misspelt = false;
+    if (name.family() == kTriggers) owes_notes_ = true;
     if (name.family() == kTriggers && member_.polls()) owes_marks_ = true;  // a plugin of release 1.2 sets none
   }
   source.denial = {};

@@ -6,6 +6,7 @@
 #include "objects/marks.h"
 #include "objects/report.h"
 #include "objects/startup_files.h"
+#include "objects/table_triggers.h"
 
 namespace ndb::objects {
 
@@ -98,6 +99,12 @@ class ObjectSharer {
   bool may_push() const;
   void push_debts(ObjectNames others);
 
+  // sharer_triggers.cc
+  Failure note_new_triggers(const ObjectStore::Entries& entries);
+  TableEvents notes_to_send(const ObjectNames& written) const;
+  bool knows_all_triggers() const;
+  void settle_notes(const ObjectNames& written);  // as in PushResult
+
   Member& member_;
   Home& home_;
   Scheduler& scheduler_;
@@ -114,6 +121,7 @@ class ObjectSharer {
   Failure failure_;                  // the first of the last pull
   std::string trouble_;
   bool owes_announcement_ = false, owes_marks_ = true;
+  bool owes_notes_ = true;  // the catalog's notes may differ from the triggers
   Time next_push_ = 0, next_look_ = 0;
   Version checked_ = 0;
 };

@@ -22,6 +22,9 @@ bool is_reverted(const ObjectReport& report, const LocalFamily& views, const Obj
          });
 }
 
+// One that stays on its server would miss the writes of all other programs.
+bool creates_trigger(const ObjectReport& report) { return report.creates == kTriggers && !report.may_move_table; }
+
 }  // namespace
 
 void ObjectSharer::keep_changes_of_init_file() {
@@ -134,6 +137,7 @@ Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectSt
     if (is_outdated) return {Error::version_moved, {}};
   }
   if (Failure failure = marks_.add(entries, *catalog_)) return failure;
+  if (Failure failure = note_new_triggers(entries)) return failure;
   const bool if_unchanged =
       family.bit == kAccounts || report.statement == 0 || source.is_owed || member_.lease() != lease;
   expect(family, report, names_of(entries));
@@ -169,7 +173,8 @@ PushResult::Fate ObjectSharer::give_up(Family& family, const ObjectReport& repor
   const bool lacks_level = member_.catalog() && catalog_->feature_level < meta::kLevelWithSharedObjects;
   const bool is_final = is_lack_of_right(error) || lacks_level;
   const bool has_shared = std::ranges::any_of(entries, [&](const auto& entry) { return is_shared(entry.first); });
-  if (report.can_be_undone && (has_shared || !is_final)) {
+  const bool may_stay_local = is_final && !has_shared && (lacks_level || !creates_trigger(report));
+  if (report.can_be_undone && !may_stay_local) {
     for (const auto& [name, entry] : entries) {
       if (!family.objects->are_alike(state_in(family.known, name), state_in(now, name)))
         ledger_.edit(name).is_dirty = true;
@@ -224,6 +229,8 @@ void ObjectSharer::push(Family& family, ObjectReport report, PushResult* result)
   if (entries.empty()) return;
   if (Failure failure = store(family, report, entries)) {
     result->fate = std::max(result->fate, give_up(family, report, entries, *now, failure.error));
+    if (creates_trigger(report) && is_lack_of_right(failure.error))
+      failure.text = failure.sentence() + "; with ndb_share_objects = OFF, the trigger binds only this server";
     result->failure = std::move(failure);
     return;
   }
@@ -262,6 +269,10 @@ PushResult ObjectSharer::push(ObjectReport report) {
     if (name.family() == kViews && entry.state && !is_shared(name)) ledger_.owe_pull(name);
   }
   pull(Pull::tables);
+  if (std::ranges::count(result.written, unsigned{kTriggers}, &ObjectName::family) != 0) {
+    owes_notes_ = true;
+    settle_notes(result.written);
+  }
   return result;
 }
 
@@ -291,6 +302,7 @@ void ObjectSharer::tend() {
   if (member_.now() < next_push_ || !may_push()) return;
   next_push_ = member_.now() + kPushEvery;
   push_debts(scheduler_.ending());
+  if (owes_notes_) settle_notes({});
   if (owes_marks_ && catalog_->feature_level >= meta::kLevelWithSqlServers) {
     const Failure failure = marks_.add(objects_.store.entries(), *catalog_);
     owes_marks_ = failure && !is_lack_of_right(failure.error);

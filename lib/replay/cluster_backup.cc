@@ -13,6 +13,8 @@
 #include "client/side_table.h"
 #include "follow/pairs.h"
 #include "meta/names.h"
+#include "objects/store.h"
+#include "objects/table_triggers.h"
 #include "os/files.h"
 #include "replay/accounts.h"
 #include "replay/keyless_twins.h"
@@ -267,6 +269,15 @@ void ClusterBackup::publish_objects() {
     tool_.note("warning: the SQL servers may need some seconds to notice the restored objects: " + f.sentence());
 }
 
+// A certificate without the right to do this has restored no trigger either.
+Failure ClusterBackup::note_triggers(client::Cluster& cluster) const {
+  if (object_table_in(reader_, kObjectsTable) == nullptr) return {};
+  const Failure f = objects::note_stored_triggers(cluster);
+  if (!f || objects::is_lack_of_right(f.error)) return {};
+  return {f.error,
+          "the rows are restored, but other programs than MariaDB may still bypass the triggers: " + f.sentence()};
+}
+
 // Before they are written, so that a restore that fails halfway has named them, too.
 Failure ClusterBackup::name_accounts(client::Cluster& cluster) {
   const meta::Table* table = object_table_in(reader_, kAccountsTable);
@@ -303,6 +314,7 @@ Failure ClusterBackup::run() {
   if (!options_.data && !options_.restore_epoch) {
     if (Failure f = fill_new_sequences(**cluster)) return f;
     if (Failure f = restore_objects(**cluster)) return f;
+    if (Failure f = note_triggers(**cluster)) return f;
     return options_.check_only ? check_constraints() : Failure{};
   }
   if (Failure f = restore_contents(**cluster)) return f;
@@ -395,6 +407,7 @@ Failure ClusterBackup::restore_contents(client::Cluster& cluster) {
   }
   if (Failure f = restore_objects(cluster)) return f;
   publish_objects();
+  if (Failure f = note_triggers(cluster)) return f;
   if (Failure f = check_constraints()) return f;
   if (Failure f = options_.restore_epoch ? record_position(positions) : Failure{}) return f;
   if (!all_sources && !options_.restore_epoch) return {};

@@ -35,6 +35,7 @@ class ClusterBackup final : public Restoration {
   Failure keep_advanced_sequences(client::Cluster& cluster);
   Failure restore_objects(client::Cluster& cluster);
   void publish_objects();
+  Failure note_triggers(client::Cluster& cluster) const;
   Failure name_accounts(client::Cluster& cluster);
   Loading how_to_load() const { return writes_rows() ? Loading::images : Loading::comparison; }
   Failure inherit_positions(TableId table, const std::string& own, follow::Status* status);

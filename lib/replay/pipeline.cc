@@ -3,8 +3,10 @@
 #include <charconv>
 
 #include "admin/schema.h"
+#include "objects/table_triggers.h"
 #include "os/waiting.h"
 #include "replay/event_line.h"
+#include "replay/object_table.h"
 
 namespace ndb::apply {
 
@@ -60,6 +62,7 @@ Failure Pipeline::take_event(const Line& line) {
   if (!event) return event.failure();
   if (Failure f = numbers_ && event->newest ? numbers_->admit(*event->newest.table) : Failure{}) return f;
   tables_.clear();
+  may_change_triggers_ = true;
   applier_->take(std::move(*event));
   return applier_->failure();
 }
@@ -77,6 +80,7 @@ Failure Pipeline::take_row(const Line& line) {
   }
   auto& [route, rows, keys] = table->second;
   if (!route) return {};
+  if (line.table == restore::kObjectsTable && line.row.find("\"TRIGGER\"") != Bytes::npos) may_change_triggers_ = true;
   const bool removes = line.operation == "delete";
   loading::RowBuilder& builder = removes ? keys : rows;
   std::size_t consumed = 0;
@@ -95,7 +99,10 @@ Failure Pipeline::take_row(const Line& line) {
 Failure Pipeline::commit(bool durable) {
   if (!applier_ || applier_->failure()) return {};
   applier_->commit(durable);
-  return run();
+  if (Failure f = run()) return f;
+  if (may_change_triggers_ && applier_->rows_waiting() == 0)
+    may_change_triggers_ = is_temporary(objects::note_stored_triggers(cluster_).error);  // SQL servers do it, too
+  return {};
 }
 
 Failure Pipeline::run() {

@@ -37,6 +37,7 @@ class Pipeline {
   std::optional<follow::Applier> applier_;
   follow::Counts earlier_;  // of the appliers of earlier `start` lines
   bool has_events_ = false;
+  bool may_change_triggers_ = true;  // an earlier run may have died before it has noted them
   std::optional<DisjointNumbers> numbers_;
   std::map<std::string, Table, std::less<>> tables_;
   loading::JsonReader reader_{false};

@@ -129,6 +129,8 @@ enum class Type : std::uint16_t {
   // --- management server <-> registrar
   guest_claims,
   guest_verdicts,
+  // --- client -> data node; a call with meta::NoteTriggers, answered like table_lock
+  note_triggers = 166,
   // --- the proposer of planned work <-> data nodes -> management servers: wire/drain.h
   drain_orders = 170,
   drain_reports,
@@ -165,6 +167,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::lookup, "lookup", env::Right::read, "on the table"},
     {Type::counter, "counter", env::Right::read, "on the table; write to take numbers"},
     {Type::table_lock, "table_lock", env::Right::write, "on each table"},
+    {Type::note_triggers, "note_triggers", env::Right::write, "on mysql.ndb_objects"},
     {Type::table_users, "table_users", env::Right::observe, ""},
     {Type::server_probe, "server_probe", env::Right::read, ""},
     {Type::server_report, "server_report", env::Right::read, "write on each table that it locks"},

@@ -110,6 +110,19 @@ Failure claim_database(THD* thd) {
   return stop_point(thd, "names.claimed");
 }
 
+// The open transactions of other programs must not commit their rows behind the new trigger's back. A server that may
+// not write the table cannot lock it; the catalog's note stops those programs all the same.
+Failure await_other_programs(THD* thd, const TableName& name) {
+  const auto catalog = dictionary().catalog();
+  const meta::Table* table = catalog ? find_table(**catalog, name) : nullptr;
+  StatementChange& change = Statement::of(thd).change();
+  if (table == nullptr || !change.is_open) return {};
+  auto lock = HeldLock::stop_other_programs(thd, table);
+  if (!lock) return lock.error() == Error::no_write_right ? Failure{} : lock.failure();
+  change.table_lock = std::move(*lock);
+  return {};
+}
+
 // Those of a statement about tables, views, sequences or a trigger.
 class NameClaim {
  public:
@@ -311,6 +324,9 @@ Failure NameClaim::take() {
   if (is(SQLCOM_RENAME_TABLE) && std::ranges::any_of(subjects_, is_shared_view)) {
     if (Failure failure = std::ranges::any_of(subjects_, is_cluster_table) ? intend_rename(thd_) : Failure{})
       return failure;
+  }
+  if (is(SQLCOM_CREATE_TRIGGER) && !new_objects().empty()) {
+    if (Failure failure = await_other_programs(thd_, first)) return failure;
   }
   if (Failure failure = expect_objects(thd_, new_objects())) return failure;
   return stop_point(thd_, "names.claimed");

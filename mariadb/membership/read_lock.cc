@@ -110,25 +110,35 @@ Failure stop_other_servers(THD* thd, Reach reach, ClusterLocks* locks) {
   return ask_for(thd, {last}, locks).await(metadata_lock_timeout(*thd), kBackupLockStage);
 }
 
+// It comes last. The data nodes wait for a moment without commits, which busy servers would never leave them.
+Failure stop_programs_and_log(THD* thd, SessionLocks::ReadLock* held) {
+  auto lock = HeldLock::stop_other_programs(thd, nullptr);
+  if (!lock) return lock.failure();
+  held->of_programs = std::move(*lock);
+  held->log = std::make_unique<LogGate::Freeze>();
+  return await_cluster_log(thd, metadata_lock_timeout(*thd));
+}
+
+bool is_beyond_reach(Error error) {
+  return error == Error::unreachable || error == Error::no_write_right || error == Error::single_user;
+}
+
 }  // namespace
 
-// Without the cluster, the lock still serves for the local tables. The session then cannot use the others.
+// Without the cluster or the right, the lock still serves for the local tables. The session then cannot use the others.
 void follow_read_lock(THD* thd) {
   const Reach reach = reach_at_home(*thd);
   SessionLocks::ReadLock& held = Session::of(thd).locks().read_lock();
   if (reach < held.reach) held = {};
   if (std::exchange(held.reach, reach) == reach || !settings::shares_read_lock(thd)) return;
   Failure failure = stop_other_servers(thd, reach, &held.parts);
-  if (!failure && reach == Reach::commits) {
-    held.log = std::make_unique<LogGate::Freeze>();
-    failure = await_cluster_log(thd, metadata_lock_timeout(*thd));
-  }
+  if (!failure && reach == Reach::commits) failure = stop_programs_and_log(thd, &held);
   if (!failure) return;
+  held.of_programs.reset();
   held.parts.clear();
   held.log.reset();
-  held.has_failed = failure.error == Error::unreachable;
-  if (held.has_failed || failure.error == Error::no_write_right)
-    return warn(thd, "the lock holds only on this server: " + failure.sentence());
+  held.has_failed = is_beyond_reach(failure.error);
+  if (held.has_failed) return warn(thd, "the lock holds only on this server: " + failure.sentence());
   held = {};
   if (thd->global_read_lock.is_acquired()) thd->global_read_lock.unlock_global_read_lock(thd);
   backup_end(thd);

@@ -1,4 +1,4 @@
-// FLUSH TABLES WITH READ LOCK and BACKUP STAGE on all servers. MariaDB tells no engine of these locks, so the session
+// FLUSH TABLES WITH READ LOCK and BACKUP STAGE for all writers. MariaDB tells no engine of these locks, so the session
 // takes the cluster's lock after its statement, and before the answer.
 #pragma once
 #include "server.h"

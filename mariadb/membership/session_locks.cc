@@ -2,6 +2,11 @@
 
 namespace ndb::mariadb {
 
+bool SessionLocks::ReadLock::holds_everywhere() const {
+  if (has_failed || std::ranges::any_of(parts, &ClusterLock::is_lost)) return false;
+  return of_programs == nullptr || !of_programs->check();
+}
+
 Failure SessionLocks::open_table(THD* thd) {
   meta::LeaseId lease = 0;
   do {
@@ -21,8 +26,11 @@ Failure SessionLocks::lost_lease() {
 
 // Changes have not waited for the metadata locks of a transaction whose lease has ended.
 Failure SessionLocks::begin_statement() {
-  if (read_lock_.has_failed || std::ranges::any_of(read_lock_.parts, &ClusterLock::is_lost))
-    return {Error::fenced, "the global read lock of this session does not hold on the other servers; release it"};
+  if (!read_lock_.holds_everywhere()) {
+    return {Error::fenced,
+            "the global read lock of this session does not hold on the other servers; release it, or take it with "
+            "ndb_share_read_lock = OFF"};
+  }
   const meta::LeaseId lease = transaction_lease_ != 0 ? transaction_lease_ : statement_lease_;
   if (lease != 0 && lease != membership().lease()) {
     statement_ = 0;  // a repetition has the same id, but opens its tables anew

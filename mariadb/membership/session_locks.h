@@ -20,9 +20,11 @@ class SessionLocks {
   };
   struct ReadLock {
     enum class Reach : std::uint8_t { nothing, definitions, commits } reach = Reach::nothing;
+    std::unique_ptr<HeldLock> of_programs;  // that are no SQL servers
     std::vector<std::unique_ptr<ClusterLock>> parts;
-    std::unique_ptr<LogGate::Freeze> log;  // the lock does not stop clients that are no SQL servers
+    std::unique_ptr<LogGate::Freeze> log;  // below feature level 13, those programs go on writing
     bool has_failed = false;
+    bool holds_everywhere() const;
   };
 
   std::map<std::string, NamedLock>& named() { return named_; }

@@ -50,8 +50,9 @@ void note_change(THD* thd, Changed what) {
 void end_change(THD* thd) {
   StatementChange& open = Statement::of(thd).change();
   if (!open.is_open || thd->in_sub_stmt != 0) return;
-  const StatementChange change = std::exchange(open, {});
+  StatementChange change = std::exchange(open, {});
   SCOPE_EXIT([&] {
+    change.table_lock.reset();
     for (MDL_ticket* ticket : change.local_locks) thd->mdl_context.release_lock(ticket);
   });
   if (!change.changed) return;

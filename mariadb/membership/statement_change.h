@@ -4,12 +4,14 @@
 
 #include "cluster_lock.h"
 #include "missed_writes.h"
+#include "table_locks.h"
 
 namespace ndb::mariadb {
 
 // What a Statement keeps for the functions below.
 struct StatementChange {
   std::vector<std::unique_ptr<ClusterLock>> locks;
+  std::unique_ptr<HeldLock> table_lock;  // it ends before those, so that no waiting statement meets it
   std::set<servers::Resource> locked;
   std::vector<MDL_ticket*> local_locks;
   Failure refusal;  // MariaDB may go on with the next table, which must not wait again

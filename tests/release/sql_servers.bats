@@ -69,6 +69,23 @@ teardown() {
   done
 }
 
+@test "a trigger of the old release binds other programs once the level is raised, and old programs go on under locks" {
+  on 2 'CREATE TABLE t (n INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 7; CREATE TABLE u (n INT)'
+  open_bank
+  replace new mgmd 1 2
+  close_bank
+  ndb-mgm upgrade
+  run ndb-sql -e "INSERT INTO $DB.t VALUES (1)"
+  [[ $status -eq 1 && $output == *'has a trigger on INSERT'* ]]
+  gives 2 'INSERT INTO t VALUES (1); SELECT * FROM t' 7
+  open_session 1
+  [ "$(say 'FLUSH TABLES WITH READ LOCK')" = "" ]
+  old ndb-sql -e "BEGIN; INSERT INTO $DB.u VALUES (1); COMMIT" 3>&- &
+  [ "$(say 'DO sleep(2); SELECT count(*) FROM u; UNLOCK TABLES')" = 0 ]
+  wait $!
+  gives 2 'SELECT * FROM u' 1
+}
+
 @test "old clients and plugins go on with a table whose columns have changed instantly" {
   old_sql() { old ndb-sql --format=tsv -e "USE $DB; $1" | tail -n +2 | tr '\t' ' ' | paste -sd ';'; }
   keys="CREATE OR REPLACE TABLE c (e ENUM('b', 'a') REFERENCES p (e))"

@@ -96,6 +96,9 @@ void LockOwner::lock(client::ClientMachine& m) {
   if (rewrites_) tables.push_back({locked_.name, meta::TableLockMode::alter});
   partner_ = locked_.mode == meta::TableLockMode::alter ? choose_partner() : "";
   if (!partner_.empty()) tables.insert(tables.begin(), {partner_, meta::TableLockMode::alter});
+  const bool may_be_global =
+      locked_.mode == meta::TableLockMode::read && m.catalog()->feature_level >= meta::kLevelWithGlobalLocks;
+  if (may_be_global && chooses_global_lock()) tables = {meta::kSpareServers};
   request_.emplace(id_, std::move(tables));
   enter(Stage::locking, within_ms(prng_.chance(0.1) ? 10 : 6000));
 }

@@ -45,7 +45,8 @@ class LockOwner : public sim::Actor {
   virtual meta::Table redefine(const meta::Table& old) = 0;
   virtual std::string convert(const meta::Table& old, const meta::Table& copy, Bytes image) = 0;
   virtual bool chooses_rewrite() { return false; }
-  virtual std::string choose_partner() { return {}; }  // that empty table; empty = none
+  virtual bool chooses_global_lock() { return false; }  // in place of a read lock
+  virtual std::string choose_partner() { return {}; }   // that empty table; empty = none
   virtual std::string interim_row(const meta::Table&) { return {}; }
   virtual void has_rewritten() {}  // under a lock that has lasted
   virtual void granted(meta::TableLockId) {}

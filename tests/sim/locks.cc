@@ -1,6 +1,6 @@
-// The workload `locks`: clients read and write rows of their own, while others lock the table in all modes and replace
-// it by copies (lock_owner.h). Some copies build a full-text index, and some runs truncate the table. Owners are killed
-// and frozen, tables are moved, and nodes die. Laws (I19):
+// The workload `locks`: clients read and write rows of their own, while others lock the table in all modes, take the
+// global read lock, and replace the table by copies (lock_owner.h). Some copies build a full-text index, and some runs
+// truncate the table. Owners are killed and frozen, tables are moved, and nodes die. Laws (I19):
 //   * while a granted lock lasts, no other client commits a write; in the mode `write`, none reads
 //   * every read, by a client, by an owner and in the end, finds the rows as they were acknowledged
 //   * a snapshot shows all rows of a copy or fails, and shows no interim row of a rewrite that succeeds (I15)
@@ -200,6 +200,7 @@ class Owner : public LockOwner {
     return image_of(copy, id, value);
   }
   bool chooses_rewrite() override { return prng_.chance(0.7); }
+  bool chooses_global_lock() override { return prng_.chance(0.5); }
   std::string choose_partner() override { return prng_.chance(0.3) ? "partner" : ""; }
   std::string interim_row(const meta::Table& t) override {
     interim_id_ = -++model_.last_value;

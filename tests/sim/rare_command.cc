@@ -284,6 +284,14 @@ meta::CommandBody rare_command(Prng& prng, const meta::Catalog& c) {
     return meta::NoteProtection{std::make_shared<meta::ProtectionNote>(std::move(note))};
   }
 #endif
+#if __has_include("meta/triggers.h")
+  if (const meta::Table* t = c.feature_level >= meta::kLevelWithTriggerNotes && c.version % 32 == 1
+                                 ? c.table(some_table(prng))
+                                 : nullptr) {
+    const auto events = static_cast<meta::TriggerEvents>(prng.below(meta::kOnAnyWrite + 1));
+    return meta::NoteTriggers{{{t->id, events}}, prng.below(2 * c.version)};
+  }
+#endif
 #if __has_include("meta/sql_servers.h")
   if (c.feature_level >= meta::kLevelWithSqlServers && prng.chance(0.05)) {
     meta::ChangeSqlServers x{static_cast<meta::ChangeSqlServers::Step>(prng.between(1, 3)), c.sql_servers.term};

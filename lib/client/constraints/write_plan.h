@@ -65,6 +65,8 @@ class WritePlan {
   // Rows that the transaction has locked exclusively: reads, with their present images as payloads.
   void offer_locked_rows(Bytes reads);
 
+  void refuse(Failure refusal) { findings_.refusal = std::move(refusal); }  // instead of advance()
+
   enum class Need : std::uint8_t { nothing, rows, search };
   Need advance();  // nothing: the plan is complete, or refused
   // Appends the reads that are needed, or else the owner's operations and those that follow. Returns their number.

@@ -23,6 +23,10 @@ std::uint32_t Routing::row_bytes_max(TableId table) const {
   return bytes;
 }
 
+meta::TriggerEvents Routing::triggers_to_obey(TableId table) const {
+  return obeys_triggers_ ? catalog_->triggered.of(table).events : meta::TriggerEvents{0};
+}
+
 const Routing::TableRoutes* Routing::look_up(TableId id) const {
   last_table_ = id;
   if (const auto known = tables_.find(id); known != tables_.end()) return last_ = &known->second;
@@ -35,8 +39,8 @@ const Routing::TableRoutes* Routing::look_up(TableId id) const {
   t.map = past_commit_point(d.phase) && !d.next.empty() ? d.next : d.map;
   if (t.map.size() != limits::kBuckets) return nullptr;
   t.view = d.view;
-  t.rules = table->has_rules();
-  t.insert_rules = table->has_insert_rules();
+  t.rules = table->has_rules() || triggers_to_obey(id) != 0;
+  t.insert_rules = table->has_insert_rules() || (triggers_to_obey(id) & meta::kOnInsert) != 0;
   t.rules_view = table->rules_view;
   std::vector<bool> has_buckets(d.groups.size());
   for (const FragmentId f : t.map) {

@@ -24,9 +24,13 @@ struct Route {
 
 class Routing {
  public:
-  explicit Routing(std::shared_ptr<const meta::Catalog> catalog) : catalog_(std::move(catalog)) {}
+  // `obeys_triggers`: a write to a table with triggers needs a plan, which may refuse it (constraints/triggers.h).
+  explicit Routing(std::shared_ptr<const meta::Catalog> catalog, bool obeys_triggers = false)
+      : catalog_(std::move(catalog)), obeys_triggers_(obeys_triggers) {}
 
   const meta::Catalog& catalog() const { return *catalog_; }
+  bool obeys_triggers() const { return obeys_triggers_; }
+  meta::TriggerEvents triggers_to_obey(TableId table) const;
   bool knows(TableId table) const { return routes(table) != nullptr; }
   // REQUIRES for all that follow: knows(table).
   // The write may have consequences or conditions (write_plan.h).
@@ -69,6 +73,7 @@ class Routing {
   const TableRoutes* look_up(TableId table) const;
 
   std::shared_ptr<const meta::Catalog> catalog_;
+  bool obeys_triggers_;
   mutable std::unordered_map<TableId, TableRoutes> tables_;  // those that were used
   mutable TableId last_table_ = 0;
   mutable const TableRoutes* last_ = nullptr;

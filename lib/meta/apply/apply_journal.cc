@@ -1,4 +1,5 @@
-// Turns what an entry has done to definitions into events of the journal, and keeps the identities.
+// Turns what an entry has done to definitions into events of the journal, and keeps the identities. A table
+// that takes the place of another also takes its note about triggers.
 #include <set>
 
 #include "base/hash.h"
@@ -44,6 +45,8 @@ class EventRecorder {
     }
     std::vector<SchemaEvent> events;
     for (const auto& [old, now] : changes) {
+      const TableId successor = now != nullptr ? now->id : 0;
+      if (old != nullptr && old->id != successor) c_.triggered.hand_over(old->id, successor);
       if (old != nullptr && ends_step() && c_.journal.pending.contains(old->id))
         provenance_ = c_.journal.pending.at(old->id);
     }

@@ -5,6 +5,7 @@
 //   ================================================== EndSeal: the copy takes the table's place
 //   UnlockTables
 #include <set>
+#include <span>
 
 #include "base/probe.h"
 #include "base/text.h"
@@ -139,6 +140,7 @@ CommandResult give_name_to_copy(Change& change, const Table& old) {
   Table t = *c.table(id);
   if (Failure f = alteration_lock(c, t)) return refuse(std::move(f));
   take_name(&t, old);
+  change.c.triggered.hand_over(old.id, id);
   const CommandResult step = store_with_hidden(change, t);
   return step.error != Error::ok ? step : done({id});
 }
@@ -270,7 +272,7 @@ Failure check_table_locks(const Catalog& c, const Command& command) {
   for (const auto& [id, lock] : c.locks) {
     const bool is_own = command.lock != 0 && lock.owner == own->second.owner;
     if (lock.is_named()) continue;
-    for (std::size_t i = 0; !names.empty() && !is_own && i < lock.tables.size(); i++) {
+    for (std::size_t i = lock.spares_servers() ? 1 : 0; !names.empty() && !is_own && i < lock.tables.size(); i++) {
       const LockedTable& t = lock.tables[i];
       if ((!lock.ended || t.mode == TableLockMode::alter) && names.contains(lowered(t.name)))
         return locked_by_another(t.name);
@@ -293,7 +295,9 @@ CommandResult run(Change& change, const LockTables& x) {
     c.locks[x.id] = std::move(lock);
     return done();
   }
-  for (LockedTable& locked : lock.tables) {
+  if (Failure f = lock.spares_servers() ? level_needed(c, kLevelWithGlobalLocks) : Failure{})
+    return refuse(std::move(f));
+  for (LockedTable& locked : std::span(lock.tables).subspan(lock.spares_servers() ? 1 : 0)) {
     const auto t = user_table(c, locked.name);
     if (t.error() == Error::no_such_table && may_be_missing(c, lock, locked)) continue;
     if (!t) return refuse(t.failure());

@@ -264,5 +264,6 @@ CommandResult run(Change& change, const RenameTables& x);
 CommandResult run(Change& change, const LockTables& x);
 CommandResult run(Change& change, const UnlockTables& x);
 CommandResult run(Change& change, const ExchangeTable& x);
+CommandResult run(Change& change, const NoteTriggers& x);
 
 }  // namespace ndb::meta::rules

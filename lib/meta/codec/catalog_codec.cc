@@ -195,6 +195,7 @@ void encode_header(Writer& w, const Catalog& c) {
   }
   if (c.feature_level >= kLevelWithSqlServers) meta::encode(w, c.sql_servers);
   if (c.feature_level >= kLevelWithProtection) meta::encode(w, protection_of(c));
+  if (c.feature_level >= kLevelWithTriggerNotes) meta::encode(w, c.triggered);
 }
 
 // The format.
@@ -245,6 +246,7 @@ std::uint8_t decode_header(Reader& r, Catalog* c) {
   Protection protection;
   decode(r, &protection);
   c->protection = std::make_shared<const Protection>(std::move(protection));
+  if (c->feature_level >= kLevelWithTriggerNotes) decode(r, &c->triggered);
   return format;
 }
 

@@ -98,6 +98,12 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link, const 
       coordinator_.abandon(txn, link);
       return refuse(e);
     }
+    if (context_.gate->holds_back_commit(txn, link, head, operations)) {
+      if ((head.reserved & wire::kResends) != 0)
+        return clients_.refuse(link, m.from, head.request, Error::not_ready, TxnState::open);
+      coordinator_.abandon(txn, link);
+      return refuse(Error::lock_timeout);
+    }
   }
   if (const View view = view_of(head.flags, operations); view > dropped_.settled_view()) [[unlikely]] {
     if (dropped_.holds_back(head, operations, view)) {

@@ -16,6 +16,17 @@ bool lets_owner_go_on(const meta::Catalog& c, Version since) {
       c.locks, [&](const auto& entry) { return entry.second.since == since && entry.second.rewritten() != nullptr; });
 }
 
+// A commit that was refused for its rules leaves its flags in an open transaction.
+bool has_commit_under_way(const Coordination& c) {
+  if (c.decided()) return true;
+  return (c.flags & wire::kCommit) != 0 && c.state != CoordinationState::open && c.state != CoordinationState::lost;
+}
+
+bool is_past_its_operations(const Branch& b) {
+  using enum BranchState;
+  return b.state == staging || b.state == logging || b.state == prepared || b.state == finishing;
+}
+
 }  // namespace
 
 // Every write changes the table itself, so its indexes and its side table need no gate.
@@ -37,6 +48,8 @@ void TableGate::follow_catalog() {
     Lock& lock = locks_[id];
     const bool is_new = std::exchange(lock.since, stored.since) != stored.since;
     lock.owner = stored.owner;
+    lock.spares_servers = stored.spares_servers();
+    lock.is_global = stored.is_global();
     lock.tables.clear();
     for (const meta::LockedTable& locked : stored.tables) {
       const meta::Table* t = c.table(locked.name);
@@ -47,7 +60,7 @@ void TableGate::follow_catalog() {
       if (const meta::Table* next = c.seals.contains(t->id) ? c.table(meta::copy_name(*t)) : nullptr)
         lock.tables[next->id] = lock.tables[t->id];
     }
-    if (is_new) find_users(&lock);
+    if (is_new) lock.is_global ? find_commits(&lock) : find_users(&lock);
   }
 }
 
@@ -56,6 +69,7 @@ void TableGate::find_users(Lock* lock) const {
   const Pool<Coordination>& coordinations = coordinator_.coordinations();
   for (const std::uint32_t n : coordinations) {
     const Coordination& c = coordinations[n];
+    if (lock->spares_servers && is_of_server(c.txn, c.link)) continue;
     for (const RemoteBranch& branch : std::span(c.branches).first(c.branches_used)) {
       if (lock->tables.contains(branch.ref.table)) lock->users.insert(c.txn);
     }
@@ -107,13 +121,91 @@ bool TableGate::users_are_gone(const Lock& lock) const {
     if (!is_awaited(b.txn)) continue;
     if (lock.users.contains(b.txn) || !b.changes.empty()) return false;
   }
-  const auto is_settled = [](const std::unique_ptr<Replica>& r) {
-    return !r || (r->role != Role::takeover && (r->role != Role::primary || r->prepared.empty()));
+  return std::ranges::all_of(lock.tables, [&](const auto& table) { return is_settled(table.first); });
+}
+
+bool TableGate::is_settled(TableId table) const {
+  const TableState* t = replicas_.table(table);
+  return t == nullptr || std::ranges::all_of(t->replicas, [](const std::unique_ptr<Replica>& r) {
+           return !r || (r->role != Role::takeover && (r->role != Role::primary || r->prepared.empty()));
+         });
+}
+
+// ---- the global read lock
+
+// Nobody sees a change of a hidden table without one of its owner. SQL servers keep their own records in mysql.ndb_*.
+bool TableGate::global_lock_covers(TableId table) const {
+  const meta::Table* t = context_.catalog->table(table);
+  return t != nullptr && t->owner == 0 && !(t->database == "mysql" && t->name.starts_with("mysql.ndb_"));
+}
+
+// An SQL server holds back its own commits, for as long as each session wants to wait.
+bool TableGate::holds_back_commit(const TxnId& txn, env::LinkId link, const wire::Execute& head, Bytes operations) {
+  if ((head.flags & wire::kCommit) == 0) return false;
+  follow_catalog();
+  if (std::ranges::none_of(locks_, [](const auto& entry) { return entry.second.is_global; })) return false;
+  if (is_of_server(txn, link)) return false;
+  bool writes = false;
+  if (const Coordination* c = coordinator_.coordination_of(txn)) {
+    const auto has_written = [&](const RemoteBranch& b) { return b.wrote && global_lock_covers(b.ref.table); };
+    writes = std::ranges::any_of(std::span(c->branches).first(c->branches_used), has_written);
+  }
+  wire::Operation op;
+  Bytes key, payload;
+  for (std::uint16_t i = 0; !writes && i < head.operations && next_operation(operations, &op, &key, &payload); i++)
+    writes = op.kind >= wire::Op::insert && global_lock_covers(op.table);
+  if (writes) NDB_PROBE("txn.commit_meets_global_lock");
+  return writes;
+}
+
+void TableGate::find_commits(Lock* lock) const {
+  lock->users.clear();
+  const Pool<Coordination>& coordinations = coordinator_.coordinations();
+  for (const std::uint32_t n : coordinations) {
+    if (has_commit_under_way(coordinations[n])) lock->users.insert(coordinations[n].txn);
+  }
+  const Pool<Branch>& branches = participant_.branches();
+  for (const std::uint32_t n : branches) {
+    if (branches[n].direct) lock->users.insert(branches[n].txn);
+  }
+}
+
+// As in users_are_gone(), the primaries answer for a commit whose coordinator has died.
+bool TableGate::commits_are_complete(const Lock& lock) const {
+  if (!context_.roles_settled) return false;
+  const Pool<Coordination>& coordinations = coordinator_.coordinations();
+  for (const std::uint32_t n : coordinations) {
+    if (has_commit_under_way(coordinations[n]) && lock.users.contains(coordinations[n].txn)) return false;
+  }
+  const Pool<Branch>& branches = participant_.branches();
+  for (const std::uint32_t n : branches) {
+    const Branch& b = branches[n];
+    if (b.direct && lock.users.contains(b.txn)) return false;
+    if (b.replica == nullptr || b.moves_rows() || b.changes.empty()) continue;
+    if (is_past_its_operations(b) && global_lock_covers(b.replica->ref.table)) return false;
+  }
+  for (const auto& [id, outline] : context_.catalog->tables.outlines()) {
+    if (!is_settled(id) && global_lock_covers(id)) return false;
+  }
+  return true;
+}
+
+// Such a commit may be waiting for a row of a transaction that the lock holds back. Its client repeats it.
+void TableGate::turn_back_waiting_commits(const Lock& lock) {
+  const auto is_overdue = [&](const TxnId& txn, Time arrived) {
+    return context_.now - arrived >= kSecond && lock.users.contains(txn);
   };
-  return std::ranges::all_of(lock.tables, [&](const auto& table) {
-    const TableState* t = replicas_.table(table.first);
-    return t == nullptr || std::ranges::all_of(t->replicas, is_settled);
-  });
+  for (const std::uint32_t n : coordinator_.coordinations()) {
+    const Coordination& c = coordinator_.coordinations()[n];
+    const bool is_repeated = c.kind != Coordination::Kind::interactive;
+    if (is_repeated && c.state == CoordinationState::executing && is_overdue(c.txn, c.arrived))
+      coordinator_.kill(n, Error::lock_timeout);
+  }
+  for (const std::uint32_t n : participant_.branches()) {
+    const Branch& b = participant_.branches()[n];
+    if (b.direct && b.state == BranchState::waiting && is_overdue(b.txn, b.arrived))
+      participant_.kill(n, Error::lock_timeout);
+  }
 }
 
 void TableGate::on_call(const wire::Message& m, env::LinkId link) {
@@ -125,7 +217,9 @@ void TableGate::on_call(const wire::Message& m, env::LinkId link) {
   if (lock != locks_.end() && in.left() > 0) {
     if (lock->second.owner == clients_.find(link)->session) lock->second.admits_reads_in = in.u64();
   }
-  const bool gone = lock != locks_.end() && context_.serving() && users_are_gone(lock->second);
+  bool gone = lock != locks_.end() && context_.serving();
+  if (gone && lock->second.is_global) turn_back_waiting_commits(lock->second);
+  if (gone) gone = lock->second.is_global ? commits_are_complete(lock->second) : users_are_gone(lock->second);
   Writer& w = context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
   w.u32(request);

@@ -110,7 +110,8 @@ std::vector<Command> one_of_each() {
       UnlockTables{1, 2},
       ExchangeTable{"t", table_named("u")},
       ChangeSqlServers{ChangeSqlServers::Step::join, 1, 2, {3, 4, 5, 6, 7, 8, "db1", 9, 10, 1}},
-      some_expectation()};
+      some_expectation(),
+      NoteTriggers{{{1, kOnInsert}, {2, 0}}, 3}};
   return as_commands(bodies);
 }
 

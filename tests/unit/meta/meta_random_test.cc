@@ -173,6 +173,7 @@ class Chaos {
     if (c.feature_level < kLevelWithTableLocks) return RaiseLevel{kLevelWithTableLocks};
     if (c.version % 23 == 0) return sql_servers(c);
     if (c.version % 23 == 1) return protection(c);
+    if (c.version % 23 == 2) return triggers(c);
     if (!c.seals.empty() && random_.chance(0.5)) return EndSeal{c.seals.begin()->first, c.seals.begin()->second.view};
     if (!c.locks.empty() && random_.chance(0.8)) return under_lock(c, under);
     const Table* old = c.table(table());
@@ -194,6 +195,12 @@ class Chaos {
     note.archiver.written = {random_.below(9), random_.below(9), 1};
     note.inspection.holes = {{random_.below(9), random_.below(9), 1}};
     return NoteProtection{std::make_shared<ProtectionNote>(std::move(note))};
+  }
+  CommandBody triggers(const Catalog& c) {
+    if (c.feature_level < kLevelWithTriggerNotes && c.version > 200) return RaiseLevel{kLevelWithTriggerNotes};
+    const Table* t = c.table(table());
+    const auto events = static_cast<TriggerEvents>(random_.below(kOnAnyWrite + 1));
+    return NoteTriggers{{{t != nullptr ? t->id : 0, events}}, random_.below(2 * c.version)};
   }
   CommandBody sql_servers(const Catalog& c) {
     if (c.feature_level < kLevelWithSqlServers) return RaiseLevel{kLevelWithSqlServers};
@@ -349,6 +356,7 @@ void check_laws(const Catalog& c) {
     REQUIRE_FALSE(homeless);  // every row has a home, now and afterwards
   }
   for (const auto& [id, g] : c.groups) REQUIRE(g.view <= c.view);
+  for (const auto& [id, note] : c.triggered.all()) REQUIRE((c.table(id) != nullptr && c.table(id)->owner == 0));
   REQUIRE(c.view <= c.version);
   REQUIRE(c.changed_version <= c.version);
 }

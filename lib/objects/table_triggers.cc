@@ -1,0 +1,138 @@
+#include "objects/table_triggers.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "base/text.h"
+#include "client/reads/snapshot.h"
+#include "client/retry.h"
+#include "client/table_lock.h"
+#include "compat/object_state.h"
+#include "meta/names.h"
+#include "objects/store.h"
+
+namespace ndb::objects {
+namespace {
+
+constexpr Time kNotePatience = 5 * kSecond;
+
+bool is_in_sql_word(unsigned char c) { return c >= 0x80 || std::isalnum(c) != 0 || c == '_' || c == '$'; }
+
+// Of the word, the quoted name, the comment or the single character with which the text begins.
+std::size_t length_of_first_token(std::string_view text) {
+  const auto up_to = [&](std::string_view end, std::size_t from) {
+    const std::size_t at = text.find(end, from);
+    return at == std::string_view::npos ? text.size() : at + end.size();
+  };
+  if (text.starts_with("/*")) return up_to("*/", 2);
+  if (text.starts_with("--") || text.starts_with('#')) return up_to("\n", 1);
+  if (text.find_first_of("`'\"") == 0) return up_to(text.substr(0, 1), 1);
+  const auto word = static_cast<std::size_t>(std::ranges::find_if_not(text, is_in_sql_word) - text.begin());
+  return std::max<std::size_t>(word, 1);
+}
+
+meta::TriggerEvents event_called(std::string_view word) {
+  if (same_name(word, "INSERT")) return meta::kOnInsert;
+  if (same_name(word, "UPDATE")) return meta::kOnUpdate;
+  return same_name(word, "DELETE") ? meta::kOnDelete : meta::TriggerEvents{0};
+}
+
+// Any data node in sync proposes it. The answer is the version of a catalog that has it.
+Result<Version> propose_note(client::Cluster& cluster, const meta::NoteTriggers& note) {
+  Writer body;
+  encode(body, note);
+  Failure failure{Error::not_ready, "no data node serves"};
+  const auto catalog = cluster.catalog();
+  for (const auto& [id, node] : catalog->nodes) {
+    if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
+    const auto answer = cluster.call({id, kControl, wire::Type::note_triggers, std::string(body.view())});
+    if (answer) return Reader(*answer).u64();
+    failure = answer.failure();
+    if (!is_temporary(failure.error) && failure.error != Error::timed_out) break;
+  }
+  return failure;
+}
+
+Failure enforce_note(client::Cluster& cluster, const meta::NoteTriggers& note) {
+  Version version = 0;
+  return client::Retry(cluster, kNotePatience).also(client::Remedy::wait_for_cluster).run([&]() -> Failure {
+    const Result<Version> noted = version != 0 ? Result<Version>(version) : propose_note(cluster, note);
+    if (noted) version = *noted;
+    if (noted && client::TableLocker(cluster).all_workers_know(version)) return {};
+    cluster.refresh();  // a node may have left
+    return noted ? Failure{Error::not_ready, "a data node has not heard of the trigger"} : noted.failure();
+  });
+}
+
+Result<TableEvents> read_stored_triggers(client::Cluster& cluster, const meta::Catalog& catalog) {
+  TableEvents tables;
+  const auto table = cluster.known_table(ObjectStore::definition(ObjectStore::Of::objects).name);
+  if (!table) return table.failure();
+  if (!ObjectStore::is_in(ObjectStore::Of::objects, table->definition())) return tables;
+  auto snapshot = cluster.snapshot();
+  auto rows = snapshot ? snapshot->scan(*table) : snapshot.failure();
+  for (Bytes image;;) {
+    const Result<bool> more = rows ? rows->next(&image) : rows.failure();
+    if (!more) return more.failure();
+    if (!*more) return tables;
+    const auto [name, value] = ObjectStore::object_in(table->shape(), image);
+    if (name.family() != kTriggers || value.is_null()) continue;
+    std::string state;
+    if (Failure failure = snapshot->read_value(*table, value, [&](Bytes piece) { state += piece; })) return failure;
+    add_trigger(name, state, catalog, &tables);
+  }
+}
+
+}  // namespace
+
+// The head of the definition ends before ON. The three words are reserved, so no unquoted name is one of them.
+meta::TriggerEvents events_of_trigger(Bytes state) {
+  Reader r(state);
+  const std::string head = compat::take_row(r)["head"];
+  meta::TriggerEvents events = 0;
+  for (std::string_view rest = head; !rest.empty();) {
+    const std::size_t length = length_of_first_token(rest);
+    events |= event_called(rest.substr(0, length));
+    rest.remove_prefix(length);
+  }
+  return events != 0 ? events : meta::kOnAnyWrite;
+}
+
+void add_trigger(const ObjectName& name, Bytes state, const meta::Catalog& catalog, TableEvents* tables) {
+  if (name.family() != kTriggers) return;
+  const meta::Table* t = catalog.table(subject_of(name, state).table_in_cluster());
+  if (t != nullptr && t->owner == 0) (*tables)[t->id] |= events_of_trigger(state);
+}
+
+TableEvents differences(TableEvents wanted, const meta::TriggeredTables& noted) {
+  for (const auto& [table, note] : noted.all()) wanted.try_emplace(table);
+  std::erase_if(wanted, [&](const auto& entry) { return noted.of(entry.first).events == entry.second; });
+  return wanted;
+}
+
+Failure note_triggers(client::Cluster& cluster, const TableEvents& tables, Version seen) {
+  for (auto next = tables.begin(); next != tables.end();) {
+    meta::NoteTriggers note{{}, seen};
+    for (; next != tables.end() && note.tables.size() < meta::NoteTriggers::kTablesMax; ++next)
+      note.tables.insert(*next);
+    if (Failure failure = enforce_note(cluster, note)) return failure;
+  }
+  return {};
+}
+
+Failure note_stored_triggers(client::Cluster& cluster) {
+  cluster.refresh();
+  const auto catalog = cluster.catalog();
+  if (catalog->feature_level < meta::kLevelWithTriggerNotes) return {};
+  if (!ObjectStore::exists(ObjectStore::Of::objects, *catalog)) return {};
+  TableEvents wanted;
+  const Failure failure = client::Retry(cluster, kNotePatience).all_temporary().run([&] {
+    Result<TableEvents> stored = read_stored_triggers(cluster, *catalog);
+    if (stored) wanted = std::move(*stored);
+    return stored.failure();
+  });
+  if (failure) return failure;
+  return note_triggers(cluster, differences(std::move(wanted), catalog->triggered), catalog->version);
+}
+
+}  // namespace ndb::objects

@@ -1,0 +1,21 @@
+// Tells the catalog which writes to which tables fire a shared trigger (meta/triggers.h).
+#pragma once
+#include "client/cluster.h"
+#include "objects/name.h"
+
+namespace ndb::objects {
+
+using TableEvents = meta::NoteTriggers::Tables;
+
+meta::TriggerEvents events_of_trigger(Bytes state);  // all of them, if its definition cannot be understood
+// It passes over other objects, and over a trigger whose table is not in the catalog.
+void add_trigger(const ObjectName& name, Bytes state, const meta::Catalog& catalog, TableEvents* tables);
+// The tables of which the catalog says something else. One that should have no note gets no events.
+TableEvents differences(TableEvents wanted, const meta::TriggeredTables& noted);
+
+// Returns when all data nodes enforce it. The parameters are those of meta::NoteTriggers, without its limit.
+Failure note_triggers(client::Cluster& cluster, const TableEvents& tables, Version seen);
+// For a tool that has written rows of mysql.ndb_objects, or has raised the feature level. No SQL server need be running.
+Failure note_stored_triggers(client::Cluster& cluster);
+
+}  // namespace ndb::objects
