@@ -206,7 +206,7 @@ endif()
 # The rules of the tree, a test each (scripts/check --only RULE).
 find_package(Python3 COMPONENTS Interpreter QUIET)
 if(Python3_FOUND)
-  foreach(rule includes words format ratchet man parameters metrics shell tools matrix lint)
+  foreach(rule includes words format ratchet man parameters metrics shell tools matrix verdicts lint)
     ndb_background_test(check_${rule} ${CMAKE_SOURCE_DIR}/scripts/check --only ${rule} --bin ${CMAKE_BINARY_DIR})
   endforeach()
   ndb_background_test(check_headers_long ${CMAKE_SOURCE_DIR}/scripts/check --only headers)

@@ -7,7 +7,7 @@ endfunction()
 
 # The shell tests that need less than the target `tools`. Programs start each other, so the text of a test cannot tell.
 set(engine_sql_programs ndb-sandbox ndb-mgmd ndb-node ndb-mgm ndb-config ndb-sql)
-set(without_programs install lint suite_verdicts test_summary)
+set(without_programs install lint suite_verdicts test_summary verdicts)
 
 # A shell test also needs the programs of tests/ that it names, or that a file names which it loads.
 function(ndb_shell_test_needs test file)
