@@ -6,6 +6,7 @@
 #include "connections.h"
 #include "dictionary.h"
 #include "log_settings.h"
+#include "meta/names.h"
 
 namespace ndb::mariadb {
 namespace {

@@ -5,6 +5,7 @@
 #include "meta/names.h"
 #include "partitions.h"
 #include "row_conversion.h"
+#include "schema/alter_plan.h"
 #include "schema_client.h"
 #include "session.h"
 #include "statement.h"

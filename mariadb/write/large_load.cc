@@ -50,7 +50,7 @@ LargeLoad::LargeLoad(Binding& binding, Session& session)
       thd_(binding.form().in_use),
       budget_(budget_of_load(thd_, binding.table().definition())) {}
 
-bool LargeLoad::may_commit(const THD& thd) { return !is_load_data(thd) || !thd.in_multi_stmt_transaction_mode(); }
+bool LargeLoad::may_commit(THD& thd) { return !is_load_data(thd) || !thd.in_multi_stmt_transaction_mode(); }
 
 Failure LargeLoad::begin_parts() {
   if (!parts_are_noticeable(*thd_)) return {};

@@ -17,7 +17,7 @@ class LargeLoad {
  public:
   // Both must outlive it. REQUIRES: StatementTraits::is_load, and may_commit().
   LargeLoad(Binding& binding, Session& session);
-  static bool may_commit(const THD& thd);  // false: the statement is a part of a larger transaction
+  static bool may_commit(THD& thd);  // false: the statement is a part of a larger transaction
 
   bool is_part_due(bool ends_batch) { return budget_.must_commit(session_.buffer().footprint(), ends_batch); }
   // These two REQUIRE: the buffer is flushed. After a failure, the session may have its error already.
