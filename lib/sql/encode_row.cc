@@ -28,12 +28,11 @@ static Failure stamp_update(VirtualTable& t, const std::string& old_key, Writer*
   return client::FilledColumns(*s.cluster, t.table).stamp(old->second, assigned, image);
 }
 
-// In MySQL, 0x4142 is two bytes. In SQLite it is the number 16706, and a binary column gets these five digits.
-static void warn_of_number(Session::State& s, const meta::Column& binary, sqlite3_value* v) {
-  if (sqlite3_value_type(v) != SQLITE_INTEGER && sqlite3_value_type(v) != SQLITE_FLOAT) return;
-  const auto [warning, is_new] = s.warnings.insert(
-      "column '" + binary.name + "' is binary, and stores a number as its digits; write bytes as x'4142', not 0x4142");
-  if (s.embedded && is_new) sqlite3_log(SQLITE_WARNING, "%s", warning->c_str());
+// In MySQL, 0x4142 is two bytes. In SQLite it is the number 16706, and a binary column would get these digits.
+static Failure check_number_for_bytes(const WriteHead& head, const meta::Column& binary, sqlite3_value* v) {
+  if (!head.has_hexadecimal || sqlite3_value_type(v) != SQLITE_INTEGER) return {};
+  return {Error::bad_definition,
+          "column '" + binary.name + "' is binary, and 0x4142 is a number here; write bytes as x'4142'"};
 }
 
 static Failure check_signs(const VirtualTable& t, const std::vector<store::Value>& values) {
@@ -65,7 +64,9 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       values[i] = store::Value::of_int(sqlite3_value_int64(given));  // nothing below concerns it
       continue;
     }
-    if (is_binary(definition[i].type)) warn_of_number(*t.state, definition[i], given);
+    if (is_binary(definition[i].type)) {
+      if (Failure f = check_number_for_bytes(t.state->head, definition[i], given)) return f;
+    }
     if (Error e = from_sqlite(definition[i], given, &values[i], &scratch[i]); e != Error::ok) {
       if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);
       return {e, "column '" + definition[i].name + "': " + std::string(error_info(e).sentence)};

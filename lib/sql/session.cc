@@ -182,7 +182,7 @@ Failure Session::statement(const std::string& text, Sink& sink) {
   if (first == std::vector<std::string>{"SHOW", "WARNINGS"}) return show_warnings(warnings_, sink), Failure{};
   warnings_.clear();
   WarningKeeper keeper(sink, &warnings_);
-  if (const auto level = isolation_in_statement(plain)) return set_isolation(*level, keeper);
+  if (const auto level = isolation_in_statement(plain)) return set_isolation(*level);
   bool checks = foreign_key_checks();
   const auto set = settings_.run(plain, first.empty() || first[0] == ";", &checks, keeper);
   if (!set) return in_database(plain, keeper);
@@ -324,9 +324,10 @@ Failure Session::start_transaction(const std::string& statement, Sink& sink) {
   return begun.failure();
 }
 
-Failure Session::set_isolation(const std::string& level, Sink& sink) {
+Failure Session::set_isolation(const std::string& level) {
   const Result<bool> applies = choose_isolation(*state_, level);
-  if (applies && !*applies) sink.warning("isolation levels need feature level 10; 'ndb-mgm upgrade' raises it");
+  if (applies && !*applies)
+    return {Error::illegal_change, "isolation levels need feature level 10; 'ndb-mgm upgrade' raises it"};
   return applies.failure();
 }
 

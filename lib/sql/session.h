@@ -88,7 +88,7 @@ class Session {
   Failure one(const std::string& statement, Sink& sink);
   Failure run(std::string statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();
-  Failure set_isolation(const std::string& level, Sink& sink);
+  Failure set_isolation(const std::string& level);
   Failure start_transaction(const std::string& statement, Sink& sink);
   Failure pragma_durable(const std::string& statement, Sink& sink);
   Failure statement(const std::string& text, Sink& sink);

@@ -60,7 +60,7 @@ Failure Session::about_databases(const DatabaseStatement& x, Sink& sink) {
   meta::Database wanted{name, *collation, false, now != nullptr ? now->details : meta::DatabaseDetails{}};
   if (x.charset.given()) wanted.details.server_collation.clear();
   const meta::FoundCollation stored = at_level(*collation, state_->cluster->catalog()->feature_level);
-  if (!stored.warning.empty()) sink.warning(stored.warning);
+  if (Failure f = check_level_has(*collation, stored.collation)) return f;
   set_default_collation(&wanted, stored.collation);
   if (Failure f = x.verb == DatabaseStatement::Verb::drop && now != nullptr ? secure_commits() : Failure{}) return f;
   Failure failure = in_turn([&] {

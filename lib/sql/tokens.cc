@@ -233,6 +233,7 @@ WriteHead write_head(std::string_view sql) {
   const bool qualified = at + 3 < w.size() && w[at + 2] == ".";
   WriteHead head;
   head.inserts = inserts;
+  head.has_hexadecimal = std::ranges::any_of(w, [](const std::string& word) { return word.starts_with("0X"); });
   if (qualified) head.schema = lowered(unquoted(w[at + 1]));
   at += qualified ? 3 : 1;
   head.table = lowered(unquoted(w[at++]));

@@ -30,6 +30,7 @@ struct WriteHead {
   std::optional<std::set<std::string>> columns;  // nothing = all; DEFAULT VALUES names an empty list
   std::set<std::string> assigned{};              // by an UPDATE
   bool inserts = false;
+  bool has_hexadecimal = false;  // a number such as 0x41, anywhere in the statement
 };
 WriteHead write_head(std::string_view sql);
 std::string unquoted(const std::string& word);

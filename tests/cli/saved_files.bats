@@ -122,7 +122,7 @@ endless_line() { tr '\0' x </dev/zero 3>&-; }
   [ "$(rows t 'hex(name)')" = 'E9FF E9FF E9FF ' ]
 }
 
-@test "scripts: a dump of MySQL ends where it would be misread, and a binary column warns of a number" {
+@test "scripts: a dump of MySQL ends where it would be misread, and a binary column refuses 0x10" {
   for start in $'-- MySQL dump 10.13\nDROP TABLE IF EXISTS t;' $'/*!40101 SET NAMES utf8 */;\nINSERT INTO t (id) VALUES (0x41);' \
     $'-- MariaDB dump 10.19\nINSERT INTO t (id, name) VALUES (1, \'a\\nb\');' "INSERT INTO \`t\` (id, name) VALUES (1,'a\\nb');"; do
     run ndb-sql --force <<<"$start"$'\nINSERT INTO t (id) VALUES (2);'
@@ -132,11 +132,12 @@ endless_line() { tr '\0' x </dev/zero 3>&-; }
   ndb-sql <<<$'-- MySQL dump 10.13\n/*!40101 SET NAMES utf8 */;\nINSERT INTO `t` (id) VALUES (5);'
   [ "$(rows t id)" = '5 ' ]
   [ -z "$(ndb-sql -e "INSERT INTO b (id, v) VALUES (1, x'4142'), (2, '7'), (3, CAST(8 AS TEXT))" 2>&1)" ]
-  for statement in 'INSERT INTO b (id, v) VALUES (4, 0x10), (5, 12)' 'UPDATE b SET v = 1.5 WHERE id = 2'; do
+  for statement in 'INSERT INTO b (id, v) VALUES (5, 12), (4, 0x10)' 'UPDATE b SET v = 0X41 WHERE id = 2'; do
     run ndb-sql -e "$statement"
-    [[ $status -eq 0 && $output == *warning*"x'4142'"* ]]
+    [[ $status -eq 1 && $output == *"x'4142'"* ]]
   done
-  [ "$(rows b 'CAST(v AS TEXT)')" = 'AB 1.5 8 16 12 ' ]
+  ndb-sql -e 'INSERT INTO b (id, v) VALUES (5, 12); UPDATE b SET v = 1.5 WHERE id = 2'
+  [ "$(rows b 'CAST(v AS TEXT)')" = 'AB 1.5 8 12 ' ]
 }
 
 @test "ndb.toml is read as editors save it, and no mistake in it is ignored" {
