@@ -1,5 +1,7 @@
 #include "sql/local_files.h"
 
+#include <algorithm>
+#include <list>
 #include <string>
 #include <vector>
 
@@ -19,16 +21,48 @@ std::vector<std::string> reserved_files(sqlite3* db) {
   return schemas;
 }
 
-int pages_written(sqlite3* db) {
-  int pages = 0, highest = 0;
-  sqlite3_db_status(db, SQLITE_DBSTATUS_CACHE_WRITE, &pages, &highest, 0);
-  return pages;
-}
+// Notices the writes to one of SQLite's open files, for as long as it exists.
+class WriteWatch {
+ public:
+  // `pointer`: the file control that finds the file.
+  WriteWatch(sqlite3* db, const std::string& schema, int pointer) {
+    sqlite3_file_control(db, schema.c_str(), pointer, static_cast<void*>(&file_));
+    if (file_ == nullptr || file_->pMethods == nullptr) return;
+    methods_.original = file_->pMethods;
+    static_cast<sqlite3_io_methods&>(methods_) = *file_->pMethods;
+    methods_.xWrite = [](sqlite3_file* file, const void* bytes, int size, sqlite3_int64 offset) {
+      const auto* methods = static_cast<const Methods*>(file->pMethods);
+      methods->has_written = true;
+      return methods->original->xWrite(file, bytes, size, offset);
+    };
+    file_->pMethods = &methods_;
+  }
+  ~WriteWatch() {
+    if (methods_.original != nullptr && file_->pMethods == &methods_) file_->pMethods = methods_.original;
+  }
+  WriteWatch(const WriteWatch&) = delete;
+  WriteWatch& operator=(const WriteWatch&) = delete;
 
-// SQLite has no call that counts changed pages, but it counts those that it writes out.
-bool has_changed_pages(sqlite3* db) {
-  const int before = pages_written(db);
-  return sqlite3_db_cacheflush(db) != SQLITE_OK || pages_written(db) != before;
+  [[nodiscard]] bool has_seen_write() const { return methods_.has_written; }
+
+ private:
+  struct Methods : sqlite3_io_methods {
+    const sqlite3_io_methods* original = nullptr;
+    mutable bool has_written = false;
+  };
+  sqlite3_file* file_ = nullptr;
+  Methods methods_{};
+};
+
+// SQLite has no call that tells whether a file has changed pages, but it has one that writes them out: to the file, or
+// to its write-ahead log. That call fails only if it has such pages.
+bool has_changed_pages(sqlite3* db, const std::vector<std::string>& schemas) {
+  std::list<WriteWatch> watches;
+  for (const std::string& schema : schemas) {
+    watches.emplace_back(db, schema, SQLITE_FCNTL_FILE_POINTER);
+    watches.emplace_back(db, schema, SQLITE_FCNTL_JOURNAL_POINTER);
+  }
+  return sqlite3_db_cacheflush(db) != SQLITE_OK || std::ranges::any_of(watches, &WriteWatch::has_seen_write);
 }
 
 // A file in WAL mode has only a shared lock, and needs no other.
@@ -46,7 +80,7 @@ bool lock_for_commit(sqlite3* db, const std::string& schema) {
 Result<bool> prepare_local_files(sqlite3* db) {
   const std::vector<std::string> schemas = reserved_files(db);
   if (schemas.empty()) return true;
-  if (has_changed_pages(db)) {
+  if (has_changed_pages(db, schemas)) {
     return {Error::illegal_change,
             "a transaction cannot change both the cluster and a local file, so it was rolled back; commit them one "
             "after the other, or use a temporary table"};

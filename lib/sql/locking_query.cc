@@ -102,12 +102,18 @@ Result<std::shared_ptr<LockingQuery>> LockingQuery::of_running_statement(Session
   query->locking_ = *clause;
   const bool limited = std::ranges::count(words(sqlite3_sql(statement)), "LIMIT") != 0;
   query->locking_.batch = limited ? 1 : handler::kLockedTogether;
-  const auto plain = running == 1 ? plain_query(sqlite3_sql(statement)) : std::nullopt;
+  const bool locks_ranges = s.transaction.locks_ranges() && clause->wait != client::Wait::skip;
+  const auto plain = running == 1 && !locks_ranges ? plain_query(sqlite3_sql(statement)) : std::nullopt;
   const auto table =
       std::ranges::find_if(s.registered, [&](const auto& t) { return plain && same_name(t.first, plain->table); });
   query->plain_ = table != s.registered.end();
   if (query->plain_) query->table_ = table->second->id;
   return query;
+}
+
+// A candidate from a snapshot would differ from the locked row in every attempt.
+handler::Locking LockingQuery::locking(const VirtualTable& t) const {
+  return plain_ ? handler::Locking{.newest = t.table.id() == table_} : locking_;
 }
 
 const std::vector<std::string>* LockingQuery::chosen(const VirtualTable& t) const {

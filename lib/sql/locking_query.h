@@ -4,7 +4,7 @@
 // as a query of its own for the *candidates*: without locks and without LIMIT. They are locked in their order, until
 // there are enough. If one has changed meanwhile, that starts again. The statement itself then sees only these rows.
 //
-// Any other statement locks each row that its cursors deliver.
+// Any other statement locks each row that its cursors deliver. So does every statement that has to lock ranges.
 #pragma once
 #include <memory>
 #include <unordered_map>
@@ -21,7 +21,7 @@ class LockingQuery {
 
   // Before a cursor on this table starts, with the values of its conditions.
   Failure prepare(VirtualTable& t, std::span<sqlite3_value*> values);
-  handler::Locking locking() const { return plain_ ? handler::Locking{} : locking_; }  // for the cursors
+  handler::Locking locking(const VirtualTable& t) const;  // for its cursors
   // The rows that a cursor on this table has to return; null: it reads them as usual.
   const std::vector<std::string>* chosen(const VirtualTable& t) const;
   bool looks_for_candidates(const VirtualTable& t) const { return looking_ && t.table.id() == table_; }

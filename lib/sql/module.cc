@@ -28,7 +28,7 @@ namespace {
 
 // A statement that writes locks the rows that it reads in the transaction's tables.
 handler::Locking locking_of(const Cursor& c) {
-  if (c.query) return c.query->locking();
+  if (c.query) return c.query->locking(c.table);
   const VirtualTable& t = table_of(c.pVtab);
   const bool writes = t.written && !t.state->reading_only, holds = c.holds && t.state->transaction.open();
   const client::Lock held =
@@ -247,7 +247,7 @@ Failure follow_passes(Cursor& c) {
 
 void note_open_read(Cursor& c) {
   Session::State& s = *c.table.state;
-  if (s.chosen_level || c.rows.locks() || c.rows.at_end()) return;
+  if (s.chosen_level || c.query || c.rows.locks() || c.rows.at_end()) return;
   if (s.transaction.has_moment())
     s.open_reads.add_snapshot(&c, c.table.table.id(), s.transaction.committed());
   else if (c.is_alone)

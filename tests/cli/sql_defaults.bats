@@ -23,8 +23,8 @@ open_session() {
 says() {
   local line said=''
   echo "$1; SELECT 'end' AS 'end';" >&"${SESSION[1]}"
-  while read -r -t 100 line <&"${SESSION[0]}" && [ "$line" != end ]; do said+="$line "; done
-  read -r -t 100 line <&"${SESSION[0]}"
+  while read -r -t 60 line <&"${SESSION[0]}" && [ "$line" != end ]; do said+="$line "; done
+  read -r -t 60 line <&"${SESSION[0]}"
   echo "$1: $said"
   # shellcheck disable=SC2053
   [[ ${said% } == $2 ]]
@@ -37,7 +37,7 @@ says() {
   ndb-sql -e 'UPDATE r SET n = 5 WHERE id = 2; INSERT INTO r VALUES (3, 5)'
   says 'SELECT sum(n) AS n FROM r' 'n 2'
   says 'UPDATE r SET n = 2 WHERE id = 1; SELECT sum(n) AS n FROM r' '*n 3'
-  says 'UPDATE r SET n = 2 WHERE id = 2' '*9007*rolled back*'
+  says 'UPDATE r SET n = 2 WHERE id = 2; COMMIT' '*9007*rolled back*'
   says 'SELECT sum(n) AS n FROM r' 'n 11'
   says 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN; SELECT n FROM r WHERE id = 2' '*n 5'
   ndb-sql -e 'UPDATE r SET n = 6 WHERE id = 2'
@@ -51,6 +51,17 @@ says() {
   for id in 1 2; do refuses "SELECT * FROM w WHERE id = $id FOR SHARE NOWAIT" 9160; done
   [ "$(values 'SELECT n FROM w WHERE id = 3 FOR UPDATE NOWAIT')" = 1 ]
   [ "$(values 'SELECT sum(n) FROM w')" = 2 ]
+}
+
+@test "a locking query finds the newest rows, also after a snapshot" {
+  ndb-sql -e 'CREATE TABLE j (id INT PRIMARY KEY, n INT); INSERT INTO j VALUES (1, 0)'
+  open_session
+  n=0
+  for clause in 'FOR UPDATE' 'FOR UPDATE SKIP LOCKED'; do
+    says 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; BEGIN; SELECT n FROM j' "n $n"
+    ndb-sql -e "UPDATE j SET n = $((n += 1))"
+    says "SELECT n FROM j $clause; COMMIT" "n $n"
+  done
 }
 
 @test "the only time zone is UTC" {

@@ -142,7 +142,8 @@ db.execute("BEGIN")
 rows("SELECT * FROM stock")
 other.execute("UPDATE stock SET n = 5 WHERE id = 3")
 db.execute("UPDATE stock SET n = 1 WHERE id = 1")
-db.executescript("COMMIT; BEGIN")
+db.commit()
+db.execute("BEGIN")
 assert rows("SELECT sum(n) FROM stock") == [(26,)]
 db.commit()
 db.execute("PRAGMA query_only = ON")
@@ -170,7 +171,7 @@ for mode in "DELETE", "WAL":
             for table in writes: mine.execute(f"INSERT INTO {table} VALUES (1)")
             refused(mine, "COMMIT", "local file")
             assert not mine.in_transaction and count() == 0 and rows("SELECT * FROM done", of=mine) == []
-    mine.executescript("BEGIN; INSERT INTO seen VALUES (1); INSERT INTO sent VALUES (1); COMMIT")
+    mine.executescript("BEGIN IMMEDIATE; INSERT INTO seen VALUES (1); INSERT INTO sent VALUES (1); COMMIT")
     mine.executescript("BEGIN; INSERT INTO done SELECT id FROM sent; COMMIT")
     reader = sqlite3.connect(mode + ".db", isolation_level=None)
     reader.executescript("BEGIN; SELECT * FROM done")

@@ -39,8 +39,8 @@ restores() { # ID
   ndb-restore "$DIR/backups"
 }
 applies() { # ID
-  ndb-sql -e "CREATE TABLE followed (id INT PRIMARY KEY, n INT); INSERT INTO followed VALUES ($1, 0)"
-  ndb-changes --table=followed | sed 's/"followed"/"t"/' >changes.json
+  echo "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES ($1, 0)" >source.sql
+  env -u NDB_CONNECTSTRING ndb-sandbox run --set=DataMemory=30M -- sh -c 'ndb-sql source.sql && ndb-changes >changes.json'
   ndb-apply <changes.json
 }
 
