@@ -1,5 +1,8 @@
 #include "import_record.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -14,24 +17,38 @@ namespace {
 
 constexpr std::size_t kNameParts = 4;  // cluster, id of the table, hash of its name, a random number
 
-std::string state_directory() {
+// Services often have no home that they may write to.
+Result<std::string> state_directory() {
   const char* state = std::getenv("XDG_STATE_HOME");
-  if (state != nullptr && *state != '\0') return state;
+  if (state != nullptr && *state != '\0') return std::string(state);
   const char* home = std::getenv("HOME");
-  return std::string(home != nullptr ? home : ".") + "/.local/state";
+  if (home != nullptr && ::access(home, W_OK) == 0) return std::string(home) + "/.local/state";
+  const std::string own = fmt::format("/var/tmp/ndb-{}", ::geteuid());
+  if (::mkdir(own.c_str(), S_IRWXU) != 0 && errno != EEXIST) return os::os_failure("create", own, errno);
+  struct stat status {};
+  if (::lstat(own.c_str(), &status) != 0) return os::os_failure("read", own, errno);
+  if (!S_ISDIR(status.st_mode) || status.st_uid != ::geteuid()) return os::os_failure("use", own, EACCES);
+  return own;
 }
 
 }  // namespace
 
-ImportRecord::ImportRecord(std::uint64_t cluster_id, const meta::Table& table)
-    : directory_(state_directory() + "/ndb/imports"),
+Result<std::string> ImportRecord::open_directory() {
+  const auto state = state_directory();
+  if (!state) return state.failure();
+  std::string directory = *state + "/ndb/imports";
+  if (Failure f = os::make_directories(directory)) return f;
+  return directory;
+}
+
+ImportRecord::ImportRecord(std::string directory, std::uint64_t cluster_id, const meta::Table& table)
+    : directory_(std::move(directory)),
       cluster_(fmt::format("{:x}", cluster_id)),
       table_id_(std::to_string(table.id)),
       table_name_(fmt::format("{:x}", block_hash(lowered(table.name)))) {}
 
 Result<std::vector<std::string>> ImportRecord::abandoned() const {
   std::vector<std::string> paths;
-  if (!os::is_directory(directory_)) return paths;
   const auto names = os::list_directory(directory_);
   if (!names) return names.failure();
   for (const std::string& name : *names) {
@@ -50,7 +67,6 @@ Result<std::vector<std::string>> ImportRecord::abandoned() const {
 
 // The file is locked before it gets the name under which others look for it.
 Failure ImportRecord::create() {
-  if (Failure f = os::make_directories(directory_)) return f;
   const std::uint64_t number = os::random_seed();
   const std::string draft = fmt::format("{}/new-{:x}", directory_, number);
   auto lock = os::lock_file(draft);

@@ -1,7 +1,7 @@
 // The record of an import whose rows get new keys, and would therefore be stored again by a repetition.
 //
 // It is a file in $XDG_STATE_HOME/ndb/imports, on disk before the first such row is sent, and removed when the
-// import has succeeded. The importer locks it, so one without a lock belongs to an import that has failed or was killed.
+// import has succeeded. The importer locks it, so one without a lock is that of a failed or killed import.
 #pragma once
 #include <string>
 #include <vector>
@@ -13,7 +13,8 @@ namespace ndb::tool {
 
 class ImportRecord {
  public:
-  ImportRecord(std::uint64_t cluster_id, const meta::Table& table);
+  static Result<std::string> open_directory();  // of the records; it is created if it is missing
+  ImportRecord(std::string directory, std::uint64_t cluster_id, const meta::Table& table);
 
   // The paths of the records that failed imports into this table have left.
   Result<std::vector<std::string>> abandoned() const;

@@ -118,7 +118,12 @@ Failure Importer::refuse_row(const Origin& row, const std::string& why, Pass pas
 }
 
 Failure Importer::create_record() {
-  ImportRecord& record = record_.emplace(loader_.cluster_id(), *loader_.table());
+  const auto directory = ImportRecord::open_directory();
+  if (!directory) {
+    return {directory.error(), directory.failure().sentence() +
+                                   "; the import must be recorded, so set XDG_STATE_HOME to a writable directory"};
+  }
+  ImportRecord& record = record_.emplace(*directory, loader_.cluster_id(), *loader_.table());
   const auto abandoned = record.abandoned();
   if (!abandoned) return abandoned.failure();
   if (!abandoned->empty()) {
@@ -134,9 +139,7 @@ Failure Importer::create_record() {
   for (const std::string& path : *abandoned) {
     if (Failure f = os::remove_file(path)) return f;
   }
-  const Failure f = record.create();
-  if (!f) return {};
-  return {f.error, f.sentence() + "; the import must be recorded, so set XDG_STATE_HOME to a writable directory"};
+  return record.create();
 }
 
 Failure Importer::take_record(loading::FileRows& rows, loading::Record* r, const std::string& file, Pass pass) {

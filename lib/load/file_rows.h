@@ -1,5 +1,5 @@
-// Makes rows from the records of one file: it finds the header, drops ignored fields and empty rows, and rewrites values
-// that are spelled in other ways (load/spelling.h). A record that needs none of this goes straight to the RowBuilder.
+// Makes rows from the records of one file: it finds the header, drops ignored fields and empty rows, and rewrites
+// values that are spelled in other ways (load/spelling.h). Other records go straight to the RowBuilder.
 //
 // It never chooses between two readings that give different rows. A value with two meanings is rejected; a record that
 // calls the reading of the whole file into question is `ambiguous`.

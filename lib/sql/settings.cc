@@ -48,8 +48,10 @@ std::optional<Failure> Settings::run(const std::string& statement, bool commente
 
 Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink) {
   if (w.take("NAMES") || w.take({"CHARACTER", "SET"})) {
-    if (!lowered(w.name()).starts_with("utf8")) sink.warning("SET NAMES has no effect: statements are always UTF-8");
-    return {};
+    const std::string charset = lowered(w.name());
+    if (charset.starts_with("utf8") || charset == "ascii" || charset == "binary" || charset == "default") return {};
+    return {Error::bad_definition, "statements are UTF-8 here, so the character set cannot be " + charset +
+                                       "; remove this statement, and give ndb-sql --encoding=" + charset};
   }
   const std::string name = take_variable(w);
   const bool assigns = w.take("=") || w.take({":", "="});

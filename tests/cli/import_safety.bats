@@ -6,7 +6,7 @@ source "$BATS_TEST_DIRNAME/cluster.bash"
 setup_file() {
   REPLICAS=1 start_mgmd 1
   start_node 1 --initial
-  await_sync
+  ndb-mgm wait --timeout=60
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, word VARCHAR(20), n INT, day DATE)' \
     -e 'CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, n INT)' -e 'CREATE TABLE keyless (n INT)' \
     -e 'CREATE TABLE timed (n INT, at DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6), PRIMARY KEY (n, at))'
@@ -101,10 +101,13 @@ CASES
   seq 10 | add numbered
 }
 
-@test "rows with new keys are not stored without a record" {
+@test "rows with new keys are not stored without a record, which needs no home" {
   touch file
   XDG_STATE_HOME=$PWD/file says 1 XDG_STATE_HOME add keyless <<<1
   [ "$(count keyless)" = 0 ]
+  record=$(env -u HOME -u XDG_STATE_HOME ndb-import --table=keyless --keep-record --format=json <<<1 | json 'j["record"]')
+  [[ $record == /var/tmp/ndb-$(id -u)/* ]]
+  rm "$record"
 }
 
 @test "ndb_import does not store its first file again after its second one has failed" {

@@ -122,6 +122,12 @@ endless_line() { tr '\0' x </dev/zero 3>&-; }
   [ "$(rows t 'hex(name)')" = 'E9FF E9FF E9FF ' ]
 }
 
+@test "scripts: SET NAMES is refused if it would change the meaning of bytes" {
+  run ndb-sql <<<"SET NAMES latin1; INSERT INTO t (id, name) VALUES (1, 'é');"
+  [[ $status -eq 1 && $output == *--encoding=latin1* && -z $(rows) ]]
+  [ -z "$(ndb-sql -e 'SET NAMES utf8mb4; SET NAMES binary; SET CHARACTER SET DEFAULT' 2>&1)" ]
+}
+
 @test "scripts: a dump of MySQL ends where it would be misread, and a binary column refuses 0x10" {
   for start in $'-- MySQL dump 10.13\nDROP TABLE IF EXISTS t;' $'/*!40101 SET NAMES utf8 */;\nINSERT INTO t (id) VALUES (0x41);' \
     $'-- MariaDB dump 10.19\nINSERT INTO t (id, name) VALUES (1, \'a\\nb\');' "INSERT INTO \`t\` (id, name) VALUES (1,'a\\nb');"; do
