@@ -39,6 +39,7 @@ class Waiter {
     os::Waiting waiting("for the data nodes");
     for (int extensions = 0;; os::Waiting::sleep(100 * kMillisecond)) {
       const Failure failure = look();
+      if (failure.error == Error::not_authorised) return no_server(failure);
       if (failure && !answered_) return no_server(failure);
       const std::vector<NodeId> late = late_nodes();
       if (!failure && !states_.empty() && late.empty()) return report(kExitDone);

@@ -9,6 +9,7 @@
 #include "meta/features.h"
 #include "os/files.h"
 #include "os/waiting.h"
+#include "wire/access.h"
 
 namespace ndb::loading {
 
@@ -54,6 +55,7 @@ Failure Loader::open_table(const std::string& name) {
       machine_.refresh();
     }
     if (c && now - refreshed > kSecond / 2) return {Error::no_such_table, "no such table: '" + name + "'"};
+    if (wire::denies_access(machine_.trouble())) return {Error::not_authorised, machine_.trouble()};
     if (now > deadline) return {Error::unreachable, "cannot connect to the cluster: " + machine_.trouble()};
     host_->kick();
     host_->pump(20 * kMillisecond);

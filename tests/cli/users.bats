@@ -68,6 +68,7 @@ open_files() { find "$@" -perm "/$MASK" -printf '%m %p\n' | tee /dev/stderr; }
   turned_away 64999 ./ndb-sql -e 'DELETE FROM t'
   printf 'id,word\n2,b\n' >"$DIR/t.csv"
   turned_away nobody ./ndb-import --table=t "$DIR/t.csv"
+  [ "$status" -eq 1 ]
   turned_away nobody ./ndb-changes --from=now
   turned_away nobody ./ndb-config set DataMemory=40M
   turned_away nobody ./ndb-nodegroup list
@@ -163,8 +164,8 @@ open_files() { find "$@" -perm "/$MASK" -printf '%m %p\n' | tee /dev/stderr; }
 @test "no other user can read a server's files, also of those that it finds open" {
   serve_table
   ndb-mgm backup start --wait
-  ndb-mgm backup archive start 3>&-
-  ndb-mgm backup archive stop
+  ndb-mgm backup archive start --to="$DIR" 3>&-
+  ndb-mgm backup archive stop --to="$DIR"
   [ -z "$(MASK=007 open_files "$DIR"/ndb_* "$DIR/BACKUP")" ]
   [ -z "$(MASK=070 open_files "$DIR"/ndb_* "$DIR/BACKUP/BACKUP-1")" ]
   ndb-mgm shutdown
