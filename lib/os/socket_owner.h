@@ -20,7 +20,7 @@ struct SocketOwner {
 //
 // One exact look-up through sock_diag(7), which does not wait.
 std::optional<SocketOwner> find_socket_owner(const SocketAddress& local, const SocketAddress& remote);
-// The same from /proc/net, for emulators and kernels without sock_diag. It reads the list of all sockets, which is slow.
+// The same from /proc/net, for emulators and kernels without sock_diag. It is slow: it lists all sockets.
 std::optional<SocketOwner> search_socket_owner(const SocketAddress& local, const SocketAddress& remote);
 
 }  // namespace ndb::os

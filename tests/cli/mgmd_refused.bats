@@ -134,7 +134,7 @@ nobody() {
   mkdir "$DIR/data"
   chmod 777 "$DIR/data"
   sed -i "s|^NodeId=10|NodeId=10\nDataDir=$DIR/data|" "$DIR/config.ini"
-  chmod -R a-w "$STORE"
+  chmod -R a+rX,a-w "$STORE"
   denied "ndb-mgmd: cannot write in directory '$STORE': Permission denied" --configdir="$BASE" --reload
   denied "ndb-mgmd: cannot write in directory '$STORE': Permission denied" --configdir="$BASE" --initial
   chmod 000 "$META"

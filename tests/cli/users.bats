@@ -142,6 +142,17 @@ open_files() { find "$@" -perm "/$MASK" -printf '%m %p\n' | tee /dev/stderr; }
   [[ $status -eq 1 && $output == *'belongs to another user'* ]]
 }
 
+@test "a stranger reaches no account of a sandbox's SQL server" {
+  [ -e "$BIN/mariadb/ha_ndb.so" ] || skip "the engine is not built"
+  ndb-sandbox start --dir="$DIR/box" --nodes=1 --sql-servers=1 --set=DataMemory=32M 3>&-
+  eval "$(ndb-sandbox env --dir="$DIR/box")"
+  mariadb --no-defaults --socket="$MYSQL_UNIX_PORT" --user=root -e 'DO 1'
+  run as nobody mariadb --no-defaults --socket="$MYSQL_UNIX_PORT" --user=root -e 'DO 1'
+  [[ $output == *'ERROR 2002'*'(13)'* ]]
+  run as nobody mariadb --no-defaults --host=127.0.0.1 --port="$NDB_SQL_PORTS" --user=root -e 'DO 1'
+  [[ $output == *'is not allowed to connect'* ]]
+}
+
 @test "a user namespace admits nobody whom it hides, and a server leaves it when it restarts in a unit" {
   unshare -r true || skip "it cannot make a user namespace"
   members daemon,nobody
