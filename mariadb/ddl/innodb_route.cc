@@ -92,12 +92,24 @@ bool keeps_order_of_virtual_columns(const Alter_info& statement) {
   return std::ranges::is_sorted(places);
 }
 
-bool innodb_copies_for_virtual_columns(const TABLE& altered, const Alter_info& statement,
+std::ptrdiff_t fulltext_indexes_of(const TABLE& table) {
+  return std::ranges::count_if(std::span(table.key_info, table.s->keys), is_fulltext);
+}
+
+bool innodb_moves_columns_instantly(const TABLE& old, alter_table_operations flags) {
+  if ((flags & ALTER_ADD_NON_UNIQUE_NON_PRIM_INDEX) != 0 || fulltext_indexes_of(old) != 0) return false;
+  return std::ranges::none_of(std::span(old.field, old.s->fields), [](const Field* field) {
+    return !field->stored_in_db() && (field->flags & PART_KEY_FLAG) != 0;
+  });
+}
+
+bool innodb_copies_for_virtual_columns(const TABLE& old, const TABLE& altered, const Alter_info& statement,
                                        alter_table_operations flags) {
   if ((flags & kVirtualColumnChanges) == 0) return false;
-  constexpr alter_table_operations kCompanions = kVirtualColumnChanges | kPlainIndexChanges | ALTER_VIRTUAL_GCOL_EXPR |
-                                                 ALTER_DROP_STORED_COLUMN | ALTER_STORED_COLUMN_ORDER;
-  if ((flags & ~kCompanions) != 0 || altered.part_info != nullptr) return true;
+  alter_table_operations companions = kVirtualColumnChanges | kPlainIndexChanges | ALTER_VIRTUAL_GCOL_EXPR;
+  if (innodb_moves_columns_instantly(old, flags)) companions |= ALTER_DROP_STORED_COLUMN | ALTER_STORED_COLUMN_ORDER;
+  if ((flags & ~companions) != 0 || altered.part_info != nullptr) return true;
+  if (fulltext_indexes_of(old) == 0 && fulltext_indexes_of(altered) != 0) return true;
   return !keeps_order_of_virtual_columns(statement);
 }
 
@@ -107,8 +119,8 @@ bool innodb_copies_for_keys(const TABLE& old, const TABLE& altered, alter_table_
   if ((flags & ALTER_ADD_FOREIGN_KEY) != 0 && tests_foreign_keys) return true;
   const std::span old_keys(old.key_info, old.s->keys), keys(altered.key_info, altered.s->keys);
   if (std::ranges::any_of(old_keys, is_long_unique) || std::ranges::any_of(keys, is_long_unique)) return true;
-  const auto texts = std::ranges::count_if(keys, is_fulltext);
-  if (texts > std::ranges::count_if(old_keys, is_fulltext) + 1) return true;
+  const auto texts = fulltext_indexes_of(altered);
+  if (texts > fulltext_indexes_of(old) + 1) return true;
   return texts > 1 && (flags & kRebuildsOfInnodb) != 0;
 }
 
@@ -121,7 +133,8 @@ bool innodb_copies(const TABLE& old, const TABLE& altered, const Alter_inplace_i
   if (statement.partition_flags != 0 || orders_rows(*old.in_use->lex) || info.error_if_not_empty) return true;
   if (info.ignore && (flags & (ALTER_ADD_PK_INDEX | ALTER_ADD_UNIQUE_INDEX)) != 0) return true;
   if (needs_value_for_each_row(altered, statement)) return true;
-  return innodb_copies_for_keys(old, altered, flags) || innodb_copies_for_virtual_columns(altered, statement, flags);
+  if (innodb_copies_for_keys(old, altered, flags)) return true;
+  return innodb_copies_for_virtual_columns(old, altered, statement, flags);
 }
 
 }  // namespace ndb::mariadb

@@ -91,8 +91,10 @@ kill_data_nodes() {
   on 1 'INSERT INTO t VALUES (50000, NULL)'
   fails 1 "$(load_of rows)" 1235 'a table that has rows; split the file'
   has_rows 1
-  on 1 'DELETE FROM t; CREATE TABLE log (id INT); CREATE TRIGGER logs AFTER INSERT ON t FOR EACH ROW INSERT INTO log VALUES (NEW.id)'
-  fails 1 "$(load_of rows)" 1235 'other tables'
+  on 1 'DELETE FROM t; CREATE TABLE log (id INT)'
+  fails 1 "$(load_of rows) (@id, body) SET id = @id + (SELECT count(*) FROM log)" 1235 'other tables'
+  on 1 'CREATE TRIGGER logs AFTER INSERT ON t FOR EACH ROW INSERT INTO log VALUES (NEW.id)'
+  fails 1 "$(load_of duplicate)" 1062
   has_rows 0
   gives 2 'SELECT count(*) FROM log' 0
 }
@@ -111,20 +113,20 @@ kill_data_nodes() {
   done
 }
 
-@test "a large CREATE .. SELECT leaves nothing when it fails, or is refused if its function writes" {
+@test "a large CREATE .. SELECT leaves nothing when it fails, and is refused if a part would end its locks" {
   rows="repeat('x', 3990) body FROM seq_1_to_9000"
   fails 1 "CREATE TABLE u (id INT PRIMARY KEY, body VARBINARY(4000)) SELECT seq % 8999 id, $rows" 1062
-  on 1 'DELIMITER //
-        CREATE FUNCTION logged(n INT) RETURNS INT BEGIN IF n = 1 THEN INSERT INTO t () VALUES (); END IF; RETURN n; END'
-  fails 1 "CREATE TABLE u (id INT PRIMARY KEY, body VARBINARY(4000)) SELECT logged(seq) id, $rows" 1235 'functions that write'
+  on 1 'INSERT INTO t VALUES (1, NULL)'
+  fails 1 "CREATE TABLE u (id INT PRIMARY KEY, body VARBINARY(4000)) SELECT seq id, $rows, t FOR UPDATE" 1235 'FOR UPDATE'
   fails 2 'SELECT * FROM u' 1146
-  has_rows 0
 }
 
 # bats test_tags=long
 @test "TRUNCATE PARTITION is refused if its rows exceed one transaction" {
   on 1 "CREATE TABLE u (id INT PRIMARY KEY) PARTITION BY RANGE (id)
-        (PARTITION a VALUES LESS THAN (1200000), PARTITION b VALUES LESS THAN MAXVALUE) SELECT seq id FROM seq_1_to_1200000"
+        (PARTITION a VALUES LESS THAN (1200000), PARTITION b VALUES LESS THAN MAXVALUE)"
+  seq 1200000 >"$DIR/keys"
+  on 1 "LOAD DATA INFILE '$DIR/keys' INTO TABLE u"
   fails 1 'ALTER TABLE u TRUNCATE PARTITION a' 1235 'DELETE them in steps'
   gives 2 'SELECT count(*) FROM u' 1200000
 }

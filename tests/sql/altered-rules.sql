@@ -75,6 +75,7 @@ SELECT id, s, n, b + 0, x, z FROM t ORDER BY id;
 --end
 
 --case NOT NULL beside another clause gives InnoDB's value
+--large
 SET sql_mode = '';
 --for alter in ALTER | ALTER IGNORE
 --for beside in FIRST | , ADD mail INT | , DROP fax | , RENAME COLUMN fax TO phone | , MODIFY word VARCHAR(20) | , MODIFY word VARCHAR(9) COLLATE utf8mb4_bin | , MODIFY fax BIGINT | , ADD UNIQUE (fax) | , ADD v INT AS (fax) | , ADD n SERIAL | , ADD at DATETIME DEFAULT now() | , ADD n INT DEFAULT (fax) | , ADD CHECK (id > 0) | , FORCE

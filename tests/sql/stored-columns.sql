@@ -22,11 +22,12 @@ ALTER TABLE t MODIFY v SMALLINT AS (a) VIRTUAL;
 SELECT * FROM t;
 
 --case stored values stay unless InnoDB copies the table
+--large
 --for copy in ADD KEY (shop) | ADD tags JSON DEFAULT '[]' | AUTO_INCREMENT = 1 | ADD FULLTEXT (word)
---for beside in COMMENT '' | ADD m INT FIRST | DROP n | MODIFY word VARCHAR(20) | MODIFY word VARCHAR(300) | MODIFY n BIGINT | MODIFY n INT NOT NULL | ADD v INT AS (id) | ADD r DOUBLE DEFAULT (id) | RENAME COLUMN at TO moment | FORCE
+--for beside in COMMENT '' | ADD m INT FIRST | DROP n | MODIFY word VARCHAR(20) | MODIFY word VARCHAR(300) | MODIFY n BIGINT | MODIFY n INT NOT NULL | ADD v INT AS (k) | ADD r DOUBLE DEFAULT (k) | RENAME COLUMN at TO moment | FORCE
 SET time_zone = '+00:00';
 CREATE OR REPLACE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED, n INT,
-  word VARCHAR(10), shop INT AS (id + 1));
+  word VARCHAR(10), k INT, shop INT AS (k + 1));
 INSERT INTO t (id, at, n) VALUES (5, '2024-12-31 22:00:00', 1);
 SET time_zone = '+05:00';
 ALTER TABLE t ${beside}, ${copy};
