@@ -115,3 +115,16 @@ rows_by_zongji() {
   events=$(on 1 'SHOW BINARY LOGS' | awk '{ printf "SHOW BINLOG EVENTS IN \"%s\";", $1 }')
   [ "$(on 1 "$events" | awk '$3 == "Xid" { print ($2 > 1100000000) }')" = 1 ]
 }
+
+@test "a replica has no row of a load that fails after some parts, and all rows of its repetition" {
+  start_logging --set=DataMemory=64M
+  new_database
+  on 2 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, body VARBINARY(4000))'
+  seq 9000 | sed "s/$/\t$(printf 'x%.0s' {1..3990})/" >"$DIR/rows"
+  cat "$DIR/rows" - <<<$'5\tagain' >"$DIR/duplicate"
+  fails 2 "LOAD DATA INFILE '$DIR/duplicate' INTO TABLE t" 1062
+  replica_is_equal
+  on 2 "LOAD DATA INFILE '$DIR/rows' INTO TABLE t"
+  replica_is_equal
+  gives 3 'SELECT count(*) FROM t' 9000
+}
