@@ -66,7 +66,7 @@ int start_archive(Tool& tool, const ArchiveOptions& options) {
     if (options.remote != archive::Remote::normalised(files.upload_state().remote))
       return tool.refuse("the archive is running without this remote; stop it first");
     if (!options.seal.recipient.empty() && !files.segments().empty() && !files.last_segment_is_locked(""))
-      tool.note("warning: the last file of the archive is not encrypted; if it runs without --encrypt, stop it first");
+      return tool.refuse("the archive is running, and its last file is not encrypted; stop it first");
     return report_archive(tool, options, false, "nothing to do: the archive is running");
   }
   if (files.last_segment_is_locked(options.passphrases)) {

@@ -41,7 +41,7 @@ struct Audit final : Command {
       j.raw(line);
     }
     tool.json() ? print_line(j.end_array().end_object().text()) : table.print(tool.format());
-    return kExitDone;
+    return failures.empty() ? kExitDone : kExitDegraded;
   }
 };
 

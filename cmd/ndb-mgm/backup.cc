@@ -236,8 +236,10 @@ struct BackupCommand final : Command {
                     Bytes passphrases) {
     if (const Failure f = own.verify(b, passphrases))
       return tool.fail(is_own_damage(f) ? with_earlier(f, own.verify_earlier(all, b, passphrases)) : f);
-    for (const std::string& hole : own.verify_archives(b, passphrases)) tool.note("warning: " + hole);
-    return say(tool, fmt::format("backup {} is intact: {}", b.id, size_of(b.rows, b.bytes)), b.id, false, &b);
+    const std::vector<std::string> holes = own.verify_archives(b, passphrases);
+    for (const std::string& hole : holes) tool.note("warning: " + hole);
+    say(tool, fmt::format("backup {} is intact: {}", b.id, size_of(b.rows, b.bytes)), b.id, false, &b);
+    return holes.empty() ? kExitDone : kExitDegraded;
   }
 
   int upload(Tool& tool, const BackupRow& b) {

@@ -151,8 +151,8 @@ class NightlyJob {
         from.epoch = backup.epoch;  // it may have been changed since
         continue;
       }
-      if (!reach) tool_.note("warning: cannot verify the archive: " + reach.failure().sentence());
-      if (!reach || !reach->has_hole()) return {};
+      if (!reach) return {reach.error(), "cannot verify the archive: " + reach.failure().sentence()};
+      if (!reach->has_hole()) return {};
       const std::string gap =
           fmt::format("the archive in '{}' has a gap after epoch {}", options_.remote, reach->span.epoch);
       if (reach->resumes > backup.epoch && from.epoch == backup.epoch) return {Error::verify_failed, gap};

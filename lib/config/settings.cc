@@ -38,6 +38,7 @@ constexpr Field kFields[] = {
     {"RequireTls", [](Settings& s, Text v) { s.require_tls = v != "0"; }},
     {"RequireCertificate", [](Settings& s, Text v) { s.require_certificate = v != "0"; }},
     {"EncryptedFileSystem", [](Settings& s, Text v) { s.encrypted_files = v != "0"; }},
+    {"RequireEncryptedBackup", [](Settings& s, Text v) { s.require_encrypted_backup = v != "0"; }},
     {"LockPagesInMainMemory", [](Settings& s, Text v) { s.lock_memory = v != "0"; }},
     {"RealtimeScheduler", [](Settings& s, Text v) { s.real_time = v == "1"; }},
     {"StartFailureTimeout", [](Settings& s, Text v) { s.start_failure = ms_or_never(v); }},

@@ -36,6 +36,7 @@ struct Settings {
   bool diskless = false;
   bool real_time = false;
   bool require_tls = false, require_certificate = false, encrypted_files = false, lock_memory = false;
+  bool require_encrypted_backup = false;
   Time start_failure = kNever;
 
   // --- at once

@@ -50,6 +50,18 @@ void write_backup(Json& j, const Context& context, const meta::Backup& b) {
   j.end_array().member("error", static_cast<unsigned>(b.error)).member("detail", b.detail).end_object();
 }
 
+// A node with encrypted files also encrypts its part of every backup.
+Failure check_encryption(const meta::Catalog& c, const meta::StartBackup& x) {
+  if (!x.options.recipient.empty()) return {};
+  for (const auto& [id, node] : c.nodes) {
+    if (node.type != meta::NodeType::data) continue;
+    const config::Settings settings = control::LiveValues().settings(c, id);
+    if (settings.require_encrypted_backup && !settings.encrypted_files)
+      return {Error::illegal_change, "RequireEncryptedBackup is set; use 'ndb-mgm backup start --encrypt'"};
+  }
+  return {};
+}
+
 Failure parse(const Request& r, meta::StartBackup* x) {
   const std::int64_t id = r.number("backup");
   if (id < 0) return {Error::bad_definition, "the id of a backup is not negative"};
@@ -72,6 +84,7 @@ Failure parse(const Request& r, meta::StartBackup* x) {
 void ndb_start_backup(Context& context, Session& s, const Request& r) {
   meta::StartBackup x;
   if (Failure f = parse(r, &x)) return context.complain(s, r, f);
+  if (Failure f = check_encryption(*context.seen, x)) return context.complain(s, r, f);
   x.now_s = context.now_s();
   start_unused_backup(context, s, r, std::move(x));
 }
@@ -133,6 +146,8 @@ void start_backup(Context& context, Session& s, const Request& r) {
     return;
   }
   meta::StartBackup x;
+  if (const Failure f = check_encryption(*context.seen, x))
+    return context.answer(s, Reply(reply_header(r)).key("result", "1307-" + f.sentence()).done());
   x.backup = static_cast<std::uint64_t>(std::max<std::int64_t>(r.number("backupid"), 0));
   x.now_s = context.now_s();
   start_unused_backup(context, s, r, std::move(x));

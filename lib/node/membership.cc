@@ -357,10 +357,9 @@ void Node::heartbeat() {
   const work::StepTime longest = longest_step_of(workers_, context_.out->longest_step);
   h.longest_step_us = static_cast<std::uint32_t>(std::min<Time>(longest.took / kMicrosecond, UINT32_MAX));
   h.longest_step = longest.text();
-  h.phase = in_sync() ? 101
-                      : (start_ == StartStage::joined ? (workers_.recovered() || damaged_ ? 5 : 4)
-                         : start_wanted_              ? 1
-                                                      : 0);
+  h.phase = start_wanted_ ? 1 : 0;
+  if (start_ == StartStage::joined) h.phase = workers_.recovered() || damaged_ ? 5 : 4;
+  if (in_sync()) h.phase = 101;
   progress_.describe(start_wanted_, damaged_, &h);
   if (in_sync()) h.doing = trouble();
   if (in_sync() && h.doing.empty() && peer_watch_.missed() != 0)

@@ -127,16 +127,17 @@ std::optional<std::string_view> server_knowledge(const meta::Table& t) {
   return knowledge ? std::optional(knowledge->packed) : std::nullopt;
 }
 
-Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings) {
+Failure check_image_can_go(const meta::Table& t) {
   const std::optional<std::string_view> knowledge = server_knowledge(t);
   if (knowledge && !knowledge->empty()) {
     return {Error::server_rule,
             fmt::format("only MariaDB can alter table \"{}\", because only it knows {}", t.name, *knowledge)};
   }
   if (!knowledge) {
-    warnings->push_back(fmt::format(
-        "MariaDB forgets what only it knew of table '{}', such as virtual columns and defaults that are expressions",
-        t.name));
+    return {Error::server_rule,
+            fmt::format("MariaDB may know more of table \"{}\", such as virtual columns; alter it there, or first run "
+                        "ALTER TABLE .. DROP SERVER DEFINITION",
+                        t.name)};
   }
   return {};
 }

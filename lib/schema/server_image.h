@@ -59,6 +59,6 @@ inline bool is_stuck(const meta::Table& t) { return !t.server_rule.empty() && !c
 std::optional<std::string_view> server_knowledge(const meta::Table& t);
 inline bool is_sequence(const meta::Table& t) { return server_knowledge(t) == kSequenceKnowledge; }
 // Whether another program may make the table's image obsolete. It may get a warning instead of a refusal.
-Failure check_image_can_go(const meta::Table& t, std::vector<std::string>* warnings);
+Failure check_image_can_go(const meta::Table& t);
 
 }  // namespace ndb::schema

@@ -139,8 +139,7 @@ void Nemesis::strike(Fault f) {
       break;
     }
     case Fault::crowd:
-      strike_crowd();
-      return;
+      return strike_crowd();
     case Fault::hung_disk:
       return strike_disks(p);
     case Fault::one_link:

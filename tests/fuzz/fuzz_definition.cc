@@ -25,7 +25,7 @@ void read_image(meta::Table t, const std::string& input) {
     const auto entry = schema::current_image_entry(t);
     NDB_CHECK(!entry || (entry->version.size() == schema::kImageVersionBytes && entry->packed.size() < input.size()));
     std::vector<std::string> warnings;
-    (void)schema::check_image_can_go(t, &warnings);
+    (void)schema::check_image_can_go(t);
     schema::set_comment_of_index("a", schema::comment_of_index(t, "a", true), &t);
   }
 }

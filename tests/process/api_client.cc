@@ -3,8 +3,7 @@
 //   ndb-api-client run|commit|batch TABLE ID          inserts a row
 //   ndb-api-client move TABLE ROWS SECONDS            moves rows to other keys, and money between them
 //   ndb-api-client scan|count|aggregate|own-scan TABLE TIMES      prints a sum or a count, so many times
-#include <fmt/format.h>
-
+#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -104,7 +103,7 @@ Failure act(const std::vector<std::string>& words) {
   for (; number > 0; number--) {
     const Result<std::int64_t> total = read_total(**cluster, way, *table);
     if (!total) return total.failure();
-    fmt::print("{}\n", *total);
+    (void)std::puts(std::to_string(*total).c_str());
   }
   return {};
 }
@@ -113,6 +112,6 @@ Failure act(const std::vector<std::string>& words) {
 
 int main(int argc, char** argv) {
   const Failure failure = act({argv + 1, argv + argc});
-  if (failure) fmt::print(stderr, "{}\n", failure.sentence());
+  if (failure) (void)std::fputs((failure.sentence() + "\n").c_str(), stderr);
   return failure ? 1 : 0;
 }

@@ -36,7 +36,8 @@ TEST_CASE("workers of a queue take a job each, and lock no other") {
   CHECK(w.unlocked() == "1 2 3 5 ");
 }
 
-TEST_CASE_METHOD(Jobs, "a query locks the rows of its result, whatever its order and its limit") {
+TEST_CASE_METHOD(Jobs, "without range locks, a query locks the rows of its result, whatever its order and its limit") {
+  REQUIRE(a("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED").empty());
   const auto [query, result, rest] = GENERATE(table<std::string, std::string, std::string>({
       {"SELECT id, -cost AS x FROM jobs j ORDER BY x DESC LIMIT 2", "5 -1.00 4 -2.00 ", "1 2 3 "},
       {"SELECT * FROM jobs WHERE cost > 2.5 ORDER BY 3 DESC LIMIT 1", "3 new 13 3.00 ", "1 2 4 5 "},
@@ -68,7 +69,7 @@ TEST_CASE_METHOD(Jobs, "shared locks admit readers, and NOWAIT fails only its st
   CHECK(b("INSERT INTO jobs VALUES (0, 'new', 0, 0); SELECT id FROM jobs ORDER BY id FOR UPDATE SKIP LOCKED") ==
         "0 1 3 4 ");
   CHECK(b("COMMIT; SELECT id FROM jobs WHERE id IN (0, 5)") == "0 ");
-  CHECK(b("BEGIN; SELECT id FROM jobs WHERE id = 2 FOR UPDATE") == "error 266");
+  CHECK(b("BEGIN; SELECT id FROM jobs WHERE id = 2 FOR UPDATE") == "error 9164");
   CHECK(b("SELECT * FROM (SELECT id FROM jobs FOR UPDATE)") == "error 702");
   CHECK(b("SELECT 'FOR UPDATE' -- FOR SHARE x") == "FOR UPDATE ");
 }

@@ -182,7 +182,7 @@ TEST_CASE_METHOD(Shop, "a range or a look-up within one distribution key asks on
       client::set_range(*t.orders()[0], values, client::IndexBound{store::Value::of_int(0)}, {},
                         &options.range.emplace());
       const std::uint64_t before = requests();
-      Result<client::Scan> scan = a.cluster->scan(t, options);
+      Result<client::Scan> scan = a.cluster->scan_fragments(t, options);
       int rows = 0;
       for (Bytes found; *scan->next(&found);) rows++;
       CHECK(rows == 3);

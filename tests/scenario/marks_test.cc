@@ -76,6 +76,7 @@ TEST_CASE_METHOD(TwoApplications, "a transaction that has done nothing yet finds
 TEST_CASE_METHOD(TwoApplications,
                  "a lock timeout ends the whole transaction in spite of savepoints, and a failover does not") {
   REQUIRE(a("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)") == "");
+  for (Application* session : {&a, &b}) REQUIRE((*session)("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED").empty());
   REQUIRE(b("BEGIN; DELETE FROM t") == "");
   CHECK(a("BEGIN; INSERT INTO t VALUES (2); SAVEPOINT x; DELETE FROM t WHERE id = 1") == "error 266");
   CHECK(!a.session->in_transaction());

@@ -89,6 +89,7 @@ TEST_CASE_METHOD(LongTable, "a large statement changes each row once, or none") 
 }
 
 TEST_CASE_METHOD(LongTable, "a large statement that meets a lock in a later batch leaves nothing behind") {
+  REQUIRE(a("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED").empty());  // which locks row by row
   const std::string before = sums();
   for (const int locked : {7, 1234, 3456}) {
     REQUIRE(b(fmt::format("BEGIN; UPDATE t SET n = 0 WHERE id = {}", locked)).empty());

@@ -371,7 +371,7 @@ Failure AlterParser::check_server_definition() {
     return {};
   if (Failure f = server_rule_failure(old)) return f;
   const bool keeps_image = !a_.change && schema::signature_of(t_, true) == schema::signature_of(old, true);
-  return keeps_image ? Failure{} : schema::check_image_can_go(old, &context_.warnings);
+  return keeps_image ? Failure{} : schema::check_image_can_go(old);
 }
 
 // INSTANT promises that no row is read, NOCOPY that none is rewritten.
