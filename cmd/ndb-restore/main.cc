@@ -158,7 +158,7 @@ struct Restore final : cli::Command {
   // Prints the configuration, or downloads what is needed and makes that the backup to restore.
   Failure fetch(cli::Tool& tool, Options* o) {
     const archive::Remote store(remote);
-    const WantedBackup wanted{cluster, id, o->until};
+    const WantedBackup wanted{cluster, id, o->until, !prints_config && !o->accept_losses && o->include.empty()};
     const auto backups = choose_backups(tool, store, wanted);
     if (!backups) return backups.failure();
     download.emplace(store);

@@ -48,7 +48,10 @@ Result<Manifests> choose_backups(const cli::Tool& tool, const archive::Remote& r
   Manifests whole = backups;
   std::erase_if(whole, [](const archive::Manifest& b) { return b.partial; });
   if (!whole.empty()) return whole;
-  if (wanted.id == 0) tool.note(fmt::format("warning: backup {} has only chosen tables", newest.id));
+  if (wanted.id == 0 && wanted.needs_all_tables) {
+    return {Error::no_such_backup,
+            fmt::format("backup {0} has only chosen tables, and none has all; --backupid={0} restores it", newest.id)};
+  }
   return Manifests{newest};
 }
 

@@ -10,6 +10,7 @@ struct WantedBackup {
   std::string cluster;   // empty: the only one that has such a backup
   std::uint64_t id = 0;  // 0: the newest one before the point, preferably of all tables
   std::optional<feed::PointInTime> until;
+  bool needs_all_tables = true;
 };
 
 // The first is the one to restore. The archive can lead from the others to the same point, should that one be damaged.

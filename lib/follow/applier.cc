@@ -167,9 +167,10 @@ Failure Applier::begin() {
       if (Failure f = target_.lose_earlier_rows("the source")) return f;
     }
   }
-  if (target_.source.has_events && !target_.follows_events)
-    target_.warn(
-        "changes of definitions are followed as without --definitions until 'ndb-mgm upgrade' in this cluster");
+  if (target_.source.has_events && !target_.follows_events) {
+    const std::string loss = "changes of definitions are followed as without --definitions";
+    if (Failure f = target_.lose(loss, "run 'ndb-mgm upgrade' in this cluster")) return f;
+  }
   definitions_.emplace(target_);
   if (target_.options.two_way)
     local_.emplace(read_.local_epoch, status.restores(target_.catalog->cluster_id), own > source);

@@ -47,8 +47,8 @@ Failure Restoration::find_changed_values(std::uint32_t id, const meta::Table& th
     };
     if (Failure f = each_value(id, i, test)) return f;
     if (!changed) continue;
-    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value '{:.60}', as a new table would",
-                            from.name, now.name, view::printable(*changed)));
+    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value '{:.60}'", from.name, now.name,
+                            view::printable(*changed)));
   }
   return {};
 }

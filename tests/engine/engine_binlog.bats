@@ -269,8 +269,7 @@ setup() { new_database; }
   kill_server sql/2
   start_again
   on 1 'TRUNCATE t'
-  has_incident() { on 2 "SHOW BINLOG EVENTS IN '$(on 2 'SHOW MASTER STATUS' | cut -f 1)'" | grep "Incident.*'$DB.t'"; }
-  until_true has_incident
+  until_true grep -a "misses the writes.*'$DB.t'" "$DIR/box/sql/2"/binlog.*[0-9]
 }
 
 @test "without the setting, a refused XA PREPARE and a prepared reader leave nothing in the log" {

@@ -19,7 +19,7 @@ setup() {
 
 incidents() { mariadb-binlog --no-defaults "$DIR/box/sql/2"/binlog.*[0-9] | grep -ac '^# Incident'; }
 has_incidents() { [ "$(incidents)" -ge "$1" ]; }
-reasons() { for file in $(on 2 'SHOW BINARY LOGS' | cut -f 1); do on 2 "SHOW BINLOG EVENTS IN '$file'"; done | grep -a Incident; }
+reasons() { grep -aho 'NDB: the binary log[[:print:]]*' "$DIR/box/sql/2"/binlog.*[0-9]; }
 has_reason() { reasons | grep "$1"; }
 # The watch reads in order, so the incident of a last write shows that it has seen all earlier ones.
 has_had_no_incident() {
@@ -50,7 +50,7 @@ shut_down() {
 }
 
 @test "a missed write stops a replica, and one that begins behind it only at the next" {
-  has_stopped() { on 1 'SHOW SLAVE STATUS' | grep "LOST_EVENTS.*'$DB.t'"; }
+  has_stopped() { on 1 'SHOW SLAVE STATUS' | grep 'LOST_EVENTS.*misses the writes'; }
   follow_from() {
     on 1 "STOP SLAVE; SET GLOBAL gtid_slave_pos = '$1'; CHANGE MASTER TO master_host = '127.0.0.1', master_user = 'replica',
       master_password = 'x', master_port = $(cat "$DIR/box/sql/2.port"), master_use_gtid = slave_pos; START SLAVE"
