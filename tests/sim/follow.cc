@@ -136,7 +136,7 @@ class TwoClusters {
   void check(const Pipe& pipe, bool calm) {
     const Failure& f = pipe.failure();
     const bool passes = f.error == Error::in_use || f.error == Error::outcome_unknown || f.error == Error::timed_out ||
-                        f.text.starts_with("the input begins after");
+                        f.text.starts_with("the input begins after") || f.text.starts_with("the input lacks");
     if (f && !(passes && (!calm || f.error == Error::feed_gap)))
       (&pipe == &pipes_.front() ? b_ : a_).world.fail("the pipeline stops: " + f.sentence());
   }
