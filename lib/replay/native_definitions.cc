@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "meta/features.h"
+#include "meta/names.h"
 #include "schema/key_order.h"
 #include "store/charset.h"
 #include "store/value.h"
@@ -103,6 +104,16 @@ void add_index(const native::Table& index, meta::Table* t) {
   }
 }
 
+// As ndb-sql defines DECIMAL UNSIGNED. False: the table has no room for the check, or its name would be too long.
+bool add_unsigned_check(std::uint16_t column, meta::Table* t) {
+  const std::string& name = t->columns[column].name;
+  if (t->checks.size() >= limits::kConstraintsMax || !meta::wrong_name(name + "_unsigned").empty()) return false;
+  std::string escaped;
+  for (const char c : name) escaped.append(c == '"' ? 2U : 1U, c);
+  t->checks.push_back({name + "_unsigned", fmt::format(R"("{}" >= 0)", escaped), {column}});
+  return true;
+}
+
 bool is_short_text(const native::Column& c) {
   return c.type == Type::character || c.type == Type::varchar || c.type == Type::long_varchar;
 }
@@ -191,7 +202,6 @@ Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, st
   if (c.on_disk && !details) differ(t, "until 'ndb-mgm upgrade', columns that were stored on disk are kept in memory");
   if (c.has_members) lose(t, "ENUM and SET columns become BINARY, and hold the numbers of their members");
   if (c.type == Type::blob && c.scale == kJsonPartBytes) lose(t, "JSON columns become BLOB, in MySQL's binary form");
-  if (c.type == Type::udecimal) lose(t, "DECIMAL columns lose UNSIGNED");
   if (c.default_value.empty() || column.auto_increment) return column;
   native::StoredValue v;
   if (std::string text; native::stored_of_log(c, c.default_value, &v) && v && native::text_of(c, *v, &text))
@@ -244,6 +254,8 @@ Result<meta::Table> NativeDefinitions::define(const native::Table& t, std::uint8
     auto column = define_column(t, i, feature_level);
     if (!column) return column.failure();
     out.columns.push_back(std::move(*column));
+    if (t.columns[i].type == Type::udecimal && !add_unsigned_check(static_cast<std::uint16_t>(i), &out))
+      lose(t, "DECIMAL columns lose UNSIGNED");
   }
   set_placement(t, &out);
   const auto space = t.tablespace ? backup_.disk_objects.find(*t.tablespace) : backup_.disk_objects.end();

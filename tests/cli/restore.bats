@@ -36,6 +36,7 @@ compare() { python3 "$BATS_TEST_DIRNAME/restored.py" "$DIR/backups/changed/expec
   compare numbers strings times docs orders flex visits nothing notes
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q 'UNIQUE ("code")'
   ndb-sql -e 'SHOW CREATE TABLE orders' | grep -q INDEX
+  ndb-sql -e 'SHOW CREATE TABLE numbers' | grep -q '_unsigned" CHECK (.* >= 0)'
   [ "$(ndb-sql --format=tsv -e "INSERT INTO notes (txt, stars) VALUES ('new', 1); SELECT last_insert_rowid() > 60" | tail -n 1)" = 1 ]
 }
 

@@ -99,7 +99,7 @@ setup_table() {
   # The other direction reads its own cluster's changes from there, too.
   copy --conflicts=last-epoch-wins
   ndb-sql -c "$TARGET" -e 'INSERT INTO r VALUES (4, 4, 444)'
-  ndb-changes -c "$TARGET" | ndb-apply --conflicts=last-epoch-wins
+  ndb-changes -c "$TARGET" | ndb-apply --conflicts=last-epoch-wins --accept-losses # it has the earlier rows
   equal r
 }
 
