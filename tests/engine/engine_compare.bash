@@ -19,6 +19,9 @@ add_logging_server() {
 # start_comparison: for setup_file. A sandbox with one SQL server of each kind. The second also has the thread pool.
 start_comparison() {
   start_sql --sql-servers=1
+  # In read_matrix.py, server 1 follows local tables of server 2, whose log misses the first one's writes to the cluster.
+  echo slave_skip_errors=1590 >>"$DIR/box/sql/servers.cnf"
+  for step in stop start; do ndb-sandbox $step --dir="$DIR/box" >&2 3>&-; done
   echo thread_handling=pool-of-threads >>"$DIR/box/sql/servers.cnf"
   add_logging_server
   gives 2 'SELECT @@thread_handling' pool-of-threads

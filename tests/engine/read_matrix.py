@@ -337,10 +337,9 @@ def replication(sockets):
                  "GRANT REPLICATION SLAVE ON *.* TO matrix@'127.0.0.1' IDENTIFIED BY 'x'",
                  *(text for text in SCHEMA if "OUTFILE" not in text), *THREAD_SCHEMA]:
         primary.run(text)
-    replica.run(f"SET GLOBAL gtid_slave_pos = '{primary.run('SELECT @@gtid_binlog_pos')[0][0].decode()}'")
-    # The primary's log misses the replica's writes to the cluster, and has the incidents for that in another domain.
+    file, position = (value.decode() for value in primary.run("SHOW MASTER STATUS")[0][:2])
     replica.run(f"CHANGE MASTER TO master_host = '127.0.0.1', master_port = {int(primary.run('SELECT @@port')[0][0])}, "
-                "master_user = 'matrix', master_password = 'x', master_use_gtid = slave_pos, do_domain_ids = (0)")
+                f"master_user = 'matrix', master_password = 'x', master_log_file = '{file}', master_log_pos = {position}")
     replica.run(f"SET GLOBAL replicate_rewrite_db = '{PRIMARY}->{DATABASE}'")
     try:
         yield
