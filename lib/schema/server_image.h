@@ -58,7 +58,7 @@ inline bool is_stuck(const meta::Table& t) { return !t.server_rule.empty() && !c
 // The first thing that only the table's image knows. Empty: there is none. Nothing: release 1.1 has not noted it.
 std::optional<std::string_view> server_knowledge(const meta::Table& t);
 inline bool is_sequence(const meta::Table& t) { return server_knowledge(t) == kSequenceKnowledge; }
-// Whether another program may make the table's image obsolete. It may get a warning instead of a refusal.
+// Whether another program may make the table's image obsolete.
 Failure check_image_can_go(const meta::Table& t);
 
 }  // namespace ndb::schema

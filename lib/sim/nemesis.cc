@@ -185,8 +185,7 @@ void Nemesis::strike(Fault f) {
       if (!strike_spikes()) return;
       break;
     default:
-      strike_network(f);
-      return;
+      return strike_network(f);
   }
   struck_++;
 }

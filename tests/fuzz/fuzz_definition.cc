@@ -24,7 +24,6 @@ void read_image(meta::Table t, const std::string& input) {
     t.server_image = head + input;
     const auto entry = schema::current_image_entry(t);
     NDB_CHECK(!entry || (entry->version.size() == schema::kImageVersionBytes && entry->packed.size() < input.size()));
-    std::vector<std::string> warnings;
     (void)schema::check_image_can_go(t);
     schema::set_comment_of_index("a", schema::comment_of_index(t, "a", true), &t);
   }
