@@ -184,7 +184,7 @@ std::vector<wire::ServerNote> ServerDesk::notes() const {
     for (std::string& sentence : office_->registrar().waits()) notes.push_back({false, std::move(sentence)});
   }
   for (const auto& [link, probe] : probes_) {
-    if (!probe.second.notice.empty()) notes.push_back({false, probe.second.notice});
+    if (!probe.second.notice.empty()) notes.push_back({.sentence = probe.second.notice, .is_notable = true});
   }
   notes.resize(std::min(notes.size(), kServerNotesMax));
   for (wire::ServerNote& note : notes)  // clients have chosen parts of it

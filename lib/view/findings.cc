@@ -294,7 +294,7 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
   add_disk_findings(status.disk, &c.found);
   add_activity_findings(status, &c.found);
   for (const wire::ServerNote& note : status.server_notes)
-    c.found.push_back({note.is_trouble ? Severity::warning : Severity::info, 0, note.sentence, {}});
+    c.found.push_back({note.is_trouble ? Severity::warning : Severity::info, 0, note.sentence, {}, note.is_notable});
   add_recovery_findings(status.recovery, &c.found);
   for (const Job& j : jobs) c.job(j);
   std::stable_sort(c.found.begin(), c.found.end(),

@@ -75,7 +75,8 @@ struct LoadReport {
 struct ServerNote {
   bool is_trouble = false;
   std::string sentence;
-  NDB_FIELDS(is_trouble, sentence)
+  bool is_notable = false;  // a health check mentions it, although it is no trouble
+  NDB_FIELDS(is_trouble, sentence, is_notable)
   friend auto operator<=>(const ServerNote&, const ServerNote&) = default;
 };
 

@@ -5,7 +5,10 @@ load engine
 load engine_traffic
 
 setup_file() { PLAIN=1 start_sql --nodes=1 --sql-servers=2; }
-teardown_file() { stop_sql; }
+teardown_file() {
+  end_ours KILL "$DIR/primary.started"
+  stop_sql
+}
 setup() { new_database; }
 teardown() {
   close_session
@@ -86,7 +89,7 @@ engines() { gives 1 "SELECT table_name, engine FROM information_schema.tables WH
         SET GLOBAL query_cache_type = ON"
   open_session 1
   [ "$(say 'SELECT n FROM t; HANDLER u OPEN')" = 1 ]
-  on 2 'CREATE TABLE t SELECT 2 n; CREATE TABLE u SELECT 3 n; CREATE TABLE w SELECT 4 n'
+  on 2 'CREATE TABLE t SELECT 2 n; CREATE TABLE u (n INT); INSERT INTO u VALUES (3); CREATE TABLE w SELECT 4 n'
   [[ $(say 'SELECT n FROM t') == 'ERROR 1296'*hides* ]]
   [[ $(say 'HANDLER u READ FIRST') == 'ERROR 1296'*hides* ]]
   close_session
@@ -163,4 +166,30 @@ mix_tables() {
   fails 1 'UNINSTALL PLUGIN unknown' 1305
   gives 1 "FLUSH TABLES; SELECT n FROM t; SELECT count(*), min(plugin_status), max(plugin_status)
            FROM information_schema.plugins WHERE plugin_library = 'ha_ndb.so'" '1;6 ACTIVE ACTIVE'
+}
+
+# Server 2 leaves the sandbox, and becomes the primary, so this test comes last.
+@test "a replica stops at a table of another engine, and at a mixed transaction" {
+  mix_tables
+  port=$(cat "$DIR/box/sql/2.port")
+  kill_server sql/2
+  mv "$DIR/box/sql/2" "$DIR/primary"
+  "$BIN/mariadb/server/usr/sbin/mariadbd" --no-defaults --basedir="$BIN/mariadb/server/usr" --user="$(id -un)" \
+    --datadir="$DIR/primary" --tmpdir=. --socket="$(socket_of 2)" --bind-address=127.0.0.1 --port="$port" --server-id=2 \
+    --pid-file="$DIR/primary.started" --skip-name-resolve --innodb-log-file-size=16M --log-bin=log --binlog-format=ROW \
+    >"$DIR/primary.log" 2>&1 3>&- &
+  PATIENCE=60 until_true on 2 "SET sql_log_bin = 0; GRANT REPLICATION SLAVE ON *.* TO replica@'127.0.0.1' IDENTIFIED BY 'x';
+                               CREATE TABLE own (id INT PRIMARY KEY); CREATE TABLE t (id INT PRIMARY KEY, n INT)"
+  on 2 'INSERT INTO t VALUES (2, 2); INSERT INTO own VALUES (2); CREATE TABLE u (n INT) ENGINE=InnoDB;
+        BEGIN; INSERT INTO t VALUES (3, 3); INSERT INTO own VALUES (3); COMMIT'
+  stops_with() { on 1 'SHOW SLAVE STATUS' | grep -q "$1"; }
+  counts='SELECT count(*) FROM t; SELECT count(*) FROM own'
+  on 1 "CHANGE MASTER TO master_host = '127.0.0.1', master_port = $port, master_user = 'replica', master_password = 'x',
+        master_ssl = 0, master_use_gtid = slave_pos; START SLAVE"
+  until_true stops_with ndb_local_tables
+  on 1 'STOP SLAVE; SET GLOBAL ndb_local_tables = NDB; START SLAVE'
+  until_true stops_with ndb_allow_mixed_commits
+  gives 1 "$counts" '2;1'
+  on 1 'STOP SLAVE; SET GLOBAL ndb_allow_mixed_commits = ON; START SLAVE'
+  until_true gives 1 "$counts" '3;2'
 }

@@ -60,7 +60,7 @@ setup() { new_database; }
   PATIENCE=60 until_true on 2 'CREATE TABLE plain (n INT) ENCRYPTED=NO'
   on 2 'CREATE TABLE own (n INT) ENGINE=InnoDB'
   for statement in 'CREATE TABLE t (n INT)' 'CREATE TABLE t SELECT 1' 'ALTER TABLE own ENGINE=NDB' \
-    'SET GLOBAL innodb_encrypt_tables = FORCE; CREATE TABLE t (n INT) ENCRYPTED=NO'; do
+    "SET GLOBAL innodb_encrypt_tables = 'FORCE'; CREATE TABLE t (n INT) ENCRYPTED=NO"; do
     fails 2 "$statement" 1005 EncryptedFileSystem
   done
   ndb-config set EncryptedFileSystem=1 --accept-warnings # the nodes have yet to restart
