@@ -4,8 +4,8 @@
 
 namespace ndb::mariadb {
 
-// For a table that enters the cluster. innodb_encrypt_tables and innodb_encrypt_log need EncryptedFileSystem on all data
-// nodes. As in InnoDB, ENCRYPTED=NO exempts a table, unless the former is FORCE.
+// For a table that enters the cluster. innodb_encrypt_tables and innodb_encrypt_log need EncryptedFileSystem on all
+// data nodes. As in InnoDB, ENCRYPTED=NO exempts a table, unless the former is FORCE.
 Failure check_encryption(THD* thd, const TABLE_SHARE& share);
 Failure check_server_may_write();  // innodb_read_only
 

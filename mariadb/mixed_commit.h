@@ -10,8 +10,8 @@
 namespace ndb::mariadb {
 
 Failure check_commit_is_unmixed(THD* thd);
-// After a statement. If the transaction has touched an engine that cannot prepare, such as Aria, MariaDB will commit the
-// engines one by one, whatever they answer. So a mixed transaction ends here.
+// After a statement. If the transaction has touched an engine that cannot prepare, such as Aria, MariaDB will commit
+// the engines one by one, whatever they answer. So a mixed transaction ends here.
 void refuse_unprepared_mix(THD* thd);
 void note_write_to_system_table(THD* thd, std::string_view table);  // the statement locks it for that
 
