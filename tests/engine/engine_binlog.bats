@@ -157,7 +157,7 @@ setup() { new_database; }
   on 1 'CREATE TABLE t (id INT PRIMARY KEY)'
   open_session 1
   position=$(say 'FLUSH TABLES WITH READ LOCK; SELECT @@gtid_binlog_pos')
-  ndb-mgm kill "$(ndb-mgm activity --format=json | jq -r '.locks[0].id')" # the session still keeps the log frozen
+  ndb-mgm kill "$(ndb-mgm transactions --format=json | jq -r '.locks[0].id')" # the session still keeps the log frozen
   ndb-sql -e "INSERT INTO $DB.t VALUES (1)"
   until_true lag_is_shown
   gives 1 "SELECT variable_value >= 300, @@gtid_binlog_pos FROM information_schema.global_status

@@ -50,7 +50,7 @@ hear() {
   until_true has_answered
   SAID=$(tail -n +$((HEARD + 1)) "$DIR/shell.out" | grep -v "end $TOLD" || true)
 }
-global_lock() { ndb-mgm activity --format=json | jq -er '.locks[] | select(.name == "*") | .id'; }
+global_lock() { ndb-mgm transactions --format=json | jq -er '.locks[] | select(.name == "*") | .id'; }
 
 @test "every program refuses the writes that would fire a trigger, and makes the others" {
   trigger_on INSERT
@@ -67,7 +67,7 @@ global_lock() { ndb-mgm activity --format=json | jq -er '.locks[] | select(.name
   import 3,0
   refuses import 3,1 --replace
   refuses sql 'UPDATE t SET n = 2'
-  refuses sql 'INSERT INTO t VALUES (3, 1) ON CONFLICT DO UPDATE SET n = 2'
+  refuses sql 'UPDATE t SET id = 5 WHERE id = 3'
   refuses extension "DELETE FROM \"$DB.t\""
   gives 2 'SELECT * FROM t ORDER BY id' '3 0;4 1'
 }
