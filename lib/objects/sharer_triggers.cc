@@ -1,7 +1,7 @@
 // The ObjectSharer's care for the catalog's notes about triggers (meta/triggers.h).
 //
-// A server notes a trigger before it stores it, so that its death leaves no trigger without a note. Any server removes a
-// note for which it finds no trigger, so the first one repeats its note afterwards.
+// A server notes a trigger before it stores it, so that its death leaves no trigger without a note. Any server removes
+// a note for which it finds no trigger, so the first one repeats its note afterwards.
 #include "objects/sharer.h"
 
 namespace ndb::objects {

@@ -15,7 +15,7 @@ TableEvents differences(TableEvents wanted, const meta::TriggeredTables& noted);
 
 // Returns when all data nodes enforce it. The parameters are those of meta::NoteTriggers, without its limit.
 Failure note_triggers(client::Cluster& cluster, const TableEvents& tables, Version seen);
-// For a tool that has written rows of mysql.ndb_objects, or has raised the feature level. No SQL server need be running.
+// For a tool that has written rows of mysql.ndb_objects, or has raised the feature level. It needs no SQL server.
 Failure note_stored_triggers(client::Cluster& cluster);
 
 }  // namespace ndb::objects

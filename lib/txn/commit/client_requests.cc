@@ -93,17 +93,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link, const 
     }
   }
   if (!context_.catalog->locks.empty()) [[unlikely]] {
-    const TxnId txn{client->session, head.number};
-    if (const Error e = context_.gate->admit(txn, head.operations, operations); e != Error::ok) {
-      coordinator_.abandon(txn, link);
-      return refuse(e);
-    }
-    if (context_.gate->holds_back_commit(txn, link, head, operations)) {
-      if ((head.reserved & wire::kResends) != 0)
-        return clients_.refuse(link, m.from, head.request, Error::not_ready, TxnState::open);
-      coordinator_.abandon(txn, link);
-      return refuse(Error::lock_timeout);
-    }
+    if (refuse_for_table_lock(m, link, client->session)) return;
   }
   if (const View view = view_of(head.flags, operations); view > dropped_.settled_view()) [[unlikely]] {
     if (dropped_.holds_back(head, operations, view)) {
@@ -138,6 +128,24 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link, const 
   } else {
     coordinator_.on_request(head, operations, link, client->session);
   }
+}
+
+// False: no lock is in the way. A commit that the global read lock holds back leaves its transaction open, if it can.
+[[gnu::noinline]] bool ClientRequests::refuse_for_table_lock(const wire::Message& m, env::LinkId link,
+                                                             std::uint64_t session) {
+  const auto head = load<Execute>(m.body.data());
+  const Bytes operations = m.body.substr(sizeof head);
+  const TxnId txn{session, head.number};
+  if (context_.gate->admit(txn, head.operations, operations) == Error::ok) {
+    if (!context_.gate->holds_back_commit(txn, link, head, operations)) return false;
+    if ((head.reserved & wire::kResends) != 0) {
+      clients_.refuse(link, m.from, head.request, Error::not_ready, TxnState::open);
+      return true;
+    }
+  }
+  coordinator_.abandon(txn, link);
+  clients_.refuse(link, m.from, head.request, Error::lock_timeout);
+  return true;
 }
 
 // A message about an open transaction that is no request to its coordinator.

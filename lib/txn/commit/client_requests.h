@@ -30,6 +30,7 @@ class ClientRequests {
 
  private:
   Error authorise(const Clients::Client& client, const wire::Execute& head, Bytes operations) const;
+  bool refuse_for_table_lock(const wire::Message& m, env::LinkId link, std::uint64_t session);
   void on_aside(const wire::Execute& head, Bytes body, env::LinkId link, const Clients::Client& client);
   bool allows_direct(const wire::DirectTarget& target, env::LinkId link) const;
   bool run_direct(const wire::Execute& head, const wire::DirectTarget& target, Bytes operations, env::LinkId link);
