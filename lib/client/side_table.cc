@@ -93,7 +93,8 @@ Failure SideTable::append(LongValue* value, Bytes claim, Bytes parts, bool last)
   return failure;
 }
 
-// What is written here can be written again, and changes no row of the table. The commit of the row waits for the disks.
+// What is written here can be written again, and changes no row of the table. The commit of the row waits for the
+// disks.
 Failure SideTable::run(const std::function<Failure(Transaction&)>& work) {
   const Failure f = cluster_.run([&](Transaction& x) {
     const Failure failure = work(x);

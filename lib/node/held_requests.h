@@ -1,5 +1,5 @@
-// The messages of clients that arrive after the node's read lease has ended (read_lease.h). They wait in their order, so
-// a client sees only a slow network. When the ordinary lease ends too, they are released, to be refused.
+// The messages of clients that arrive after the node's read lease has ended (read_lease.h). They wait in their order,
+// so a client sees only a slow network. When the ordinary lease ends too, they are released, to be refused.
 //
 // A message waits for a read lease that ends after its arrival. The node then has every commit that was acknowledged
 // before the message was sent. That lease may be over by the time it is known, so requests are served however slow the

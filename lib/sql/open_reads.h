@@ -1,8 +1,8 @@
 // The cursors of a program that are open while it writes. SQLite refuses such a write if another connection has
 // committed since the cursor began. Here that holds for each row.
 //
-// The transaction compares the rows that it locks with its own snapshot. This class covers the cursors that have none of
-// that: those that read a single row, and those that outlive a COMMIT.
+// The transaction compares the rows that it locks with its own snapshot. This class covers the cursors that have none
+// of that: those that read a single row, and those that outlive a COMMIT.
 #pragma once
 #include <map>
 #include <optional>

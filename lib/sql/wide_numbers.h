@@ -1,6 +1,6 @@
-// The extension gives SQLite a DECIMAL of more than 15 digits, and a BIGINT UNSIGNED from 2^63 on, as a text. Its column
-// has a collation that compares such texts as numbers. An expression such as max(amount) loses that collation, and
-// arithmetic rounds to a double.
+// The extension gives SQLite a DECIMAL of more than 15 digits, and a BIGINT UNSIGNED from 2^63 on, as a text. Its
+// column has a collation that compares such texts as numbers. An expression such as max(amount) loses that collation,
+// and arithmetic rounds to a double.
 //
 // So this follows each column through the statement's program. The cursor then gives a number where a text would
 // compare wrongly, and refuses a value that the statement would round.

@@ -1,5 +1,5 @@
-// The read lease of a data node (docs/internals/PROTOCOL.md, "Read leases"), and the messages by which the other members
-// of its node group renew it while the leader does not.
+// The read lease of a data node (docs/internals/PROTOCOL.md, "Read leases"), and the messages by which the other
+// members of its node group renew it while the leader does not.
 #pragma once
 #include <algorithm>
 

@@ -2,8 +2,8 @@
 // replicas stop (docs/BINLOG.md).
 //
 // The watch reads the change feed for the writes of other clients. A bookmark carries it over a restart: "with so many
-// groups, the log is right up to this epoch". It is saved when the log is at rest, and when the server stops. A log that
-// has grown since may have a commit that the cluster lacks.
+// groups, the log is right up to this epoch". It is saved when the log is at rest, and when the server stops. A log
+// that has grown since may have a commit that the cluster lacks.
 #pragma once
 #include "server.h"
 

@@ -1,4 +1,5 @@
-// Without ndb_log_bin, a binary log has only the writes of its own server. These classes tell them from those of others.
+// Without ndb_log_bin, a binary log has only the writes of its own server. These classes tell them from those of
+// others.
 #pragma once
 #include "server.h"
 

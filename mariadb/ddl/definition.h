@@ -22,7 +22,8 @@ Result<std::optional<std::string>> value_for_old_rows(Field& field, const meta::
 Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t);
 // Gives each foreign key its index, so that the catalog adds none that the image does not know.
 void add_supporting_indexes(meta::Table* t, const meta::Table* original = nullptr);
-// The catalog takes a first AUTO_INCREMENT number below 2^63. SchemaClient::create() raises the counter to a higher one.
+// The catalog takes a first AUTO_INCREMENT number below 2^63. SchemaClient::create() raises the counter to a higher
+// one.
 meta::Table within_first_numbers(meta::Table t);
 // Nothing: the cluster does not have it.
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation);

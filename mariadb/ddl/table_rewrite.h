@@ -7,7 +7,8 @@
 
 namespace ndb::mariadb {
 
-// REQUIRES: the session has the table's exclusive metadata lock, and no TableCopy. Nobody may write `unchanged` meanwhile.
+// REQUIRES: the session has the table's exclusive metadata lock, and no TableCopy. Nobody may write `unchanged`
+// meanwhile.
 Failure begin_rewrite(THD* thd, const meta::Table& t, const std::vector<std::string>& unchanged = {});
 
 // MariaDB is about to create a table, has locked it, or has unlocked it. These act only in its CREATE TABLE .. SELECT.

@@ -12,8 +12,9 @@ teardown_file() {
 setup() { new_database; }
 teardown() {
   close_session
-  DB='' on 1 "DROP DATABASE $DB; DROP TABLE IF EXISTS mysql.own"
-  DB='' on 2 "DROP DATABASE IF EXISTS $DB"
+  local name=$DB
+  DB='' on 1 "DROP DATABASE $name; DROP TABLE IF EXISTS mysql.own"
+  DB='' on 2 "DROP DATABASE IF EXISTS $name"
 }
 
 ALLOW='SET ndb_local_tables = ALLOW'
