@@ -6,7 +6,6 @@
 #include <zlib.h>
 
 #include "meta/declared.h"
-#include "schema/padded_frm.h"
 #include "schema/server_image.h"
 
 namespace ndb::restore {
@@ -84,12 +83,6 @@ Failure rename_in_server_image(meta::Table* table, const Renaming& renaming) {
   if (!renamed || *renamed == frm) return renamed.failure();
   Writer image;
   if (Failure failure = append_frm(*entry, *renamed, image)) return failure;
-  const auto padded = is_stored_as_declared(*table) ? std::nullopt : schema::padded_frm(*renamed, *table);
-  if (padded) {
-    const std::string signature = schema::stored_signature_of(*table, true);
-    const std::string version = schema::padded_version(entry->version);
-    if (Failure failure = append_frm({entry->short_name, signature, version}, *padded, image)) return failure;
-  }
   if (const auto knowledge = schema::server_knowledge(*table)) schema::append_server_knowledge(image, *knowledge);
   const schema::IndexComments comments = schema::index_comments(*table);
   const std::vector<std::uint16_t> order = declared_columns(*table);

@@ -87,12 +87,9 @@ void store_copy_note(Bytes note, meta::Table* t) {
   if (t->server_image.size() + w.size() <= limits::kMetaTextBytesMax) t->server_image.insert(0, w.view());
 }
 
-std::string signature_of(const meta::Table& t, bool with_all_indexes) {
-  if (is_stored_as_declared(t)) return stored_signature_of(t, with_all_indexes);
-  return stored_signature_of(as_declared(t), with_all_indexes);
-}
+namespace {
 
-std::string stored_signature_of(const meta::Table& t, bool with_all_indexes) {
+std::string signature_of_declared(const meta::Table& t, bool with_all_indexes) {
   meta::Table said;
   said.columns = t.columns;
   for (meta::Column& c : said.columns) c.old_rows.reset();
@@ -113,6 +110,13 @@ std::string stored_signature_of(const meta::Table& t, bool with_all_indexes) {
   bytes.u8(0);
   signature.u64(block_hash(bytes.view()));
   return std::string(signature.view());
+}
+
+}  // namespace
+
+std::string signature_of(const meta::Table& t, bool with_all_indexes) {
+  if (is_stored_as_declared(t)) return signature_of_declared(t, with_all_indexes);
+  return signature_of_declared(as_declared(t), with_all_indexes);
 }
 
 std::optional<ImageEntry> current_image_entry(const meta::Table& t) {

@@ -48,8 +48,6 @@ void store_copy_note(Bytes note, meta::Table* t);  // unless it does not fit
 
 // Of all that an image repeats. An index that is being built counts only if `with_all_indexes`.
 std::string signature_of(const meta::Table& t, bool with_all_indexes);
-// The same of the stored columns instead of the declared ones. Plugins of release 1.3 look for this (padded_frm.h).
-std::string stored_signature_of(const meta::Table& t, bool with_all_indexes);
 // It points into the table. Nothing: no image belongs to this definition.
 std::optional<ImageEntry> current_image_entry(const meta::Table& t);
 

@@ -231,7 +231,7 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   if (!catalog) return catalog.failure();
   const std::uint8_t level = (*catalog)->feature_level;
   auto kept = recreates_ ? std::nullopt : schema::keeping_places(old_, *change, level);
-  change_ = std::move(kept && add_image_for_older_plugins(&kept->table) ? *kept : *change);
+  change_ = std::move(kept && kept->table.server_image.size() <= limits::kMetaTextBytesMax ? *kept : *change);
   cost_ = schema::cost_at_level(old_, change_, level);
   if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
   if (Failure f = check_new_keys_are_testable()) return f;

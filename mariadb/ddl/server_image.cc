@@ -8,7 +8,6 @@
 #include "os/files.h"
 #include "schema/field_notes.h"
 #include "schema/index_comment.h"
-#include "schema/padded_frm.h"
 #include "schema/server_image.h"
 
 namespace ndb::mariadb {
@@ -134,17 +133,6 @@ Result<std::string> stored_image(const meta::Table& definition, TABLE& form, con
     schema::set_comment_of_index(std::string(view_of(key.name)), view_of(key.comment), &holder);
   }
   return std::move(holder.server_image);
-}
-
-bool add_image_for_older_plugins(meta::Table* t) {
-  if (is_stored_as_declared(*t)) return true;
-  const ServerImage image = current_image(*t);
-  const std::optional<std::string> padded = schema::padded_frm(image.frm, *t);
-  if (!padded) return false;
-  Writer w;
-  append_image(w, {*padded, schema::padded_version(image.version), image.short_name},
-               schema::stored_signature_of(*t, true));
-  return t->server_image.insert(0, w.view()).size() <= limits::kMetaTextBytesMax;
 }
 
 }  // namespace ndb::mariadb

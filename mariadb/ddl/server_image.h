@@ -16,6 +16,5 @@ ServerImage current_image(const meta::Table& t);
 std::string version_during_build(std::string version);
 // The value of server_image that gives this definition the image of `form`. `before`: the table as it is now, or null.
 Result<std::string> stored_image(const meta::Table& definition, TABLE& form, const meta::Table* before);
-bool add_image_for_older_plugins(meta::Table* t);  // see schema/padded_frm.h. False: there is no room for it
 
 }  // namespace ndb::mariadb

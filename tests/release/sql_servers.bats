@@ -86,53 +86,6 @@ teardown() {
   gives 2 'SELECT * FROM u' 1
 }
 
-@test "old clients and plugins go on with a table whose columns have changed instantly" {
-  old_sql() { old ndb-sql --format=tsv -e "USE $DB; $1" | tail -n +2 | tr '\t' ' ' | paste -sd ';'; }
-  keys="CREATE OR REPLACE TABLE c (e ENUM('b', 'a') REFERENCES p (e))"
-  on 2 "CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(3) UNIQUE, kind ENUM('a'), a INT NOT NULL, b DECIMAL(9,2) NOT NULL,
-          c DATETIME NOT NULL, d TEXT NOT NULL, e ENUM('x') NOT NULL, f FLOAT, g BIT(3) NOT NULL, h CHAR(2) NOT NULL, n INT);
-        INSERT INTO t SELECT seq, seq, 'a', 1, 2, now(), repeat('d', seq * 20000), 'x', 3, 4, 'h', 0 FROM seq_1_to_2;
-        CREATE TABLE ruled (gone INT NOT NULL, n INT CHECK (n > 0), twice INT AS (2 * n), body BLOB UNIQUE, u UUID,
-          secret INT INVISIBLE \`STORAGE\`=MEMORY, KEY (twice));
-        INSERT INTO ruled (gone, n, body) VALUES (1, 1, 'one'); CREATE TABLE p (e ENUM('a', 'b') PRIMARY KEY)"
-  if on 1 'ALTER TABLE t DROP a, ALGORITHM = INSTANT'; then skip 'the old release has these changes'; fi
-  [[ $(on 1 "$keys" --show-warnings) == *'by their texts'* ]]
-  fails 1 'CREATE TABLE fine (d DECIMAL(65, 38))' 1005
-  open_bank
-  replace new mgmd 1 2
-  ndb-mgm upgrade
-  [[ $(on 1 "$keys" --show-warnings) == *'by their numbers'* ]]
-  on 1 'CREATE TABLE fine (d DECIMAL(65, 38))'
-  fails 2 'SELECT * FROM fine' 1146
-  on 1 'ALTER TABLE account ADD note INT NOT NULL DEFAULT 1 FIRST, ALGORITHM = INSTANT; ALTER TABLE account DROP note, ALGORITHM = INSTANT'
-  traffic_goes_on
-  close_bank
-
-  open_session 2
-  say 'START TRANSACTION WITH CONSISTENT SNAPSHOT'
-  on 1 "ALTER TABLE t DROP a, DROP b, DROP c, DROP d, DROP e, DROP f, DROP g, DROP h, ADD a INT DEFAULT 7 AFTER id,
-          MODIFY n INT FIRST, MODIFY name VARCHAR(9), MODIFY kind ENUM('a', 'bb'), ALGORITHM = INSTANT;
-        ALTER TABLE ruled DROP gone, ALGORITHM = INSTANT"
-  [ "$(say 'SELECT * FROM t; COMMIT')" = '0 1 7 1 a;0 2 7 2 a' ]
-  [ "$(on 2 'SHOW CREATE TABLE t; DESCRIBE ruled')" = "$(on 1 'SHOW CREATE TABLE t; DESCRIBE ruled')" ]
-  [[ $(old_sql 'SELECT * FROM t') != *dddd* ]]
-  on 2 "INSERT INTO t VALUES (3, 3, 3, 'ninechars', 'bb'); UPDATE t SET id = 5, n = 5 WHERE name = '1'"
-  old_sql "INSERT INTO t (id, name, kind) VALUES (4, 'four', 'bb'); UPDATE t SET n = id WHERE id < 5"
-  rows='2 2 7 2 a;3 3 3 ninechars bb;4 4 7 four bb;5 5 7 1 a'
-  [ "$(old_sql 'SELECT n, id, a, name, kind FROM t ORDER BY id')" = "$rows" ]
-  for server in 1 2; do gives $server 'SELECT * FROM t' "$rows"; done
-  gives 2 'SELECT n FROM ruled FORCE INDEX (twice) WHERE twice BETWEEN 1 AND 2' 1
-  fails 2 'INSERT INTO ruled (n) VALUES (0)' 4025
-  fails 2 "INSERT INTO ruled (body) VALUES ('one')" 1062
-  gives 2 "INSERT INTO ruled VALUES (2, DEFAULT, 'two', NULL); SELECT * FROM ruled" '1 2 one NULL;2 4 two NULL'
-
-  ndb-sql -e "OPTIMIZE TABLE $DB.ruled"
-  gives 2 'UPDATE ruled SET n = n + 1; SELECT twice FROM ruled' '4;6'
-  on 2 'ALTER TABLE t ADD KEY (a)'
-  gives 1 'SELECT * FROM t ORDER BY id' "$rows"
-  [ "$(old_sql 'SELECT * FROM t ORDER BY id')" = "$rows" ]
-}
-
 # walks_all SERVER: HANDLER and a locking read go on from a row's sort key, and must meet each row once.
 walks_all() {
   local steps
