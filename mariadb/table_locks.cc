@@ -199,14 +199,9 @@ Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<cl
       tables.push_back({found->name, writes ? meta::TableLockMode::write : meta::TableLockMode::read});
   }
   if (tables.empty() || (*catalog)->feature_level < meta::kLevelWithTableLocks) return std::unique_ptr<HeldLock>();
-  Result<std::unique_ptr<HeldLock>> lock =
-      tables.size() <= meta::kLockedTablesMax
-          ? HeldLock::take(thd, std::move(cluster), std::move(tables))
-          : Failure{Error::not_supported, fmt::format("a lock covers at most {} tables", meta::kLockedTablesMax)};
-  if (lock.error() != Error::no_write_right && lock.error() != Error::not_supported) return lock;
-  push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_GET_ERRMSG,
-               ("NDB locks the tables only on this server: " + lock.failure().sentence()).c_str());
-  return std::unique_ptr<HeldLock>();
+  if (tables.size() > meta::kLockedTablesMax)
+    return Failure{Error::not_supported, fmt::format("a lock covers at most {} tables", meta::kLockedTablesMax)};
+  return HeldLock::take(thd, std::move(cluster), std::move(tables));
 }
 
 Failure await_access(THD* thd, const meta::Table& t, Access access) {

@@ -140,14 +140,16 @@ int show_archive(Tool& tool, const ArchiveOptions& options) {
   }
   const Epoch omitted = files.omitted_accounts();
   const auto has_accounts = omitted != 0 ? archive::has_full_backup_since(tool, omitted) : Result<bool>(true);
-  if (!has_accounts || !*has_accounts)
+  const bool lacks_accounts = !has_accounts || !*has_accounts;
+  if (lacks_accounts)
     tool.note("warning: the archive lacks a change of accounts; its certificate needs --read=mysql.ndb_accounts");
   const int status = report_archive(tool, options, false,
                                     !running ? "the archive is stopped"
                                     : stuck  ? "the archive is far behind; stop it and start it again to see why"
                                     : gap    ? "the archive has a gap since the last full backup; make a new backup"
                                              : "the archive is running");
-  return status == kExitDone && (!running || stuck || gap || foreign || !missing.empty()) ? kExitDegraded : status;
+  const bool is_degraded = !running || stuck || gap || foreign || lacks_accounts || !missing.empty();
+  return status == kExitDone && is_degraded ? kExitDegraded : status;
 }
 
 }  // namespace ndb::cli

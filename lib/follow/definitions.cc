@@ -89,8 +89,6 @@ Failure Definitions::explain(const Failure& refusal) const {
 }
 
 Result<Order> Definitions::follow(const feed::Event& e) {
-  if (e.after && target_.options.two_way && std::ranges::any_of(e.after->columns, meta::is_long, &meta::Column::type))
-    target_.warn(fmt::format("table '{}' has long values; write to it in one cluster only", e.after->name));
   if (e.before || e.after) return target_.follows_events ? follow_table(e) : guesser_.follow(e);
   if (e.existing && target_.next_event() != 0) return Order{};  // an earlier run has met it
   if (target_.is_echo(e) && (!e.database_after || target_.yields())) return Order{};

@@ -5,7 +5,6 @@
 
 #include "admin/config.h"
 #include "base/text.h"
-#include "schema/server_image.h"
 #include "store/long_value.h"
 
 namespace ndb::apply {
@@ -31,11 +30,7 @@ void DisjointNumbers::hear(const Line& line) {
   source_ = {static_cast<std::uint16_t>(line.increment), static_cast<std::uint16_t>(line.offset)};
 }
 
-Failure DisjointNumbers::admit(const meta::Table& t) {
-  if (schema::is_sequence(t) && warned_.insert(t.name).second)
-    tool_.note(fmt::format("warning: use sequence '{}' in one cluster only, or both give out its numbers", t.name));
-  return is_numbered(t) ? require(t.name, true) : Failure{};
-}
+Failure DisjointNumbers::admit(const meta::Table& t) { return is_numbered(t) ? require(t.name, true) : Failure{}; }
 
 void DisjointNumbers::note_insert(const meta::Table& t) {
   if (inserted_.empty() && is_numbered(t)) inserted_ = t.name;
@@ -54,15 +49,12 @@ meta::Numbering DisjointNumbers::own_half() const {
 }
 
 Failure DisjointNumbers::require(const std::string& table, bool source_may_follow) {
-  if (!own().overlaps(source_) || warned_.contains(table)) return {};
+  if (!own().overlaps(source_)) return {};
   const auto level = admin::read_feature_level(tool_);
   if (!level) return level.failure();
   if (*level < meta::kLevelWithNumberingSteps) {
-    warned_.insert(table);
-    tool_.note(fmt::format(
-        "warning: table '{}' has AUTO_INCREMENT; write to it in one cluster only, or run 'ndb-mgm upgrade' in both",
-        table));
-    return {};
+    return {Error::illegal_change,
+            fmt::format("table '{}' has AUTO_INCREMENT; run 'ndb-mgm upgrade' in both clusters first", table)};
   }
   cluster_.refresh();
   if (own() == meta::Numbering{} && (source_ == meta::Numbering{} || source_.increment == 2)) {

@@ -5,7 +5,6 @@
 // The opposite direction does the same for the source, and the ids of the clusters decide, so the two agree. The source
 // has time for that until it inserts a row into a numbered table. In every other case the operator has to choose.
 #pragma once
-#include <set>
 #include <string>
 
 #include "admin/client.h"
@@ -35,8 +34,7 @@ class DisjointNumbers {
   client::Cluster& cluster_;
   const bool takes_odd_;  // if neither cluster has chosen
   meta::Numbering source_;
-  std::string inserted_;          // a numbered table with inserts in the open epoch
-  std::set<std::string> warned_;  // tables; the target's feature level allows no numbering
+  std::string inserted_;  // a numbered table with inserts in the open epoch
 };
 
 }  // namespace ndb::apply

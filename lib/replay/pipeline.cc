@@ -7,6 +7,7 @@
 #include "os/waiting.h"
 #include "replay/event_line.h"
 #include "replay/object_table.h"
+#include "schema/server_image.h"
 
 namespace ndb::apply {
 
@@ -60,11 +61,24 @@ Failure Pipeline::take_event(const Line& line) {
     return {Error::bad_message, fmt::format("the operation '{}' is not known", operation)};
   auto event = parse_event(line);
   if (!event) return event.failure();
-  if (Failure f = numbers_ && event->newest ? numbers_->admit(*event->newest.table) : Failure{}) return f;
+  if (Failure f = numbers_ && event->newest ? admit_in_both_directions(*event->newest.table) : Failure{}) return f;
   tables_.clear();
   may_change_triggers_ = true;
   applier_->take(std::move(*event));
   return applier_->failure();
+}
+
+// In a conflict, the losing write may delete parts of the winning long value. A sequence has one counter for both
+// sides.
+Failure Pipeline::admit_in_both_directions(const meta::Table& t) {
+  const bool has_long_values = std::ranges::any_of(t.columns, meta::is_long, &meta::Column::type);
+  if (t.database != "mysql" && (has_long_values || schema::is_sequence(t))) {
+    const std::string rule = fmt::format("table '{}' {}, so only one cluster may write to it", t.name,
+                                         has_long_values ? "has long values" : "is a sequence");
+    if (!rules_.accepts_losses) return {Error::not_supported, rule + "; if that is so, give --accept-losses"};
+    tool_.note("warning: " + rule);
+  }
+  return numbers_->admit(t);
 }
 
 Failure Pipeline::take_row(const Line& line) {

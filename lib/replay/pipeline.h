@@ -24,6 +24,7 @@ class Pipeline {
   };
   Failure start(const Line& line);
   Failure take_event(const Line& line);
+  Failure admit_in_both_directions(const meta::Table& t);
   Failure take_row(const Line& line);
   Failure run();
   Result<Version> carry_out(const follow::Order& order);

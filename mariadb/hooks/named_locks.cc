@@ -91,8 +91,6 @@ class LockCall {
     if (here != 1 || !is_shared() || (held_.contains(name_) && !has_lost_it())) return here;
     const Failure failure = take_in_cluster(began, timeout.value_or(0));
     if (!failure) return 1;
-    if (failure.error == Error::no_write_right)
-      return warn(thd_, "the lock holds only on this server: " + failure.sentence()), 1;
     local<Item_func_release_lock>();
     return refuse(failure);
   }

@@ -34,6 +34,16 @@ teardown_file() { stop_sql; }
   on 1 'CREATE DATABASE IF NOT EXISTS shop; CREATE TABLE shop.rooms (id INT PRIMARY KEY)'
   gives 1 'BEGIN; INSERT INTO shop.rooms SELECT * FROM staff.rooms; SELECT row_count(); COMMIT' 2
   [[ $(on 1 'REPLACE INTO shop.rooms SELECT * FROM staff.rooms; SHOW WARNINGS') == *'reads a snapshot'* ]]
+  fails 1 'LOCK TABLES staff.rooms READ' 1296
+}
+
+@test "a server that may write nothing pretends no named lock" {
+  ndb-cert client viewer --role=reader --read='*' --dir="$CA"
+  use_certificate() { ndb-sandbox stop && echo "ndb_tls_search_path = $CA/$1" >>"$DIR/box/sql/servers.cnf" && ndb-sandbox start; }
+  use_certificate viewer
+  answers=$(on 1 "SELECT get_lock('job', 0); SET ndb_share_locks = OFF; SELECT get_lock('job', 0)")
+  use_certificate sql
+  [ "$answers" = $'NULL\n1' ]
 }
 
 @test "a certificate that is confined to one database shares no object, and reads no shared account" {

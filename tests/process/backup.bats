@@ -202,3 +202,15 @@ print(answer.decode().strip())' "$PORT"
   for _ in first again; do ndb-restore "$DIR"/timed/BACKUP-* --rename=old:new; done
   [ "$(ndb-sql --format=tsv -e "SELECT count(*) FROM new WHERE at > datetime('now', '-1 hour')" | tail -n 1)" = 1 ]
 }
+
+@test "RequireEncryptedBackup refuses a plain backup, in both command languages" {
+  ndb-config set RequireEncryptedBackup=1
+  ndb-mgm rolling-restart
+  run ndb-mgm backup start --wait
+  local own="$status $output"
+  run ndb-mgm -e 'START BACKUP WAIT COMPLETED'
+  NDB_BACKUP_PASSPHRASE=sesame ndb-mgm backup start --wait --encrypt
+  ndb-config set RequireEncryptedBackup=0
+  ndb-mgm rolling-restart
+  [[ $own == '1 '*RequireEncryptedBackup* && $status -ne 0 && $output == *RequireEncryptedBackup* ]]
+}

@@ -131,12 +131,14 @@ sys.stdout.buffer.write(os.fdopen(kept, "rb").read() + rest)' >"$DIR/piped"
   rows "$SOURCE" bank | grep -x $'1\t2'
 }
 
-@test "when both clusters write, long values get a warning, and a refused unique value its table" {
+@test "when both clusters write, long values need consent, and a refused unique value its table" {
   ndb-sql -e 'CREATE TABLE numbered (id INT PRIMARY KEY, u INT UNIQUE); CREATE TABLE texts (id INT PRIMARY KEY, body TEXT)'
-  copy --conflicts=last-epoch-wins 2>&1 | grep "table 'texts' has long values"
+  run copy --conflicts=last-epoch-wins
+  [[ $status -eq 1 && $output == *"table 'texts' has long values"*--accept-losses* ]]
+  copy --conflicts=last-epoch-wins --accept-losses
   ndb-sql -c "$TARGET" -e 'INSERT INTO numbered VALUES (2, 7)'
   ndb-sql -e 'INSERT INTO numbered VALUES (3, 7)'
-  run copy --conflicts=last-epoch-wins
+  run copy --conflicts=last-epoch-wins --accept-losses
   [[ $status -eq 1 && $output == *'look in numbered for a value'* ]]
 }
 
