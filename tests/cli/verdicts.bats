@@ -26,7 +26,7 @@ verdicts() { "$BATS_TEST_DIRNAME/../../scripts/verdicts" --root .; }
     run verdicts
     [ "$status" -eq 1 ]
     [ "${lines[1]}" = $'lib/b.cc\trows are lost\tVERDICT\tREASON' ]
-    row lib/b.cc 'rows are lost' open
+    row lib/b.cc 'rows are lost' harmless
     verdicts
   done
 }
