@@ -89,3 +89,9 @@ says() {
   refuses "CREATE TABLE e (id INT, at DATETIME) COMMENT 'NDB_TABLE=TTL=60@at'" expire
   ndb-sql -e "CREATE TABLE e (id INT) ENCRYPTION = 'N'"
 }
+
+@test "a hexadecimal number is no string of bytes" {
+  ndb-sql -e 'CREATE TABLE raw (id INT PRIMARY KEY, b VARBINARY(9))'
+  refuses 'INSERT INTO raw VALUES (1, 0x4142)' binary
+  [ "$(values "INSERT INTO raw VALUES (1, x'4142'); SELECT hex(b) FROM raw")" = 4142 ]
+}
