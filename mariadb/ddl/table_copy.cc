@@ -136,7 +136,11 @@ void TableCopy::spare_old_values(TABLE& copy) const {
       if (origin != nullptr && origin->stored_in_db()) bitmap_set_bit(source_.read_set, origin->field_index);
     }
   }
-  if (!spares_values_) return;
+  if (only_moves_rows_) {  // the partition engine neither computes nor tests anything
+    thd_->abort_on_warning = false;
+    thd_->variables.sql_mode &= ~MODE_ERROR_FOR_DIVISION_BY_ZERO;
+  }
+  if (!spares_values_ && !only_moves_rows_) return;
   thd_->variables.sql_mode &= ~(MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE);
   copy.check_constraints = nullptr;
 }
