@@ -94,6 +94,7 @@ void ObjectSharer::take_back_moves(Family& views) {
     if (has_ended || state == state_in(views.known, name)) continue;
     if (state && (!views.objects->has_place(name, *state, *catalog_) || home_.shares_table(*catalog_, name))) {
       home_.keep_replaced(name, *state);
+      if (!objects_.store.state_of(name)) views.objects->note_absence(name);
       continue;
     }
     views.known.erase(name);

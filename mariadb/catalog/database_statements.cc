@@ -14,14 +14,17 @@
 #include "name_claims.h"
 #include "objects/store.h"
 #include "os/files.h"
+#include "settings.h"
 
 namespace ndb::mariadb {
 namespace {
 
-// A database that the cluster can never take, or not from this server, stays a local one.
+// A database that the cluster does not take from this server stays a local one. So does one that it can never take, if
+// the user accepts local tables.
 bool must_be_undone(THD* thd, const std::string& name, Error refusal) {
   if (is_temporary(refusal) || objects::is_lack_of_right(refusal) || thd->slave_thread) return false;
-  if (refusal == Error::not_supported || refusal == Error::bad_definition) return false;
+  const bool can_never_be_shared = refusal == Error::not_supported || refusal == Error::bad_definition;
+  if (can_never_be_shared && settings::local_tables(thd) != settings::LocalTables::refuse) return false;
   const auto catalog = dictionary().catalog();
   if (!catalog || (*catalog)->feature_level < meta::kLevelWithDatabaseDetails) return false;
   if (thd->lex->sql_command == SQLCOM_ALTER_DB) return is_listed_database(name);

@@ -125,7 +125,8 @@ std::vector<TableName> local_names_of_alter(THD* thd) {
   if (is_ours(engine) || thd->find_tmp_table_share(lex.query_tables) != nullptr) return {};
   const TableName source = name_in(*lex.query_tables);
   const bool leaves_cluster = engine != nullptr && may_be_in_cluster(source);
-  if (!leaves_cluster && !is_unshared_local_table(source)) return {};
+  const bool adds_table = (lex.alter_info.partition_flags & ALTER_PARTITION_CONVERT_OUT) != 0 && is_local_table(source);
+  if (!leaves_cluster && !adds_table && !is_unshared_local_table(source)) return {};
   const bool is_renamed = lex.name.str != nullptr && (lex.alter_info.partition_flags & ALTER_PARTITION_CONVERT_IN) == 0;
   if (!is_renamed) return {source};
   return {TableName{std::string(view_of(lex.first_select_lex()->db)), std::string(view_of(lex.name))}};

@@ -39,6 +39,17 @@ engines() { gives 1 "SELECT table_name, engine FROM information_schema.tables WH
            SELECT engine FROM information_schema.tables WHERE table_name = 'own'" 'NO_ENGINE_SUBSTITUTION NULL;MyISAM'
 }
 
+@test "a database that the cluster cannot take is refused" {
+  run on 1 "CREATE DATABASE ${DB^^}"
+  [[ $status -ne 0 && -z $(on 1 "SHOW DATABASES LIKE '${DB^^}'") ]]
+}
+
+@test "a partition of a local table does not become a new local table" {
+  on 1 "$ALLOW; CREATE TABLE t (n INT) ENGINE=InnoDB PARTITION BY LIST (n) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2))"
+  refused 'ALTER TABLE t CONVERT PARTITION a TO TABLE u'
+  engines 't InnoDB'
+}
+
 @test "a table that names another engine is refused, and nothing changes" {
   on 1 "CREATE TABLE t SELECT 1 n; CREATE TABLE mysql.own (n INT) ENGINE=InnoDB;
         CREATE PROCEDURE p() CREATE TABLE u (n INT) ENGINE=Aria"
