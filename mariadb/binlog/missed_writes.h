@@ -7,16 +7,16 @@
 
 namespace ndb::mariadb {
 
-// While one exists, changes of definitions count as this server's.
+// While one exists, changes of the tables that its statement defines count as this server's.
 class OwnDefinitions {
  public:
-  OwnDefinitions();
+  explicit OwnDefinitions(LEX& statement);
   ~OwnDefinitions();
   OwnDefinitions(const OwnDefinitions&) = delete;
   OwnDefinitions& operator=(const OwnDefinitions&) = delete;
 
  private:
-  Version after_;
+  const std::uint64_t number_;
 };
 
 class MissedWrites {

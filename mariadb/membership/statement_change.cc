@@ -11,7 +11,7 @@ namespace {
 StatementChange& open_change(THD* thd) {
   Statement::of(thd).end_promptly();
   StatementChange& change = Statement::of(thd).change();
-  if (!std::exchange(change.is_open, true)) change.own_definitions = std::make_unique<OwnDefinitions>();
+  if (!std::exchange(change.is_open, true)) change.own_definitions = std::make_unique<OwnDefinitions>(*thd->lex);
   return change;
 }
 

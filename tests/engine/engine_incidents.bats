@@ -2,6 +2,7 @@
 # A binary log without ndb_log_bin gets an incident where it differs from the cluster, and nowhere else.
 load ../cli/cluster
 load engine
+load engine_beside
 load engine_traffic
 
 # Only server 2 has a log.
@@ -65,6 +66,14 @@ shut_down() {
   ndb-sql -e "INSERT INTO $DB.t VALUES (2)"
   until_true has_stopped
   on 1 'STOP SLAVE; RESET SLAVE ALL'
+}
+
+@test "a definition of another server is missed while one's own is under way" {
+  begin_until copy.filled 2 'ALTER TABLE marker MODIFY id BIGINT, ALGORITHM = COPY'
+  ndb-sql -e "TRUNCATE TABLE $DB.t"
+  resume 2
+  outcome
+  until_true has_reason "'$DB.t'"
 }
 
 @test "a definition of another server is missed, also just before one's own" {
