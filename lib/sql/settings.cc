@@ -27,6 +27,13 @@ std::string take_variable(TokenReader& w) {
   return lowered(unquoted(w.item()));
 }
 
+Failure check_character_set(const std::string& charset) {
+  constexpr std::string_view kHarmless[] = {"ascii", "binary", "default", "null"};
+  if (charset.starts_with("utf8") || std::ranges::count(kHarmless, charset) != 0) return {};
+  return {Error::bad_definition, "statements are UTF-8 here, so the character set cannot be " + charset +
+                                     "; remove this statement, and give ndb-sql --encoding=" + charset};
+}
+
 }  // namespace
 
 std::optional<Failure> Settings::run(const std::string& statement, bool commented, bool* checks, Sink& sink) {
@@ -47,12 +54,7 @@ std::optional<Failure> Settings::run(const std::string& statement, bool commente
 }
 
 Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink) {
-  if (w.take("NAMES") || w.take({"CHARACTER", "SET"})) {
-    const std::string charset = lowered(w.name());
-    if (charset.starts_with("utf8") || charset == "ascii" || charset == "binary" || charset == "default") return {};
-    return {Error::bad_definition, "statements are UTF-8 here, so the character set cannot be " + charset +
-                                       "; remove this statement, and give ndb-sql --encoding=" + charset};
-  }
+  if (w.take("NAMES") || w.take({"CHARACTER", "SET"})) return check_character_set(lowered(w.name()));
   const std::string name = take_variable(w);
   const bool assigns = w.take("=") || w.take({":", "="});
   if (assigns && name.starts_with('@')) {
@@ -73,6 +75,8 @@ Failure Settings::assign(TokenReader w, bool commented, bool* checks, Sink& sink
     if (!assigns || std::ranges::count(kSettingsWithoutEffect, name) == 0)
       return {Error::bad_definition,
               "'" + name + "' cannot be set; the settings are foreign_key_checks and " + kAggregatePushdown};
+    const bool names_character_set = name.starts_with("character_set_") && !w.is("@");
+    if (Failure f = names_character_set ? check_character_set(lowered(unquoted(w.rest()))) : Failure{}) return f;
     sink.warning("SET " + name + " has no effect");
   }
   return {};

@@ -123,8 +123,10 @@ endless_line() { tr '\0' x </dev/zero 3>&-; }
 }
 
 @test "scripts: SET NAMES is refused if it would change the meaning of bytes" {
-  run ndb-sql <<<"SET NAMES latin1; INSERT INTO t (id, name) VALUES (1, 'é');"
-  [[ $status -eq 1 && $output == *--encoding=latin1* && -z $(rows) ]]
+  for setting in 'NAMES latin1' "character_set_client = 'latin1'"; do
+    run ndb-sql <<<"SET $setting; INSERT INTO t (id, name) VALUES (1, 'é');"
+    [[ $status -eq 1 && $output == *--encoding=latin1* && -z $(rows) ]]
+  done
   [ -z "$(ndb-sql -e 'SET NAMES utf8mb4; SET NAMES binary; SET CHARACTER SET DEFAULT' 2>&1)" ]
 }
 
