@@ -119,11 +119,13 @@ int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_v
     if (column >= 0 && note.has(schema::FieldNote::kUnsigned)) v->unsigned_fractions.push_back(column);
   }
   v->writer.emplace(state->transaction, *t);
+  state->connected.insert(v);
   *out = v;
   return SQLITE_OK;
 }
 
 int disconnect(sqlite3_vtab* t) {
+  table_of(t).state->connected.erase(&table_of(t));
   delete &table_of(t);
   return SQLITE_OK;
 }
@@ -478,7 +480,9 @@ int sync(sqlite3_vtab* v) {
   if (!s.transaction.active()) return SQLITE_OK;
   Failure f = s.check_process();
   if (!f && s.embedded && s.transaction.has_changes()) {
+    const bool was_own = std::exchange(s.own_statement, true);
     const Result<bool> is_ready = prepare_local_files(s.db);
+    s.own_statement = was_own;
     if (is_ready && !*is_ready) return SQLITE_BUSY;  // the program may repeat the COMMIT
     f = is_ready.failure();
   }

@@ -51,9 +51,10 @@ struct Session::State {
   std::shared_ptr<client::Cluster> cluster;
   std::map<std::string, std::shared_ptr<const meta::Table>> registered;  // virtual tables, by name, as they were made
   std::map<std::string, client::Table> declared;  // the same, as SQLite has connected to them last
-  Version synced = 0;                             // the catalog that they were made from
-  meta::Tables::Map followed;                     // the tables with which `registered` was compared last
-  std::set<std::string> outdated;                 // registered ones that an open cursor has kept from being replaced
+  std::set<const VirtualTable*> connected;
+  Version synced = 0;              // the catalog that they were made from
+  meta::Tables::Map followed;      // the tables with which `registered` was compared last
+  std::set<std::string> outdated;  // registered ones that an open cursor has kept from being replaced
   std::set<std::string> shadowed;  // not to be registered: tables of the current database have their names (attached.h)
   std::string database;            // the current one; empty = the default database
   ResolvedStatement resolved;      // the statement that runs, unless embedded

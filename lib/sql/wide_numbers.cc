@@ -1,7 +1,9 @@
 #include "sql/wide_numbers.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
+#include <ranges>
 #include <set>
 
 #include "sql/convert.h"
@@ -18,12 +20,33 @@ bool is_among(std::string_view name, std::initializer_list<std::string_view> nam
   return std::ranges::find(names, name) != names.end();
 }
 
+bool is_wide_number(const meta::Column& column) { return is_text_in_extension(column) && type_of(column).number(); }
+
+// How SQLite holds a value. It sorts every number before every text, and asks a collation only about two texts.
+enum class Storage : std::uint8_t { wide_decimal, wide_unsigned, text, number, unknown };
+using StorageOf = std::function<Storage(const WideNumbers::Column&)>;
+
+// A source that is no column of the cluster.
+WideNumbers::Column other_value(Storage storage) { return {{}, static_cast<int>(storage)}; }
+
+Storage storage_of(const WideNumbers::Column& source, const std::set<const VirtualTable*>& tables) {
+  if (source.first.empty()) return static_cast<Storage>(source.second);
+  const auto found = std::ranges::find(tables, source.first, name_in_program);
+  const auto place = static_cast<std::size_t>(source.second);
+  if (found == tables.end() || place >= (*found)->declared.size()) return Storage::unknown;
+  const meta::Column& column = (*found)->table.definition().columns[(*found)->declared[place]];
+  if (is_wide_number(column))
+    return column.type == meta::Type::decimal ? Storage::wide_decimal : Storage::wide_unsigned;
+  return type_of(column).number() ? Storage::number : Storage::text;
+}
+
 // Follows the values of columns through registers, records and transient tables, in the order of one program's
 // addresses. The branches of CASE and coalesce() fill the same register, so a jump takes its registers along.
 class ValueFlow {
  public:
   using Use = WideNumbers::Use;
-  explicit ValueFlow(std::map<WideNumbers::Column, Use>* uses) : uses_(uses) {}
+  ValueFlow(std::map<WideNumbers::Column, Use>* uses, StorageOf storage_of)
+      : uses_(uses), storage_of_(std::move(storage_of)) {}
 
   void take(const Instruction& i) {
     for (const auto& [number, sources] : jumps_[i.address]) registers_[number].insert(sources.begin(), sources.end());
@@ -32,15 +55,20 @@ class ValueFlow {
     } else if (is_among(i.name, {"Add", "Subtract", "Multiply", "Divide", "Remainder"})) {
       note(i.p1, Use::calculated);
       note(i.p2, Use::calculated);
-      registers_.erase(i.p3);
+      registers_[i.p3] = {other_value(Storage::number)};
     } else if (is_among(i.name, {"Function", "PureFunc", "AggStep"})) {
       call(i);
     } else if (i.name == "CollSeq") {
       collation_ = i.collation();
     } else if (i.name == "Goto" || i.name == "NotNull") {
-      for (const auto& [number, sources] : registers_) jumps_[i.p2][number].insert(sources.begin(), sources.end());
+      take_along(i.p2);
+    } else if (i.name == "InitCoroutine") {
+      coroutine_ends_[i.p1] = i.p2;
+    } else if (i.name == "Yield") {  // each part of a compound SELECT fills the same registers
+      if (coroutine_ends_[i.p1] > i.address) take_along(coroutine_ends_[i.p1]);
     } else {
       follow_registers(i);
+      follow_keys(i);
       follow_tables(i);
     }
   }
@@ -54,12 +82,46 @@ class ValueFlow {
   }
   void note(int number, Use use) { note(registers_[number], use); }
 
+  void take_along(int address) {
+    for (const auto& [number, sources] : registers_) jumps_[address][number].insert(sources.begin(), sources.end());
+  }
+
+  // These values are compared as they are, without an affinity.
+  void meet(const Sources& sources) {
+    std::set<Storage> kinds;
+    for (const WideNumbers::Column& source : sources) kinds.insert(storage_of_(source));
+    const bool has_texts = kinds.contains(Storage::wide_decimal);
+    const bool has_numbers = kinds.contains(Storage::number) || kinds.contains(Storage::wide_unsigned);
+    if (!has_texts) return;
+    if (kinds.contains(Storage::unknown) || (has_numbers && kinds.contains(Storage::text))) {
+      note(sources, Use::misread);
+    } else if (has_numbers) {
+      note(sources, Use::compared);
+    }
+  }
+  void meet(int first, int second) {
+    Sources both = registers_[first];
+    both.insert(registers_[second].begin(), registers_[second].end());
+    meet(both);
+  }
+
+  Sources with_affinity(Sources sources, int affinity) {
+    if (affinity < kTextAffinity) return sources;
+    if (affinity >= kNumericAffinity) note(sources, Use::calculated);
+    std::erase_if(sources, [&](const WideNumbers::Column& source) {
+      return affinity != kTextAffinity || storage_of_(source) != Storage::wide_decimal;
+    });
+    return sources;
+  }
+
   void compare(const Instruction& i) {
     Use use = Use::compared;
     if (i.affinity() >= kNumericAffinity) {
       use = Use::calculated;
     } else if (i.affinity() >= kBlobAffinity && i.collation() == kExactCollation) {
       use = Use::exact;
+      const auto is_known = [&](int number) { return !registers_[number].contains(other_value(Storage::unknown)); };
+      if (i.affinity() == kBlobAffinity && is_known(i.p1) && is_known(i.p3)) meet(i.p1, i.p3);
     } else if (i.affinity() == kTextAffinity) {
       use = Use::misread;
     }
@@ -77,12 +139,16 @@ class ValueFlow {
       int arguments = name == "nullif" ? 2 : kVariableArguments;
       if (is_aggregate) arguments = 1;
       for (int n = 0; n < arguments; n++) result.insert(registers_[i.p2 + n].begin(), registers_[i.p2 + n].end());
-      if (!is_aggregate || collation_ != kExactCollation) note(result, Use::compared);
+      if (!is_aggregate || collation_ != kExactCollation)
+        note(result, Use::compared);
+      else
+        meet(result);
     } else if (is_among(name, {"sum", "total", "avg", "abs", "round", "ceil", "ceiling", "floor", "trunc", "mod"})) {
       note(i.p2, Use::calculated);
     } else if (is_aggregate && is_among(name, {"first_value", "last_value", "nth_value"})) {
       result = registers_[i.p2];
     }
+    if (result.empty()) result = {other_value(Storage::unknown)};
     registers_[i.p3] = std::move(result);
   }
 
@@ -92,12 +158,39 @@ class ValueFlow {
       for (int n = 0; n < count; n++) registers_[i.p2 + n] = registers_[i.p1 + n];
     } else if (i.name == "AggValue") {
       registers_[i.p3] = registers_[i.p1];
-    } else if (is_among(i.name, {"Integer", "Int64", "Real", "String8", "String", "Blob", "Variable", "Rowid"})) {
-      registers_.erase(i.p2);
+    } else if (is_among(i.name, {"Integer", "Int64", "Real", "Rowid"})) {
+      registers_[i.p2] = {other_value(Storage::number)};
+    } else if (is_among(i.name, {"String8", "String", "Blob"})) {
+      registers_[i.p2] = {other_value(Storage::text)};
+    } else if (i.name == "Variable") {
+      registers_[i.p2] = {other_value(Storage::unknown)};
+    } else if (i.name == "Null") {
+      for (int n = i.p2; n <= std::max(i.p2, i.p3); n++) registers_.erase(n);
     } else if (i.name == "Cast") {  // the statement asks for that conversion
-      registers_.erase(i.p1);
+      registers_[i.p1] = {other_value(i.p2 >= kNumericAffinity ? Storage::number : Storage::text)};
     } else if (i.name == "Concat") {
-      registers_.erase(i.p3);
+      registers_[i.p3] = {other_value(Storage::text)};
+    } else if (i.name == "Affinity") {
+      for (int n = i.p1; const char affinity : i.p4) registers_[n] = with_affinity(registers_[n], affinity), n++;
+    }
+  }
+
+  // The comparisons of compound SELECTs, IN and GROUP BY.
+  void follow_keys(const Instruction& i) {
+    if (i.name == "Permutation") {  // "[2,0]": the places that the next instruction compares
+      for (const auto place : std::views::split(i.p4.substr(1), ','))
+        permutation_.push_back(std::atoi(std::string(place.begin(), place.end()).c_str()));
+    } else if (i.name == "Compare") {
+      if (permutation_.empty()) permutation_ = std::views::iota(0, i.p3) | std::ranges::to<std::vector>();
+      for (const int n : std::exchange(permutation_, {})) meet(i.p1 + n, i.p2 + n);
+    } else if (i.name == "RowData") {
+      records_[i.p2] = fields_[original_of(i.p1)];
+    } else if (i.name == "IdxDelete") {
+      for (int n = 0; n < i.p3; n++) note_key(i.p1, n, registers_[i.p2 + n]);
+    } else if (i.name == "Found" || i.name == "NotFound") {
+      const int count = std::atoi(i.p4.c_str());  // 0: the key is a record
+      for (int n = 0; n < count; n++) note_key(i.p1, n, registers_[i.p3 + n]);
+      for (const auto& [place, sources] : count == 0 ? records_[i.p3] : Fields{}) note_key(i.p1, place, sources);
     }
   }
 
@@ -107,18 +200,21 @@ class ValueFlow {
     } else if (i.name == "VColumn") {
       registers_[i.p3] = {{tables_[i.p1], i.p2}};
     } else if (i.name == "Column") {
-      registers_[i.p3] = fields_[original_of(i.p1)][i.p2];
+      const auto fields = fields_.find(original_of(i.p1));
+      registers_[i.p3] = fields != fields_.end() ? fields->second[i.p2] : Sources{other_value(Storage::unknown)};
     } else if (i.name == "MakeRecord") {
       Fields& record = records_[i.p3];
       record.clear();
-      for (int n = 0; n < i.p2; n++) record[n] = registers_[i.p1 + n];
+      for (int n = 0; n < i.p2; n++) {
+        const auto place = static_cast<std::size_t>(n);
+        const bool converts = place < i.p4.size() && i.p4[place] == kTextAffinity;
+        record[n] = converts ? with_affinity(registers_[i.p1 + n], kTextAffinity) : registers_[i.p1 + n];
+      }
     } else if (is_among(i.name, {"Insert", "IdxInsert", "SorterInsert"})) {
       for (const auto& [place, sources] : records_[i.p2]) {
         fields_[original_of(i.p1)][place].insert(sources.begin(), sources.end());
         note_key(i.p1, place, sources);
       }
-    } else if (i.name == "Found" || i.name == "NotFound") {
-      note_key(i.p1, 0, registers_[i.p3]);
     } else if (i.name == "OpenDup") {
       originals_[i.p1] = i.p2;
     } else if (i.name == "SorterData") {
@@ -133,11 +229,19 @@ class ValueFlow {
   void note_key(int cursor, int place, const Sources& sources) {
     const std::vector<std::string>& collations = keys_[original_of(cursor)];
     const auto field = static_cast<std::size_t>(place);
-    if (field < collations.size() && collations[field] != kExactCollation) note(sources, Use::compared);
+    if (field >= collations.size()) return;
+    if (collations[field] != kExactCollation) return note(sources, Use::compared);
+    Sources& all = key_sources_[original_of(cursor)][place];
+    all.insert(sources.begin(), sources.end());
+    meet(all);
   }
 
   std::map<WideNumbers::Column, Use>* uses_;
+  StorageOf storage_of_;
   Fields registers_;
+  std::map<int, Fields> key_sources_;  // all that is stored or sought in a transient table, by cursor
+  std::map<int, int> coroutine_ends_;  // by the register of the coroutine
+  std::vector<int> permutation_;
   std::map<int, Fields> jumps_;    // the registers that they bring to an address
   std::map<int, Fields> records_;  // by register
   std::map<int, Fields> fields_;   // of transient tables, by cursor
@@ -146,8 +250,6 @@ class ValueFlow {
   std::map<int, std::string> tables_;
   std::string collation_;  // of the next function
 };
-
-bool is_wide_number(const meta::Column& column) { return is_text_in_extension(column) && type_of(column).number(); }
 
 bool fits_double(std::string digits) {
   std::erase_if(digits, [](char c) { return c == '-' || c == '.'; });
@@ -158,10 +260,11 @@ bool fits_double(std::string digits) {
 
 }  // namespace
 
-WideNumbers::WideNumbers(sqlite3* db, const std::string& statement) {
-  ValueFlow flow(&uses_);
+WideNumbers::WideNumbers(sqlite3* db, const std::string& statement, const std::set<const VirtualTable*>& tables) {
+  const StorageOf storage = [&](const Column& source) { return storage_of(source, tables); };
+  ValueFlow flow(&uses_, storage);
   (void)list_program(db, statement, [&](const Instruction& i) {
-    if (i.address == 0) flow = ValueFlow(&uses_);
+    if (i.address == 0) flow = ValueFlow(&uses_, storage);
     flow.take(i);
   });
 }
@@ -181,7 +284,7 @@ std::vector<WideNumbers::Use> uses_of_wide_numbers(const VirtualTable& t) {
     if (sqlite3_stmt_busy(p) == 0 || sqlite3_data_count(p) > 0 || sqlite3_sql(p) == nullptr) continue;
     auto known = s.wide_numbers.find(p);
     s.own_statement = true;
-    if (known == s.wide_numbers.end()) known = s.wide_numbers.try_emplace(p, s.db, sqlite3_sql(p)).first;
+    if (known == s.wide_numbers.end()) known = s.wide_numbers.try_emplace(p, s.db, sqlite3_sql(p), s.connected).first;
     s.own_statement = false;
     for (std::size_t place = 0; place < t.declared.size(); place++) {
       if (!is_wide_number(columns[t.declared[place]])) continue;

@@ -6,6 +6,7 @@
 // compare wrongly, and refuses a value that the statement would round.
 #pragma once
 #include <map>
+#include <set>
 #include <sqlite3.h>
 #include <string>
 #include <vector>
@@ -27,7 +28,8 @@ class WideNumbers {
   };
   using Column = std::pair<std::string, int>;  // the table as EXPLAIN prints it
 
-  WideNumbers(sqlite3* db, const std::string& statement);
+  // `tables`: all that the statement may use.
+  WideNumbers(sqlite3* db, const std::string& statement, const std::set<const VirtualTable*>& tables);
   Use use_of(const sqlite3_vtab* table, int column) const;
 
  private:

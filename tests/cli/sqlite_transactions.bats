@@ -183,6 +183,12 @@ for mode in "DELETE", "WAL":
     mine.execute("COMMIT")
     assert count() == 2
     reader.execute("INSERT INTO done VALUES (2)")
+    for change in "UPDATE done SET id = 7", "PRAGMA user_version = 5", "CREATE VIEW seen_all AS SELECT 1":
+        mine.executescript(f"BEGIN; {change}; INSERT INTO sent VALUES (3)")
+        cursor = mine.execute("SELECT id FROM done" if "done" in change else "SELECT 1")
+        refused(mine, "COMMIT", "local file")
+        cursor.close()
+        assert count() == 2
 EOF
 }
 
@@ -199,9 +205,17 @@ queries = ["SELECT id FROM {0} GROUP BY id HAVING max(amount) > 1000", "SELECT i
            "SELECT id FROM (SELECT id, min(amount) m FROM {0} GROUP BY id) WHERE m BETWEEN 5 AND 10",
            "SELECT id FROM {0} GROUP BY id HAVING max(amount) IN (8, 9, 10, 11)", "SELECT max(coalesce(amount, 0)) > 100 FROM {0}",
            "SELECT id FROM (SELECT id, max(amount) OVER (ORDER BY id) m FROM {0}) WHERE m > 10 ORDER BY id",
-           "SELECT id FROM {0} WHERE amount > 10 OR amount < id ORDER BY amount", "SELECT id FROM {0} GROUP BY id HAVING max(big) > 2"]
+           "SELECT id FROM {0} WHERE amount > 10 OR amount < id ORDER BY amount", "SELECT id FROM {0} GROUP BY id HAVING max(big) > 2",
+           "SELECT id FROM {0} WHERE amount > big ORDER BY id", "SELECT a.id FROM {0} a, {0} b WHERE a.amount BETWEEN 0 AND b.big",
+           "SELECT id FROM {0} WHERE amount IN (SELECT big + 8 FROM {0})", "SELECT id FROM {0} WHERE amount IN (1, 2, 3, 9)",
+           "SELECT max(x) = 7000 FROM (SELECT amount x FROM {0} UNION ALL SELECT 7000)",
+           "SELECT n FROM (SELECT amount x, id n FROM {0} UNION ALL SELECT id * 100, -id FROM {0}) ORDER BY x",
+           "SELECT amount, id FROM {0} UNION ALL SELECT id * 100, -id FROM {0} ORDER BY 1",
+           "SELECT amount FROM {0} INTERSECT SELECT id + 8 FROM {0}", "SELECT amount FROM {0} EXCEPT SELECT id + 8 FROM {0}"]
 for query in queries: assert rows(query.format("debt")) == rows(query.format("model")), query
 assert rows("SELECT amount FROM debt WHERE amount > 1 ORDER BY amount") == [("9.00",), ("5000.00",)]
+assert rows("SELECT DISTINCT a.amount FROM debt a JOIN debt b USING (amount) WHERE a.amount IN (1, 2, 9)") == [("9.00",)]
+assert rows("SELECT amount, count(*) FROM debt WHERE id < 3 GROUP BY amount") == [("9.00", 1), ("5000.00", 1)]
 assert rows("SELECT max(amount), coalesce(min(amount), 0) FROM debt") == [("5000.00", "9.00")]
 db.executescript("INSERT INTO debt VALUES (4, '123456789012345678.91', '18446744073709551615')")
 for query in [queries[0].format("debt"), "UPDATE debt SET amount = amount + 1", "SELECT sum(amount) FROM debt", "SELECT big - 1 FROM debt"]:
