@@ -271,7 +271,9 @@ Failure Importer::finish() {
   std::error_code missing;  // the file must not show the rows of an earlier run
   if (rejects_ == nullptr && !std::filesystem::is_symlink(o_.rejects_path, missing))
     std::filesystem::resize_file(o_.rejects_path, 0, missing);
-  return record_ && !o_.keeps_record ? record_->remove() : Failure{};
+  return {};
 }
+
+Failure Importer::forget() { return record_ && !o_.keeps_record ? record_->remove() : Failure{}; }
 
 }  // namespace ndb::tool

@@ -53,6 +53,8 @@ class Importer {
   // import.
   Failure import_file(int fd, const std::string& name);
   Failure finish();  // waits until all rows are stored, and durable unless the options say otherwise
+  Failure forget();  // once nothing can fail any more: the next import is no repetition
+  bool keeps_record() const { return o_.keeps_record; }
   // After a failure: waits for the rows in flight, so that counts() is complete, and for the disks.
   void wind_up();
   const ImportCounts& counts() const { return counts_; }

@@ -51,7 +51,8 @@ int report(const cli::Tool& tool, const tool::Importer& importer, double seconds
     json.object().member("format_version", 1).member("changed", n.imported > 0 && !dry_run).member("read", n.read);
     json.member("imported", n.imported).member("skipped", n.skipped).member("conflicts", n.conflicts);
     json.member("rejected", n.rejected).name("seconds").raw(fixed(seconds)).member("rows_per_second", rate);
-    if (!importer.record_path().empty()) json.member("record", importer.record_path());
+    const bool record_stays = failure || importer.keeps_record();
+    if (record_stays && !importer.record_path().empty()) json.member("record", importer.record_path());
     if (failure) cli::add_error(json, failure);
     cli::print_line(json.end_object().text());
     return failure ? cli::exit_status(failure.error) : 0;
@@ -271,8 +272,11 @@ int run(int argc, char** argv) {
   const Time start = os::Loop::now();
   const Failure failure = import_files(importer, w.files);
   progress.finish();
-  return report(tool, importer, static_cast<double>(os::Loop::now() - start) / 1e9, dry_run,
-                cli::explained(tool, failure));
+  const double seconds = static_cast<double>(os::Loop::now() - start) / 1e9;
+  const int status = report(tool, importer, seconds, dry_run, cli::explained(tool, failure));
+  if (status != cli::kExitDone || cli::output_failed()) return status;
+  const Failure kept = importer.forget();
+  return kept ? tool.fail(kept) : status;
 }
 
 }  // namespace

@@ -81,6 +81,15 @@ CASES
   done
 }
 
+@test "rows with new keys: an import that cannot print its result has failed, too" {
+  ndb-sql -e 'DELETE FROM keyless'
+  seq 3 >three
+  if add keyless <three >/dev/full; then false; fi
+  says 1 'would be stored twice' add keyless <three
+  ndb-sql -e 'DELETE FROM keyless'
+  add keyless <three
+}
+
 @test "rows with new keys: a running import hinders no other, a killed one does, also after a rebuild" {
   mkfifo pipe
   ndb-import --quiet --columns=n --table=numbered pipe 3>&- &
