@@ -123,6 +123,13 @@ Failure verify_parts(RemoteParts& parts, Bytes passphrase) {
 Failure verify_backup(feed::BackupReader& reader, Bytes passphrase) {
   if (Failure f = reader.open(0, passphrase)) return f;
   if (Failure f = reader.check()) return f;
+  for (const auto& [id, table] : reader.tables()) {
+    const feed::Rewrite rewrite = reader.rewrite(id);
+    if (rewrite == feed::Rewrite::none || rewrite == feed::Rewrite::filling) continue;  // a restore leaves that one out
+    return {Error::verify_failed,
+            fmt::format("the backup may have part of a statement that was rewriting table '{}'; make a new one",
+                        table.name)};
+  }
   return reader.read_changes();
 }
 

@@ -73,6 +73,7 @@ Result<bool> Input::next(Line* line) {
     char more[kReadBytes];
     const ssize_t n = TEMP_FAILURE_RETRY(::read(STDIN_FILENO, more, sizeof more));
     if (n < 0) return os::os_failure("read", "standard input", errno);
+    if (n == 0 && !buffer_.empty()) return {Error::bad_message, "the input ends in the middle of this line"};
     if (n == 0) return false;
     buffer_.append(more, static_cast<std::size_t>(n));
   }

@@ -5,6 +5,8 @@
 #include <string>
 
 #include "base/text.h"
+#include "meta/widening.h"
+#include "store/charset.h"
 #include "store/text.h"
 #include "store/value.h"
 
@@ -21,6 +23,10 @@ std::optional<std::string> read_back(const meta::Column& c, Bytes text) {
     stored.resize(store::stored_bytes(c));
     if (store::to_stored(c, value, stored.data()) != Error::ok) return std::nullopt;
     value = store::from_stored(c, stored);
+  } else if (c.collation != meta::Collation::none) {
+    if (Bytes held = value.bytes; store::stored_text(c, &held) != Error::ok) return std::nullopt;
+  } else if (!meta::is_long(c.type) && value.bytes.size() > store::stored_bytes(c)) {
+    return std::nullopt;
   }
   const bool is_number = c.type == meta::Type::float64 && value.kind == store::Value::Kind::float64;
   if (is_number && value.d == std::floor(value.d)) return fmt::format("{:.0f}", value.d);  // not "1e+05"
@@ -40,20 +46,56 @@ Bytes without_zero_tail(Bytes text) {
   return text;
 }
 
-}  // namespace
-
-bool may_change_values(const meta::Column& from, const meta::Column& to) {
-  if (same_type(from, to) || store::is_variable(to.type)) return false;
-  return !meta::is_integer(from.type) || !meta::is_integer(to.type);
-}
-
-bool keeps_value(const meta::Column& from, const meta::Column& to, Bytes text) {
+bool keeps_stored_value(const meta::Column& from, const meta::Column& to, Bytes text) {
   const std::string before = read_back(from, text).value_or(std::string(text));
+  if (store::is_variable(to.type)) return read_back(to, before).has_value();
   if (to.type == meta::Type::character || to.type == meta::Type::binary) return read_back(to, before) == before;
   std::optional<std::string> after = read_back(to, before);
   if (!after) after = read_back(to, without_zero_tail(before));
   if (!after) return false;
   return without_zero_tail(*after) == without_zero_tail(before) || read_back(from, *after) == before;
+}
+
+// UUID, INET6 and geometries are stored as bytes that mean something else in another type. A table of release 1.3 has
+// no notes, so a plain column with the same bytes counts as the same.
+bool changes_meaning(const NotedColumn& from, const NotedColumn& to) {
+  using Type = schema::FieldNote::Type;
+  if (from.note.type == to.note.type) return false;
+  return (from.note.type != Type::as_stored && to.note.type != Type::as_stored) || !same_type(from.stored, to.stored);
+}
+
+bool gains_sign_rule(const NotedColumn& from, const NotedColumn& to) {
+  return to.note.has(schema::FieldNote::kUnsigned) && !from.note.has(schema::FieldNote::kUnsigned);
+}
+
+bool gains_digits(const NotedColumn& from, const NotedColumn& to) {
+  return to.note.digits != 0 && (to.note.digits != from.note.digits || to.note.decimals != from.note.decimals);
+}
+
+bool fits_digits(const schema::FieldNote& note, Bytes text) {
+  const meta::Column decimal{.name = {}, .type = meta::Type::decimal, .precision = note.digits, .scale = note.decimals};
+  const std::optional<std::string> shown = read_back(decimal, text);
+  return shown && without_zero_tail(*shown) == without_zero_tail(text);
+}
+
+}  // namespace
+
+NotedColumn::NotedColumn(const meta::Table& t, const meta::Column& column) : stored(column) {
+  for (schema::FieldNote& found : schema::field_notes(t)) {
+    if (same_name(found.name, column.name)) note = std::move(found);
+  }
+}
+
+bool may_change_values(const NotedColumn& from, const NotedColumn& to) {
+  if (changes_meaning(from, to) || gains_sign_rule(from, to) || gains_digits(from, to)) return true;
+  return !same_type(from.stored, to.stored) && !meta::is_widening(from.stored, to.stored);
+}
+
+bool keeps_value(const NotedColumn& from, const NotedColumn& to, Bytes text) {
+  if (changes_meaning(from, to)) return false;
+  if (gains_sign_rule(from, to) && text.starts_with('-')) return false;
+  if (gains_digits(from, to) && !fits_digits(to.note, text)) return false;
+  return keeps_stored_value(from.stored, to.stored, text);
 }
 
 }  // namespace ndb::restore

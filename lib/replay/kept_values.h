@@ -2,12 +2,20 @@
 #pragma once
 #include "base/bytes.h"
 #include "meta/table.h"
+#include "schema/field_notes.h"
 
 namespace ndb::restore {
 
-// False: each value stays as it is, or its row is rejected.
-bool may_change_values(const meta::Column& from, const meta::Column& to);
+// A column, and what only MariaDB knows of its type.
+struct NotedColumn {
+  NotedColumn(const meta::Table& t, const meta::Column& column);
+  const meta::Column& stored;
+  schema::FieldNote note;
+};
+
+// False: each value stays as it is.
+bool may_change_values(const NotedColumn& from, const NotedColumn& to);
 // `text`: of a value of `from`. False: `to` would round, cut or pad it, or cannot hold it.
-bool keeps_value(const meta::Column& from, const meta::Column& to, Bytes text);
+bool keeps_value(const NotedColumn& from, const NotedColumn& to, Bytes text);
 
 }  // namespace ndb::restore

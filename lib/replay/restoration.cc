@@ -36,10 +36,10 @@ Failure Restoration::print_row(const Restored& table, const std::vector<loading:
 
 Failure Restoration::find_changed_values(std::uint32_t id, const meta::Table& then, const meta::Table& now) {
   for (std::uint16_t i = 0; i < then.columns.size(); i++) {
-    const meta::Column& from = then.columns[i];
-    const int place = is_dropped(from) ? -1 : now.column(from.name);
+    const std::string& name = then.columns[i].name;
+    const int place = is_dropped(then.columns[i]) ? -1 : now.column(name);
     if (place < 0) continue;
-    const meta::Column& to = now.columns[static_cast<std::size_t>(place)];
+    const NotedColumn from(then, then.columns[i]), to(now, now.columns[static_cast<std::size_t>(place)]);
     if (!may_change_values(from, to)) continue;
     std::optional<std::string> changed;
     const auto test = [&](Bytes text) {
@@ -47,7 +47,7 @@ Failure Restoration::find_changed_values(std::uint32_t id, const meta::Table& th
     };
     if (Failure f = each_value(id, i, test)) return f;
     if (!changed) continue;
-    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value '{:.60}'", from.name, now.name,
+    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value '{:.60}'", name, now.name,
                             view::printable(*changed)));
   }
   return {};

@@ -33,23 +33,35 @@ void Restoration::find_missing_constraints(const meta::Table& then, const meta::
     losses_.add(fmt::format("table '{}' exists, and lacks the backup's {} '{}'", now.name, kind, name));
   };
   for (const meta::ForeignKey& key : then.foreign) {
-    const auto is_alike = [&](const meta::ForeignKey& k) { return now.names(k.columns) == then.names(key.columns); };
+    const auto restored = std::ranges::find(restored_, key.parent, [](const auto& r) { return r.second.from; });
+    const std::string& parent = restored != restored_.end() ? restored->second.name : key.parent;
+    const auto is_alike = [&](const meta::ForeignKey& k) {
+      const bool has_parent = same_name(k.parent, parent) || same_name(k.parent, key.parent);
+      return has_parent && now.names(k.columns) == then.names(key.columns);
+    };
     if (std::ranges::none_of(now.foreign, is_alike)) lacks("foreign key", key.name);
   }
   for (const meta::UniqueIndex& index : then.unique) {
     const std::vector<std::string> columns = then.names(index.columns);
-    const auto is_alike = [&](const meta::UniqueIndex& i) {
-      return i.name == index.name || now.names(i.columns) == columns;
+    const auto is_covered = [&](std::uint16_t c) {
+      return std::ranges::any_of(columns,
+                                 [&](const std::string& name) { return same_name(name, now.columns[c].name); });
     };
-    if (now.names(now.primary_key) != columns && std::ranges::none_of(now.unique, is_alike))
+    const auto is_as_strict = [&](const meta::UniqueIndex& i) { return std::ranges::all_of(i.columns, is_covered); };
+    if (!std::ranges::all_of(now.primary_key, is_covered) && std::ranges::none_of(now.unique, is_as_strict))
       lacks("unique index", index.name);
   }
   for (const meta::Check& check : then.checks) {
-    const auto is_alike = [&](const meta::Check& c) {
-      return c.name == check.name || c.expression == check.expression;
-    };
-    if (std::ranges::none_of(now.checks, is_alike)) lacks("check", check.name);
+    if (std::ranges::count(now.checks, check.expression, &meta::Check::expression) == 0) lacks("check", check.name);
   }
+  for (const meta::Column& c : then.columns) {
+    const int place = c.domain == meta::Domain::json && !is_dropped(c) ? now.column(c.name) : -1;
+    if (place >= 0 && now.columns[static_cast<std::size_t>(place)].domain != meta::Domain::json)
+      lacks("check for JSON in column", c.name);
+  }
+  // If the table has such a rule, too, check_columns() compares MariaDB's definitions.
+  if (!then.server_rule.empty() && now.server_rule.empty())
+    losses_.add(fmt::format("table '{}' exists, and lacks {}, which the backup has", now.name, then.server_rule));
 }
 
 // Of a parent that is not restored. Empty: the child is a copy beside its original, and a key to the original's parent

@@ -31,7 +31,8 @@ refuses() {
     "BIGINT|DOUBLE|1000000|9007199254740993" "DECIMAL(9,2)|INT|5|5.5" "DOUBLE|DECIMAL(9,1)|0.1|0.25"
     "DATETIME(6)|DATETIME|'2026-01-02 03:04:50'|'2026-01-02 03:04:05.6'" "TIME(3)|TIME(1)|'01:02:03.5'|'01:02:03.55'"
     "DATETIME|DATE|'2026-01-10 00:00:00'|'2026-01-02 03:04:05'" "VARCHAR(9)|DECIMAL(9,1)|'2.5'|'2.55'"
-    "VARCHAR(9)|CHAR(9)|'a'|'a '" "VARBINARY(2)|BINARY(2)|x'0102'|x'01'")
+    "VARCHAR(9)|CHAR(9)|'a'|'a '" "VARBINARY(2)|BINARY(2)|x'0102'|x'01'" "INT|TINYINT|127|128"
+    "VARCHAR(9)|VARCHAR(3)|'abc'|'abcd'" "VARBINARY(9)|VARBINARY(1)|x'01'|x'0102'" "ENUM('a', 'b')|ENUM('a')|'a'|'b'")
   for i in "${!conversions[@]}"; do
     IFS='|' read -r from to kept changed <<<"${conversions[i]}"
     echo "CREATE TABLE kept$i (id INT PRIMARY KEY, v $from); INSERT INTO kept$i VALUES (1, $kept), (2, NULL);

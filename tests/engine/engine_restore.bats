@@ -109,8 +109,30 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   back_up
   resume 1
   outcome
+  run ndb-mgm backup verify
+  [[ $status -ne 0 && $output == *"rewriting table '$DB.t'"* ]]
   loses 'may keep some rows' --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
   gives 1 "SELECT count(*) FROM ${DB}_copy.t" 2
+}
+
+@test "a restore into an existing table names each rule or value that the table would not keep" {
+  local changes=("INT CHECK (v > 0)|INT|1|the CHECK of column" "JSON|LONGTEXT|'[]'|check for JSON"
+    "INET6|VARCHAR(60)|'::1'|cannot keep" "DECIMAL(5,2)|DECIMAL(5,2) UNSIGNED|-1|cannot keep" "DOUBLE|DOUBLE(5,2)|1.234|cannot keep"
+    "INT, w INT, UNIQUE u (v)|INT, w INT, UNIQUE u (v, w)|1|unique index" "INT REFERENCES p (id)|INT REFERENCES q (id)|NULL|foreign key")
+  on 1 'CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE q LIKE p'
+  for i in "${!changes[@]}"; do
+    IFS='|' read -r from to value loss <<<"${changes[i]}"
+    on 1 "CREATE TABLE t$i (id INT PRIMARY KEY, v $from); INSERT INTO t$i (id, v) VALUES (1, $value)"
+  done
+  back_up
+  for i in "${!changes[@]}"; do
+    IFS='|' read -r from to value loss <<<"${changes[i]}"
+    on 1 "CREATE OR REPLACE TABLE t$i (id INT PRIMARY KEY, v $to)"
+    run restore --table="$DB.t$i"
+    echo "$output"
+    [[ $status -eq 1 && $output == *"$loss"*--accept-losses* ]]
+  done
+  gives 1 'SELECT count(*) FROM t0' 0
 }
 
 @test "the defaults of a renamed database draw from its own sequence" {
