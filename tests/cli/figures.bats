@@ -69,7 +69,8 @@ job() { ndb-reorg status --format=json | jq ".$1"; }
   # The client repeats the first request of a statement; after a later one, the session repeats the statement.
   NDB_WAIT_NOTES=1 ndb-sql -e 'UPDATE t SET n = n - 1 WHERE id = 1' 2>"$DIR/first.err" 3>&- {holder}>&- &
   local first=$!
-  NDB_WAIT_NOTES=1 ndb-sql -e "UPDATE t SET n = n - 1 WHERE id = (SELECT n - 1 FROM t WHERE id = 2)" 2>"$DIR/second.err" 3>&- {holder}>&- &
+  NDB_WAIT_NOTES=1 ndb-sql -e 'SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED' \
+    -e "UPDATE t SET n = n - 1 WHERE id = (SELECT n - 1 FROM t WHERE id = 2)" 2>"$DIR/second.err" 3>&- {holder}>&- &
   local second=$!
   until_true grep -q '^ndb-sql: waiting for a lock, or for the data nodes' "$DIR/first.err"
   until_true grep -qx 'ndb-sql: waiting for a lock that another transaction holds' "$DIR/second.err"

@@ -121,6 +121,7 @@ holder, waiter = connect(), connect(attached=False)
 assert waiter.execute("PRAGMA table_info(jobs)").fetchall() == []
 assert waiter.execute('SELECT count(*) FROM "ndbinfo.nodes"').fetchone()[0] > 0
 assert rows("SELECT * FROM ndbinfo.cluster_locks") == []
+holder.execute("SELECT ndb_isolation('READ COMMITTED')")  # it locks rows, and no ranges
 holder.executescript("BEGIN; DELETE FROM wide WHERE id = 7; INSERT INTO rates VALUES (3, 3); SELECT * FROM rates")
 holder.execute("UPDATE wide SET filler = 'x' WHERE id BETWEEN 100 AND 10000")
 thread = threading.Thread(target=lambda: waiter.execute("UPDATE wide SET filler = '' WHERE id = 7"))

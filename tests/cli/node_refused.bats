@@ -200,7 +200,7 @@ s = socket.socket(); s.bind(("127.0.0.1", int(sys.argv[1]))); s.listen(); print(
   head -c 20000 "$DIR/keep" >"$meta" # a few pages of its content; behind that the file has room in reserve
   refused 1 "ndb-node: metadata file '$meta': it is damaged: *: move it away *" --ndb-nodeid=1
   rm "$meta"
-  sqlite3 "$meta" 'CREATE TABLE theirs(x)'
+  (umask 077 && sqlite3 "$meta" 'CREATE TABLE theirs(x)')
   refused 1 "ndb-node: metadata file '$meta': it belongs to another program: *" --ndb-nodeid=1
 }
 

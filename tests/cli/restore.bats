@@ -82,7 +82,7 @@ for path in sys.argv[1:]:
     content = re.sub(re.escape(char) + b"..", char + struct.pack(">H", 63), open(path, "rb").read(), flags=re.S)
     open(path, "wb").write(content)
 PYTHON
-  ndb-restore --table=strings --rename=strings:enums "$DIR/enums"
+  ndb-restore --table=strings --rename=strings:enums --accept-losses "$DIR/enums"
   ndb-sql -e 'SHOW CREATE TABLE enums' >"$DIR/definition"
   [ "$(grep -c ' char(' "$DIR/definition")" = 0 ]
   column=$(grep -o '"[^"]*" binary(' "$DIR/definition" | head -n 1 | cut -d' ' -f1)

@@ -104,7 +104,7 @@ clerk_fails() {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE i (id INT) ENGINE=InnoDB;
         CREATE TRIGGER drops AFTER DELETE ON t FOR EACH ROW SET ndb_disk_data = 'DROP TABLESPACE one'"
   open_session 1
-  [ "$(say "BEGIN; INSERT INTO t VALUES (1); INSERT INTO i VALUES (2); $create")" = '' ]
+  [ "$(say "SET ndb_allow_mixed_commits = ON; BEGIN; INSERT INTO t VALUES (1); INSERT INTO i VALUES (2); $create")" = '' ]
   gives 1 'SELECT * FROM t, i; DROP TABLE i NOWAIT' '1 2'
   fails 1 'DELETE FROM t' 1422
   fails 1 "BEGIN; SET ndb_disk_data = (SELECT 'DROP TABLESPACE one' FROM t)" 1179

@@ -268,7 +268,7 @@ END
   other="$(command -v ndb-sql) -e 'UPDATE $DB.t SET v = v + 1' >/dev/null"
   # Prints by how much the second sum of a transaction exceeds the first, and a later one the second.
   steps() { grep -E '^[0-9]{5}$' | awk 'NR > 1 { print $1 - last } { last = $1 }' | xargs; }
-  for level in "REPEATABLE READ:0 100" "READ COMMITTED:100 0" "DEFAULT:100 0"; do
+  for level in "REPEATABLE READ:0 100" "READ COMMITTED:100 0" "DEFAULT:0 100"; do
     [ "$(printf '%s\n' ".load $BIN/ndb_sqlite" "SELECT ndb_connect();" "SELECT ndb_isolation('${level%:*}');" "BEGIN;" \
       "${sum/$DB.t/\"$DB.t\"}" ".system $other" "${sum/$DB.t/\"$DB.t\"}" "COMMIT;" "${sum/$DB.t/\"$DB.t\"}" | sqlite3 | steps)" = "${level#*:}" ]
     rm -f answers
