@@ -49,14 +49,16 @@ def compare_writes(c: cluster.Cluster, rows: int) -> harness.Figures:
         phases = json.loads(report.splitlines()[-1])["phases"]
         return float(len(phases) * rows / sum(phase["seconds"] for phase in phases))
 
-    return harness.compare_rates("durable_writes", rate, TURNS, ["--durable"], replicated=[])
+    no_options: list[str] = []
+    return harness.compare_rates("durable_writes", rate, TURNS, ["--durable"], replicated=no_options)
 
 
 def compare_imports(ours: cluster.Cluster, release: cluster.Cluster, file: Path, rows: int) -> harness.Figures:
     harness.write_rows(str(file), rows)
 
     def rate(c: cluster.Cluster) -> float:
-        tool(c, "ndb-sql", "-e", "DROP TABLE IF EXISTS t; CREATE TABLE t (id INT PRIMARY KEY, k INT, c CHAR(120), pad CHAR(60))")
+        tool(c, "ndb-sql", "-e", "DROP TABLE IF EXISTS t",
+             "-e", "CREATE TABLE t (id INT PRIMARY KEY, k INT, c CHAR(120), pad CHAR(60))")
         return rows / seconds_of(c, "ndb-import", "--table=t", "--quiet", str(file))
 
     return harness.compare_rates("import", rate, TURNS, ours, release=release)

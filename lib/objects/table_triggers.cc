@@ -126,7 +126,7 @@ Failure note_stored_triggers(client::Cluster& cluster) {
   if (catalog->feature_level < meta::kLevelWithTriggerNotes) return {};
   if (!ObjectStore::exists(ObjectStore::Of::objects, *catalog)) return {};
   TableEvents wanted;
-  const Failure failure = client::Retry(cluster, kNotePatience).all_temporary().run([&] {
+  Failure failure = client::Retry(cluster, kNotePatience).all_temporary().run([&] {
     Result<TableEvents> stored = read_stored_triggers(cluster, *catalog);
     if (stored) wanted = std::move(*stored);
     return stored.failure();

@@ -1,7 +1,7 @@
 #include "sql/wide_numbers.h"
 
 #include <algorithm>
-#include <cstdlib>
+#include <charconv>
 #include <limits>
 #include <ranges>
 #include <set>
@@ -18,6 +18,12 @@ namespace {
 
 bool is_among(std::string_view name, std::initializer_list<std::string_view> names) {
   return std::ranges::find(names, name) != names.end();
+}
+
+int number_at(std::string_view text) {  // 0 if it begins with none
+  int number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
 }
 
 bool is_wide_number(const meta::Column& column) { return is_text_in_extension(column) && type_of(column).number(); }
@@ -178,8 +184,8 @@ class ValueFlow {
   // The comparisons of compound SELECTs, IN and GROUP BY.
   void follow_keys(const Instruction& i) {
     if (i.name == "Permutation") {  // "[2,0]": the places that the next instruction compares
-      for (const auto place : std::views::split(i.p4.substr(1), ','))
-        permutation_.push_back(std::atoi(std::string(place.begin(), place.end()).c_str()));
+      for (const auto place : std::views::split(std::string_view(i.p4).substr(1), ','))
+        permutation_.push_back(number_at(std::string_view(place)));
     } else if (i.name == "Compare") {
       if (permutation_.empty()) permutation_ = std::views::iota(0, i.p3) | std::ranges::to<std::vector>();
       for (const int n : std::exchange(permutation_, {})) meet(i.p1 + n, i.p2 + n);
@@ -188,7 +194,7 @@ class ValueFlow {
     } else if (i.name == "IdxDelete") {
       for (int n = 0; n < i.p3; n++) note_key(i.p1, n, registers_[i.p2 + n]);
     } else if (i.name == "Found" || i.name == "NotFound") {
-      const int count = std::atoi(i.p4.c_str());  // 0: the key is a record
+      const int count = number_at(i.p4);  // 0: the key is a record
       for (int n = 0; n < count; n++) note_key(i.p1, n, registers_[i.p3 + n]);
       for (const auto& [place, sources] : count == 0 ? records_[i.p3] : Fields{}) note_key(i.p1, place, sources);
     }

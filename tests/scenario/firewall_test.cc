@@ -119,7 +119,8 @@ struct Watched {
     return all;
   }
   [[nodiscard]] NodeId leading_node() const {
-    for (NodeId id = 1; id <= run.cluster.data_nodes(); id++) {
+    const auto last = static_cast<NodeId>(run.cluster.data_nodes());
+    for (NodeId id = 1; id <= last; id++) {
       if (run.cluster.data_node(id)->member().leading()) return id;
     }
     return 0;
