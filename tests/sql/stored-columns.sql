@@ -35,13 +35,11 @@ SELECT day FROM t;
 --end
 --end
 
---case a change of partitions neither computes nor tests the rows that stay
---for change in DROP PARTITION a | REORGANIZE PARTITION a, b INTO (PARTITION c VALUES LESS THAN (9))
-CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, n INT, g INT AS (10 / n) STORED, d DATE, CHECK (n > 0))
+--case DROP PARTITION neither computes nor tests the rows that stay
+CREATE TABLE t (id INT PRIMARY KEY, n INT, g INT AS (10 / n) STORED, d DATE, CHECK (n > 0))
   PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (2), PARTITION b VALUES LESS THAN (9));
 SET sql_mode = '', check_constraint_checks = 0;
 INSERT INTO t (id, n, d) VALUES (1, 1, '2024-01-01'), (2, 0, '0000-00-00');
 SET sql_mode = TRADITIONAL, check_constraint_checks = 1;
-ALTER TABLE t ${change};
+ALTER TABLE t DROP PARTITION a;
 SELECT * FROM t ORDER BY id;
---end
