@@ -74,7 +74,7 @@ damage() {
 @test "an fsync of the redo log that fails stops the node, is not tried again, and costs nothing" {
   start_with_shim
   load_rows 1000
-  echo "/ndb_1_fs/w0/" >"$DIR/shim/fsync"
+  echo "/ndb_1_fs/w0/" >"$DIR/shim/next" && mv "$DIR/shim/next" "$DIR/shim/fsync"
   ndb-sql --durable -e "INSERT INTO t VALUES (2000, 1, NULL)"
   ends 1
   [ "$STATUS" -eq 1 ]
@@ -118,7 +118,7 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
   DEFAULTS=$small_rings start_with_shim
   ndb-sql -e 'CREATE TABLE bank (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)'
   start_traffic
-  echo "/ndb_1_fs/w0/checkpoint." >"$DIR/shim/full"
+  echo "/ndb_1_fs/w0/checkpoint." >"$DIR/shim/next" && mv "$DIR/shim/next" "$DIR/shim/full"
   import_beyond_rings
   until_true grep -E "WARNING.*cannot write '$DIR/ndb_1_fs/w0/checkpoint.[0-9]+.new': No space left on device; this checkpoint is given up" "$DIR/node1.log"
   wait "$IMPORT"
@@ -181,7 +181,7 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
 @test "an fsync of a node's metadata file that fails stops the node with a sentence, the others go on" {
   start_with_shim
   load_rows 1000
-  echo "/ndb_meta.sqlite" >"$DIR/shim/fsync"
+  echo "/ndb_meta.sqlite" >"$DIR/shim/next" && mv "$DIR/shim/next" "$DIR/shim/fsync"
   ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY)' # an entry of the log, which a majority takes without node 1
   ends 1
   [ "$STATUS" -eq 1 ]
@@ -198,7 +198,7 @@ small_rings=$'FragmentLogFileSize=4M\nNoOfFragmentLogFiles=3'
 @test "an fsync of the management server's metadata file that fails stops the server with a sentence, data nodes go on" {
   start_server_with_shim
   load_rows 1000
-  echo "/ndb_meta.sqlite" >"$SHIM/fsync"
+  echo "/ndb_meta.sqlite" >"$SHIM/next" && mv "$SHIM/next" "$SHIM/fsync"
   ndb-sql -e 'CREATE TABLE u (id INT PRIMARY KEY)' || true # whoever leads then may know of it, or not
   server_ends
   [ "$STATUS" -eq 1 ]

@@ -171,7 +171,7 @@ resolve() {
   in_turn there back
   ndb-sql -e 'CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (1); CREATE TABLE o (id INT PRIMARY KEY); INSERT INTO o VALUES (1)'
   in_target "CREATE TABLE m (id INT PRIMARY KEY); INSERT INTO m VALUES (2); ALTER TABLE m RENAME TO n;
-    CREATE TABLE o (id INT PRIMARY KEY, word TEXT); INSERT INTO o VALUES (2, 'two')"
+    CREATE TABLE o (id INT PRIMARY KEY, word VARCHAR(9)); INSERT INTO o VALUES (2, 'two')"
   resolve
   in_turn there back there back
   same

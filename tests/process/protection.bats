@@ -59,7 +59,7 @@ lose_disk() {
   await_sync
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, n INT, word VARCHAR(1000))'
   seq -f '%g,0,x' 1000 | ndb-import --table=t --quiet
-  echo /checkpoint. >"$SHIM/full"
+  echo /checkpoint. >"$SHIM/next" && mv "$SHIM/next" "$SHIM/full"
   is_full() { ! timeout 5 ndb-sql -e 'UPDATE t SET word = hex(randomblob(450))' && check_says 'cannot take writes'; }
   PATIENCE=120 until_true is_full
 }
