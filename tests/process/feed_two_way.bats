@@ -339,7 +339,7 @@ END
   mkfifo "$DIR/holder"
   ndb-sql -c "$TARGET" <"$DIR/holder" >"$DIR/holder.log" 3>&- &
   exec 5>"$DIR/holder"
-  echo "BEGIN; UPDATE m SET p = 2; SELECT 'locked';" >&5
+  echo "BEGIN; UPDATE m SET p = 2 WHERE id = 100; SELECT 'locked';" >&5
   logged locked "$DIR/holder.log"
   { ndb-changes | grep '"operation":"start"\|"operation":"table"' && tail -n +2 "$DIR/lines"; } |
     sed -E "s/\"time_ms\":[0-9]+/\"time_ms\":$ahead/" >"$DIR/ahead"

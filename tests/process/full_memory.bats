@@ -88,7 +88,8 @@ refused_and_serving() {
   exec 8<>"$DIR/end"
   local sessions=()
   for n in $(seq 0 11); do
-    { echo "BEGIN; UPDATE i SET a = -a WHERE id > $n * 400 AND id <= $n * 400 + 400; SELECT 'open' FROM i WHERE id = 1 + $n * 400;"
+    { echo "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;" # it locks no ranges
+      echo "BEGIN; UPDATE i SET a = -a WHERE id > $n * 400 AND id <= $n * 400 + 400; SELECT 'open' FROM i WHERE id = 1 + $n * 400;"
       read -r -t 60 -u 8
       echo 'COMMIT;'; } | ndb-sql >"$DIR/session$n" 3>&- &
     sessions+=($!)
