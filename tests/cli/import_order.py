@@ -10,9 +10,18 @@ import json, random, subprocess, sys
 folder, first, seeds, rows = sys.argv[1], *map(int, sys.argv[2:5])
 
 
+def sql(statement):
+    """Two crashes in quick succession may end a snapshot, so it repeats the statement if the error allows that."""
+    for _ in range(20):
+        done = subprocess.run(["ndb-sql", "--format=json", "-e", statement], capture_output=True)
+        if done.returncode == 0 or b'"retry":true' not in done.stdout[-20:]:
+            break
+    assert done.returncode == 0, (statement, done.stdout[-400:], done.stderr)
+    return done.stdout
+
+
 def contents(table):
-    out = subprocess.run(["ndb-sql", "--format=json", "-e", f"SELECT * FROM {table}"], check=True, capture_output=True).stdout
-    return {tuple(r.values()) for r in json.loads(out)["rows"]}
+    return {tuple(r.values()) for r in json.loads(sql(f"SELECT * FROM {table}"))["rows"]}
 
 
 def load(table, lines, *options):
@@ -46,4 +55,4 @@ for seed in range(first, first + seeds):
     there = contents("plain")
     assert there == set(dict((id, (id, line)) for id, line in pairs).values()), (seed, "last")
     for table in "first", "plain":
-        subprocess.run(["ndb-sql", "-e", "DELETE FROM " + table], check=True)
+        sql("DELETE FROM " + table)

@@ -260,7 +260,8 @@ END
   printf '[store]\ntype = alias\nremote = %s\n' "$REMOTE" >"$RCLONE_CONFIG"
   REMOTE=store:ndb
   NDB_BACKUP_PASSPHRASE=secret archive start --lag=1 --encrypt
-  backup run
+  ends_with 1 'cannot verify the archive' backup run
+  NDB_BACKUP_PASSPHRASE=secret backup run
   ndb-sql -e 'DELETE FROM t WHERE id > 900'
   archive stop
   RCLONE_CONFIG=/dev/null ends_with 1 'config file' backup verify
