@@ -301,12 +301,13 @@ numbers() { # TABLE ROWS
   refused 'ALTER TABLE recased MODIFY v DECIMAL(9,2)' 'would round'
 }
 
-@test "the costliest check that is accepted does not cost the management server its lead" {
+# It counts processor time, because a busy machine can delay any step.
+@test "the costliest check that is accepted keeps no voter busy for an election timeout" {
   ndb-sql -e 'CREATE TABLE costly (id INT PRIMARY KEY)'
   seq 300 | ndb-import --table=costly --quiet
-  leads=$(grep -c 'leading the metadata log' "$DIR/mgmd.log")
-  timeout 60 ndb-sql -e "ALTER TABLE costly ADD CHECK (trim(hex(zeroblob(1000)), replace(hex(zeroblob(1000)), '0', '1') || '0') = '')"
-  [ "$(grep -c 'leading the metadata log' "$DIR/mgmd.log")" = "$leads" ]
+  timeout 120 ndb-sql -e "ALTER TABLE costly ADD CHECK (trim(hex(zeroblob(1000)), replace(hex(zeroblob(1000)), '0', '1') || '0') = '')"
+  longest=$(sed -nE 's/.*\(([0-9]+)\.[0-9]+ ms of the processor.*/\1/p' "$DIR"/{mgmd,node?}.log | sort -n | tail -n 1)
+  [ "${longest:-0}" -lt 500 ]
 }
 
 @test "a table whose name has many bytes in few characters can be rebuilt" {
