@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "control/index_watch.h"
 #include "control/live.h"
 
 namespace ndb::control {
@@ -40,6 +41,9 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
     const bool is_complete =
         needs_durable_work(job) ? complete(s, job.view, *c, leader) : leader.barrier_reached(*c, job.view, false);
     if (job.phase == meta::Phase::deciding && is_held(*c, job)) continue;
+    if (job.phase == meta::Phase::deciding &&
+        !has_ready_copies(*c, leader, c->table(job.table)->alteration.tables, job.view))
+      continue;
     if (!is_complete || awaits_sql_servers(*c, job) || (!s.asked.none() && member.proposing(s.asked))) continue;
     const meta::AdvanceAlteration next{id, job.view};
     if (!drains.admit(now, {{}, 0, next})) continue;

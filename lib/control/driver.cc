@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "control/index_watch.h"
+#include "meta/new_fragments.h"
 
 namespace ndb::control {
 
@@ -85,6 +87,7 @@ void Driver::step(Time now, Member& member, const Leader& leader, Drains& drains
     case Phase::cleaning:
       done = reported(*catalog, *job);
       if (done.all && phase == Phase::deciding) rows_copied_ = done.rows;  // without those that were sent again
+      if (phase == Phase::deciding && !may_switch(*catalog, *job, leader)) done.all = false;
       if (!done.all || done.epoch <= catalog->durable_epoch) break;
       durable_wanted_ = done.epoch;
       done.all = false;
@@ -103,6 +106,18 @@ void Driver::step(Time now, Member& member, const Leader& leader, Drains& drains
     return;
   }
   asked_ = member.propose(now, std::move(c));
+}
+
+// A member that has left may lack copied rows in its files. Once a later epoch is durable, no restart uses those.
+bool Driver::may_switch(const meta::Catalog& c, const meta::Job& job, const Leader& leader) {
+  if (c.feature_level < meta::kLevelWithBulkMoves) return true;
+  View changed = 0;
+  for (const auto& [id, group] : c.groups) changed = std::max(changed, group.view);
+  if (members_.view() != changed) members_ = DurableBarrier(changed);
+  members_.look(c, leader);
+  durable_wanted_ = members_.durable_wanted();
+  return members_.is_reached() &&
+         has_ready_copies(c, leader, job.tables, c.table(job.tables.front())->distribution.view);
 }
 
 // Starts to move the next tables of a queue, but only when all groups really serve, not just by the catalog.

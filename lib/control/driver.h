@@ -8,7 +8,8 @@
 //   prepare     these tables are next                                   barrier
 //   doubling    every node writes twice from the next transaction on    barrier: no older transaction is open
 //   copying                                                             every fragment's primary reports: copied
-//   deciding                                                            ... reports: counts and checksums agree
+//   deciding                                                            ... reports: counts and checksums agree,
+//                                                                       and all replicas have trees and saved rows
 //   ======== commit point: the log entry that enters `switched` ========
 //   switched    reads and locks go to the new fragments                 barrier: no older transaction is open
 //   settling    no new writes to the old fragments                      barrier: no writes there any more
@@ -28,6 +29,7 @@
 #include <map>
 
 #include "control/drains.h"
+#include "control/durable_barrier.h"
 #include "control/leader.h"
 #include "control/member.h"
 #include "env/machine.h"
@@ -62,6 +64,7 @@ class Driver {
   };
   Done reported_done(const meta::Catalog& c, const meta::Job& job) const;
   const Done& reported(const meta::Catalog& c, const meta::Job& job);
+  bool may_switch(const meta::Catalog& c, const meta::Job& job, const Leader& leader);
   void next_tables(Time now, const meta::Catalog& catalog, const meta::Job& job, const Leader& leader, Member& member,
                    env::Outbox& out);
   void give_up(Time now, const meta::Catalog& catalog, const meta::Group& lost, const Leader& leader, Member& member,
@@ -70,6 +73,7 @@ class Driver {
   std::map<NodeId, reorg::JobReport> reports_;
   Done reported_;           // of the reports so far, under the view that follows
   View reported_view_ = 0;  // 0 = to be counted again
+  DurableBarrier members_;  // of the last change of any group
   meta::RequestId asked_;
   std::uint64_t rows_copied_ = 0;
   Time target_lost_ = kNever;  // since when the target group has had no member in sync

@@ -2,24 +2,28 @@
 
 #include <algorithm>
 
+#include "meta/new_fragments.h"
+
 namespace ndb::control {
 
-namespace {
-
-// Whether all data nodes that are up have the ordered indexes of this table that were created up to this version.
-bool built_everywhere(const meta::Catalog& c, const Leader& leader, TableId table, Version created) {
+// Whether all data nodes that are up have reached this version, and none names the table in its heartbeats.
+static bool is_finished_everywhere(const meta::Catalog& c, const Leader& leader, TableId table, Version version) {
   return std::all_of(c.nodes.begin(), c.nodes.end(), [&](const auto& n) {
     const auto& [id, node] = n;
     if (node.type != meta::NodeType::data || node.state == meta::NodeState::down) return true;
     const Leader::Report* r = leader.report(id);
-    if (r == nullptr || r->last.incarnation != node.incarnation || r->last.version < created) return false;
+    if (r == nullptr || r->last.incarnation != node.incarnation || r->last.version < version) return false;
     const std::vector<TableId>& unfinished = r->last.indexing;
     const bool too_many = !unfinished.empty() && unfinished.front() == 0;
     return !too_many && !std::binary_search(unfinished.begin(), unfinished.end(), table);
   });
 }
 
-}  // namespace
+bool has_ready_copies(const meta::Catalog& c, const Leader& leader, const std::vector<TableId>& tables, View view) {
+  if (c.feature_level < meta::kLevelWithBulkMoves) return true;
+  return std::ranges::all_of(
+      tables, [&](TableId id) { return is_finished_everywhere(c, leader, meta::unready_copies_of(id), view); });
+}
 
 void IndexWatch::step(Time now, Member& member, const Leader& leader) {
   if (!member.leading() || !leader.leading()) return;
@@ -31,7 +35,7 @@ void IndexWatch::step(Time now, Member& member, const Leader& leader) {
     for (const meta::OrderedIndex& i : catalog->table(id)->ordered) {
       if (!i.ready) created = std::max(created, i.created());
     }
-    if (!built_everywhere(*catalog, leader, id, created)) continue;
+    if (!is_finished_everywhere(*catalog, leader, id, created)) continue;
     meta::Command c;
     c.body = meta::IndexesReady{id, created};
     asked_ = member.propose(now, std::move(c));

@@ -122,9 +122,9 @@ void CheckpointWriter::scan_some(std::size_t bytes) {
   cursor_ = rows_->scan(cursor_, found_, rows_->rows_in(bytes, kScanRows));
   std::size_t at = 0;
   bool open = false;
-  constexpr std::size_t kAhead = 12;  // the scan has not fetched the cache line with a row's sequence
+  constexpr std::size_t kAhead = 8;  // the scan has fetched only the beginning of each image
   for (std::size_t i = 0; i < found_.size(); i++) {
-    if (i + kAhead < found_.size()) prefetch_line(rows_->row(found_[i + kAhead]));
+    if (i + kAhead < found_.size()) rows_->fetch_whole(found_[i + kAhead]);
     const Row* row = rows_->row(found_[i]);
     if (!open) at = begin_chunk(ChunkKind::rows);
     open = true;

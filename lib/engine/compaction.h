@@ -22,9 +22,11 @@ struct Compaction {
 
 // How far the compaction of a fragment has come. Any changes of the fragment leave it usable.
 struct CompactionPlace {
+  static constexpr std::uint64_t kBehindRows = std::uint64_t{1} << 32;
   std::uint64_t hash = 0;  // rows, and the segments of the hash index
-  std::size_t tree = 0;    // then the ordered indexes
-  std::string sort_key;
+  bool sweeps = false;     // then the ordered indexes
+  std::size_t tree = 0;
+  std::string sort_key{};
 };
 
 }  // namespace ndb::store

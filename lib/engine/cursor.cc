@@ -155,6 +155,7 @@ bool RangeCursor::next(const Tree& tree, std::size_t rows_max, CursorRows& out) 
   work::add(2 * out.live.size() + 1);
   SortBuffer buffer;
   Bytes covered = more ? order_->sort_key(rows_.in_memory(out.live.back()), buffer) : Bytes{};
+  if (rows_.ordered().has_stale()) std::erase_if(out.live, [&](RowRef ref) { return rows_.row(ref)->removed(); });
   if (const OldVersions* versions = changes()) {
     covered = merge(*versions, covered, rows_max, out);
   } else {

@@ -28,7 +28,7 @@ Fragment::~Fragment() {
 
 bool Fragment::drop_some() {
   end_readers();
-  if (!ordered_.empty() && ordered_.drop_some()) return true;
+  if (ordered_.drop_some()) return true;
   found_.clear();
   if (!index_.take_segment(found_)) {
     rows_ = 0;
@@ -103,7 +103,10 @@ void Fragment::range(const HashRange& hashes, std::vector<RowRef>& out) {
 }
 
 // The set of all indexes would enlarge the frame of a hot caller.
-[[gnu::noinline]] static void enter_everywhere(OrderedIndexes& indexes, RowRef row, std::uint64_t hash) {
+[[gnu::noinline]] static void enter_everywhere(OrderedIndexes& indexes, RowRef row, std::uint64_t hash,
+                                               std::uint64_t rows) {
+  if (indexes.is_postponed()) [[unlikely]]
+    indexes.count_postponed(rows);
   indexes.enter(row, hash);
 }
 
@@ -119,14 +122,19 @@ void Fragment::define_ordered(const OrderedIndexes::Orders& orders, std::vector<
   ordered_.define(orders, build, dropped);
 }
 
-bool Fragment::build_some(std::size_t rows_max) {
-  const std::uint64_t at = ordered_.building();
-  if (at == kScanEnd) return false;
+bool Fragment::build_some(std::size_t rows_max, std::size_t run_bytes) {
+  if (ordered_.complete()) return false;
   if (kept_ != nullptr && kept_->versions.sort_some(rows_max)) return true;
+  const std::uint64_t until_units = work::meter.units + rows_max * Tree::kEntryUnits;
   std::vector<RowRef> rows;
-  const std::uint64_t next = scan(at, rows, rows_max);
-  ordered_.build(rows, next, shape_);
-  return ordered_.building() != kScanEnd;
+  while (!ordered_.complete() && work::meter.units < until_units) {
+    TreeBuilder* builder = ordered_.build_some(until_units, run_bytes);
+    if (builder == nullptr) break;
+    rows.clear();
+    const std::uint64_t next = scan(builder->cursor(), rows, 4 * rows_max);
+    builder->collect(rows, next);
+  }
+  return !ordered_.complete();
 }
 
 // ---- old versions
@@ -190,25 +198,29 @@ void Fragment::end_readers() {
 // ---- compaction
 
 bool Fragment::compact_some(const Compaction& compaction, CompactionPlace* place) {
-  if (place->hash > UINT32_MAX) return ordered_.compact_some(compaction, place);
+  constexpr std::size_t kRowsInBulk = 32, kAhead = 8;  // of a segment: a sweep costs less than searching for so many
+  if (place->hash >= CompactionPlace::kBehindRows) return ordered_.compact_some(compaction, place);
   place->hash = index_.compact(static_cast<std::uint32_t>(place->hash), compaction, found_);
+  const bool in_bulk = found_.size() >= kRowsInBulk || compaction.everything || ordered_.has_stale();
   for (std::size_t i = 0; i < found_.size(); i++) {
+    if (i + kAhead < found_.size()) slab_.prefetch_whole(found_[i + kAhead].ref);
     if (i > 0 && compaction.over() && found_[i].hash != found_[i - 1].hash) {
       place->hash = found_[i].hash;
       break;
     }
-    relocate(found_[i]);
+    relocate(found_[i], in_bulk);
   }
   return true;
 }
 
-void Fragment::relocate(const HashIndex::Entry& entry) {
+void Fragment::relocate(const HashIndex::Entry& entry, bool in_bulk) {
   work::add(1);
   const Row& row = *slab_.at(entry.ref);
   const RowRef to = row.lock == 0 && row.committed() ? slab_.copy(entry.ref) : 0;
   if (to == 0) return;
   NDB_PROBE("store.compaction_moves_row");
   NDB_CHECK(index_.replace(entry.hash, entry.ref, to));
+  if (in_bulk) return ordered_.move_later(entry.ref, to, shape_);
   if (!ordered_.empty()) ordered_.move(entry.ref, to, hash_of(entry.ref), 0);
   slab_.free(entry.ref);
 }
@@ -220,7 +232,7 @@ void Fragment::enter(RowRef ref, std::uint64_t hash) {
   if (kept_ != nullptr) [[unlikely]]
     keep_version(hash, nullptr, in_memory(ref), row(ref)->sequence);
   count(*row(ref), hash, sum_of(*row(ref)));
-  if (!ordered_.empty()) enter_everywhere(ordered_, ref, hash);
+  if (!ordered_.empty()) enter_everywhere(ordered_, ref, hash, rows_);
 }
 
 // The row is about to be removed.
@@ -371,6 +383,33 @@ bool Fragment::remove(Bytes key, std::uint64_t hash) {
   NDB_CHECK(slab_.at(ref)->lock == 0);  // its holder would be left with a free slot
   remove_ref(ref, hash);
   return true;
+}
+
+void Fragment::remove_buckets(const BucketSet& buckets, const HashRange& hashes) {
+  std::vector<RowRef> rows;
+  range(hashes, rows);
+  std::vector<std::pair<RowRef, std::uint64_t>> leaving;
+  leaving.reserve(rows.size());
+  for (const RowRef ref : rows) {
+    const std::uint64_t hash = hash_of(ref);
+    if (!buckets[meta::bucket_of(hash)]) continue;
+    leaving.emplace_back(ref, hash);
+    slab_.prefetch_whole(ref);  // for its sum
+  }
+  for (const auto& [ref, hash] : leaving) {
+    const Row& r = *row(ref);
+    NDB_CHECK(r.lock == 0);
+    if (r.remnant()) {
+      remove_ref(ref, hash);
+      continue;
+    }
+    work::add(row_work(r.bytes));
+    if (kept_ != nullptr) keep_version(hash, &r, {}, 0);
+    uncount(hash, sum_of(r));
+    NDB_CHECK(index_.erase(meta::index_hash(hash), ref));
+    row_bytes_ -= slab_.slot_bytes(ref);
+    ordered_.leave_later(ref, hash);
+  }
 }
 
 void Fragment::remove_ref(RowRef ref) { remove_ref(ref, hash_of(ref)); }

@@ -16,6 +16,7 @@
 // is best done in three passes over its operations: prefetch(), prefetch_row(), then the operation itself.
 #pragma once
 #include <algorithm>
+#include <bitset>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -30,6 +31,8 @@
 #include "engine/version_pool.h"
 
 namespace ndb::store {
+
+using BucketSet = std::bitset<limits::kBuckets>;
 
 class Fragment {
  public:
@@ -100,9 +103,13 @@ class Fragment {
     ordered_.define({}, true, dropped);
     ordered_.define(orders, true, dropped);
   }
-  // Adds about so many rows to an index that is being built. False: all are complete.
-  // REQUIRES: no remnant lacks an indexed column.
-  bool build_some(std::size_t rows_max);
+  // It is about to be filled. Once it has more than so many rows, its indexes wait for resume_ordered().
+  void postpone_ordered(std::uint64_t beyond_rows) { ordered_.postpone(beyond_rows); }
+  void resume_ordered() { ordered_.resume(rows_); }
+  // Builds an index for as long as inserting so many rows would take. Sorting may take `run_bytes` of DataMemory.
+  // False: all are complete. REQUIRES: they are not postponed, and no remnant lacks an indexed column.
+  bool build_some(std::size_t rows_max, std::size_t run_bytes = limits::kPageBytes);
+  void fetch_whole(RowRef ref) const { slab_.prefetch_whole(ref); }
   void fetch(const std::vector<RowRef>& rows) const {
     for (const RowRef r : rows) slab_.prefetch(r);
   }
@@ -160,6 +167,9 @@ class Fragment {
   bool remove(Bytes key, std::uint64_t hash);
   void remove_ref(RowRef ref);
   void remove_ref(RowRef ref, std::uint64_t hash);
+  // Removes the committed rows with these hashes whose buckets are in the set. They take their memory until
+  // compact_some() has swept the ordered indexes. REQUIRES: none of them is locked.
+  void remove_buckets(const BucketSet& buckets, const HashRange& hashes);
   // Frees about 400 rows; false = nothing was left. Once begun, only drop_some() and the destructor may follow until
   // it says false.
   bool drop_some();
@@ -194,7 +204,7 @@ class Fragment {
   void uncount(std::uint64_t hash, std::uint64_t sum);
   void keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence);
   void end_readers();
-  void relocate(const HashIndex::Entry& entry);
+  void relocate(const HashIndex::Entry& entry, bool in_bulk);
   bool fits(RowRef ref, std::size_t image_bytes) const;
   template <bool kCold>
   Error replace_image(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);

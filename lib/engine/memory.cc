@@ -69,6 +69,7 @@ char* Memory::allocate(std::uint32_t* page_no, std::uint32_t pages) {
   free_[c] &= ~run_mask(pages, at);
   used_pages_ += pages;
   if (was_empty) {
+    used_chunks_++;
     idle_.erase(c);
     if (ahead_ && c + 1 >= kSmallPageChunks) look_ahead(c + 1);
   }
@@ -113,8 +114,20 @@ void Memory::release(std::uint32_t page_no, std::uint32_t pages) {
   free_[c] |= bits;
   used_pages_ -= pages;
   for (std::uint32_t& first : first_free_) first = std::min(first, c);
-  if (free_[c] == all_free(c)) idle_.insert(c);
+  if (free_[c] != all_free(c)) return;
+  used_chunks_--;
+  idle_.insert(c);
 }
+
+bool Memory::has_room_below(std::uint32_t page_no, std::uint32_t pages) {
+  if (used_pages_ + pages > budget_pages_) return false;
+  const std::uint32_t c = chunk_from(first_free_[pages], pages);
+  if (c == kNoChunk) return false;
+  first_free_[pages] = c;
+  return c < page_no / kChunkPages && opened_[c] != 0;
+}
+
+std::uint64_t Memory::scattered_bytes() const noexcept { return used_chunks_ * kChunkBytes - used_bytes(); }
 
 bool Memory::open_chunk(std::uint32_t chunk) {
   char* p = base_ + chunk * kChunkBytes;

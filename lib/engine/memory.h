@@ -42,6 +42,8 @@ class Memory {
   // nullptr when the budget is used up, or the system has no memory to give.
   char* allocate(std::uint32_t* page_no, std::uint32_t pages = 1);
   void release(std::uint32_t page_no, std::uint32_t pages = 1);
+  bool has_room_below(std::uint32_t page_no, std::uint32_t pages);  // allocate() would choose an earlier chunk
+  std::uint64_t scattered_bytes() const noexcept;                   // of free pages in chunks that are in use
   bool has_surplus() const noexcept { return idle_.size() > idle_wanted(); }
   void give_back();  // REQUIRES: has_surplus()
 
@@ -66,7 +68,7 @@ class Memory {
   std::uint32_t chunks_max_ = 0;  // what the reservation holds
   std::uint64_t budget_bytes_ = 0;
   std::uint64_t budget_pages_ = 0;
-  std::uint64_t used_pages_ = 0;
+  std::uint64_t used_pages_ = 0, used_chunks_ = 0;
   std::vector<std::uint64_t> free_;             // a chunk each: one bit a free page
   std::vector<std::uint8_t> opened_;            // a chunk each: readable and writable
   std::uint32_t first_free_[kRunMax + 1] = {};  // by length: no chunk below has so many free pages in a row

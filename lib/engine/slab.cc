@@ -60,11 +60,11 @@ std::uint32_t Slab::pages_of(unsigned c) noexcept {
 std::uint32_t Slab::open_page(unsigned c) {
   NDB_CHECK(c >= 2 && c < kClasses);
   std::uint32_t page = draining_[c];
-  if (page != 0) {  // its slots are needed after all
+  std::uint32_t pages = pages_of(c);
+  if (page != 0 && !memory_.has_room_below(page, pages)) {  // its slots are needed after all
     set_draining(c, page, false);
     return page;
   }
-  std::uint32_t pages = pages_of(c);
   if (!memory_.allocate(&page, pages)) {
     pages = 1;
     if (!memory_.allocate(&page)) return 0;
@@ -134,11 +134,16 @@ void Slab::drain(std::uint32_t page, unsigned quarters) {
   if (free_slots_[c] >= draining_slots_[c] + p.capacity) set_draining(c, page, true);
 }
 
+void Slab::evacuate(std::uint32_t page) {
+  if (stride_[page] != 0 && !info_[page].draining) set_draining(class_of(stride_[page]), page, true);
+}
+
 void Slab::set_draining(unsigned c, std::uint32_t page, bool draining) {
   PageInfo& p = info_[page];
-  unlink(c, page);
+  const bool is_listed = p.used != p.capacity;
+  if (is_listed) unlink(c, page);
   p.draining = draining;
-  link(c, page);
+  if (is_listed) link(c, page);
   draining_slots_[c] = draining ? draining_slots_[c] + p.capacity : draining_slots_[c] - p.capacity;
 }
 

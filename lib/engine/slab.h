@@ -11,6 +11,7 @@
 //
 // Costs: allocate and free about 3 ns, no memory of its own per row. A page whose last slot is freed goes back to
 // Memory. To get there, compaction *drains* sparse pages: they get no new slots while others of their class have room.
+// It drains the highest pages, too, so that whole chunks of memory go back to the system.
 #pragma once
 #include <algorithm>
 #include <array>
@@ -31,18 +32,28 @@ using RowRef = std::uint32_t;  // 0 = none
 
 inline constexpr std::uint16_t kRowUncommitted = 1;  // inserted, its transaction not committed
 inline constexpr std::uint16_t kRowRemnant = 2;      // it holds a remnant instead of its image (remnant.h)
+// Slots that only the stale entries of trees still name (tree.h).
+inline constexpr std::uint16_t kRowRemoved = 4;
+inline constexpr std::uint16_t kRowMoved = 8;  // its `lock` is the new slot
 
 // The header of every row image in memory. It is never sent or stored.
 struct Row {
   std::uint64_t sequence;  // of the stream record that last changed it
   std::uint32_t lock;      // 0 = unlocked; else owned by txn
   std::uint16_t bytes;     // of the image
-  std::uint16_t flags;     // kRowUncommitted, kRowRemnant; in the high byte, the layout of a remnant
+  std::uint16_t flags;     // kRow..; in the high byte, the layout of a remnant
   char* image() noexcept { return reinterpret_cast<char*>(this + 1); }
   const char* image() const noexcept { return reinterpret_cast<const char*>(this + 1); }
   Bytes view() const noexcept { return {image(), bytes}; }
   bool committed() const noexcept { return (flags & kRowUncommitted) == 0; }
   bool remnant() const noexcept { return (flags & kRowRemnant) != 0; }
+  bool removed() const noexcept { return (flags & kRowRemoved) != 0; }
+  bool moved() const noexcept { return (flags & kRowMoved) != 0; }
+  void set_removed() noexcept { flags |= kRowRemoved; }
+  void set_moved(RowRef to) noexcept {
+    flags |= kRowMoved;
+    lock = to;
+  }
   static constexpr std::size_t kLayoutsMax = 128;
   std::uint8_t layout() const noexcept { return static_cast<std::uint8_t>(flags >> 8); }
   void set_whole() noexcept { flags &= kRowUncommitted; }
@@ -121,6 +132,12 @@ class Slab {
     prefetch_line(p);
     prefetch_line(p + 63);
   }
+  void prefetch_whole(RowRef ref) const noexcept {  // or so much that the processor goes on by itself
+    const char* p = address(ref >> kSlotBits, ref & kSlotMask);
+    const std::uint32_t bytes = std::min(slot_bytes(ref), 512u);
+    for (std::uint32_t at = 0; at < bytes; at += 64) prefetch_line(p + at);
+    prefetch_line(p + bytes - 1);
+  }
   RowRef ref_of(const void* slot) const noexcept;
   // The actual size of the slot.
   std::uint32_t slot_bytes(RowRef ref) const noexcept { return stride_[ref >> kSlotBits]; }
@@ -130,6 +147,17 @@ class Slab {
   // The bytes of the free slots that could take so many bytes. Their pages count as used.
   std::uint64_t reusable(std::size_t bytes) const noexcept { return free_slots_[class_of(bytes)] * rounded(bytes); }
 
+  // Memory that postponed indexes will take (ordered_indexes.h).
+  void change_reserved(std::uint64_t from, std::uint64_t to) noexcept { reserved_bytes_ += to - from; }
+  std::uint64_t reserved_bytes() const noexcept { return reserved_bytes_; }
+  // Slots that will be free once the trees are swept.
+  void count_stale(RowRef ref) noexcept { stale_bytes_ += slot_bytes(ref); }
+  void free_stale(RowRef ref) {
+    stale_bytes_ -= slot_bytes(ref);
+    free(ref);
+  }
+  std::uint64_t stale_bytes() const noexcept { return stale_bytes_; }
+
   // ---- compaction
   // The bytes of the pages that would be free if the slots of each class were packed.
   std::uint64_t reclaimable_bytes() const noexcept;
@@ -138,6 +166,7 @@ class Slab {
   std::uint32_t pages() const noexcept { return static_cast<std::uint32_t>(info_.size()); }  // all are below this
   // Drains the page if at most so many quarters of it are used, and the other pages of its class have room for that.
   void drain(std::uint32_t page, unsigned quarters);
+  void evacuate(std::uint32_t page);  // drains it, however full: its slots go to lower pages, also to new ones
   bool draining(RowRef ref) const noexcept { return info_[ref >> kSlotBits].draining; }
   // A copy of the slot, to replace it; 0 = DataMemory is full.
   RowRef copy(RowRef ref);
@@ -193,7 +222,7 @@ class Slab {
   std::array<std::uint64_t, kClasses> free_slots_{};
   std::array<std::uint32_t, kClasses> draining_{};        // as partial_
   std::array<std::uint64_t, kClasses> draining_slots_{};  // all slots of these pages, used or not
-  std::uint64_t frees_ = 0;
+  std::uint64_t frees_ = 0, reserved_bytes_ = 0, stale_bytes_ = 0;
 };
 
 }  // namespace ndb::store

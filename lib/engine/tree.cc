@@ -10,10 +10,19 @@
 namespace ndb::store {
 
 namespace {
-constexpr std::uint64_t kNodeUnits = 4;       // of work: a node is copied, or touched for the first time
-constexpr unsigned kLeastRoom = 8;            // entries
-constexpr unsigned kNodesDroppedAtOnce = 64;  // 2 us
+constexpr std::uint64_t kNodeUnits = 4;        // of work: a leaf is copied, or touched for the first time
+constexpr unsigned kLeastRoom = 8;             // entries
+constexpr unsigned kLeavesDroppedAtOnce = 64;  // 4 us
+constexpr unsigned kSparseEntries = Leaf::most(0) / 4;
 constexpr unsigned enlarged(unsigned entries) { return entries + std::max(entries / 8, kLeastRoom); }
+
+// The entries for which a leaf should have room if it holds so many.
+unsigned fitting(unsigned entries, Bytes prefix) {
+  return std::max(entries, std::min(enlarged(entries), Leaf::most(prefix.size())));
+}
+
+unsigned first_child(const InnerNode&) { return 0; }
+unsigned last_child(const InnerNode& node) { return node.size() - 1; }
 }  // namespace
 
 Tree::~Tree() {
@@ -21,340 +30,355 @@ Tree::~Tree() {
   }
 }
 
+unsigned Tree::height() const noexcept { return rows_ == 0 ? 0 : path_to({}).depth + 1; }
+
 // ---- searching
 
-bool Tree::follows(const Entry& e, const Target& t) const {
-  SortBuffer buffer;
-  return t.place.follows(order_->sort_key(image_of(e.row), buffer));
+template <class Choose>
+void Tree::Path::descend(Subtree* from, Choose choose) {
+  while (InnerNode* node = from->inner.get()) {
+    steps[depth] = {node, choose(*node)};
+    from = &node->child(steps[depth++].at);
+  }
+  leaf = &from->leaf;
 }
 
-template <class E>
-unsigned Tree::count_before(const Node* n, const Target& t) const {
-  const E* e = entries<E>(n);
-  const auto below = [](const E& x, std::uint64_t head) { return x.head() < head; };
-  const E* const end = e + n->count;
-  constexpr unsigned kPerCacheLine = 64 / sizeof(E);
-  for (unsigned i = 0; n->level == 0 && i < n->count; i += kPerCacheLine) prefetch_line(e + i);  // leaves are cold
-  const E* low = e;
-  for (std::size_t left = n->count; left > 0; left /= 2) {  // std::lower_bound without a branch
-    low += std::size_t{below(low[left / 2], t.head)} * (left - left / 2);
-  }
-  if (low == end || low->head() != t.head) return static_cast<unsigned>(low - e);
-  const E* high = t.head == UINT64_MAX ? end : std::lower_bound(low, end, t.head + 1, below);
-  while (low < high) {
-    const E* middle = low + (high - low) / 2;
-    if (follows(*middle, t))
-      low = middle + 1;
-    else
-      high = middle;
-  }
-  return static_cast<unsigned>(low - e);
+bool Tree::Path::advance(bool descending) {
+  while (depth > 0 && last().at == (descending ? 0 : last_child(*last().node))) depth--;
+  if (depth == 0) return false;
+  Step& step = steps[depth - 1];
+  step.at = descending ? step.at - 1 : step.at + 1;
+  descend(&step.node->child(step.at), descending ? last_child : first_child);
+  return true;
 }
 
-// ---- nodes
+inline Tree::Path Tree::path_to(const SortPlace& place) const {
+  Path path;
+  path.descend(&root_, [&](const InnerNode& node) { return node.find(place); });
+  leaf(*path.leaf).prefetch();  // leaves are cold
+  return path;
+}
 
-RowRef Tree::new_node(unsigned level, unsigned entries) {
-  const unsigned wanted = std::min(entries, most(level));
-  const RowRef ref = slab_.allocate(sizeof(Node) + wanted * entry_bytes(level));
+// Where the row of an entry is now.
+RowRef Tree::current(RowRef row) const noexcept {
+  while (slab_.at(row)->moved()) row = slab_.at(row)->lock;
+  return row;
+}
+
+inline unsigned Tree::count_before(const Leaf& in, const SortPlace& place) const {
+  const Leaf::Span ties = in.find(place);
+  if (ties.from == ties.to) return ties.from;
+  const auto comes_before = [&](const Entry& e) {
+    SortBuffer buffer;
+    rows_read_++;
+    return place.follows(key_of(e.row, buffer));
+  };
+  const Entry* entries = in.entries();
+  return static_cast<unsigned>(std::partition_point(entries + ties.from, entries + ties.to, comes_before) - entries);
+}
+
+unsigned Tree::find(const Leaf& in, Bytes key, RowRef row) const {
+  const Leaf::Span ties = in.find(in.head_of(key));
+  for (unsigned at = ties.from; at < ties.to; at++) {
+    if (in.entries()[at].row == row) return at;
+  }
+  NDB_CHECK(may_be_stale_);
+  unsigned at = ties.from;
+  while (at < ties.to && current(in.entries()[at].row) != row) at++;
+  NDB_CHECK(at < ties.to);
+  return at;
+}
+
+// ---- leaves
+
+RowRef Tree::new_leaf(unsigned entries, Bytes prefix) {
+  const RowRef ref = slab_.allocate(Leaf::bytes_for(entries, prefix.size()));
   if (ref == 0) return 0;
   work::add(kNodeUnits);
-  const std::size_t room = (slab_.slot_bytes(ref) - sizeof(Node)) / entry_bytes(level);
-  *node(ref) = {0, static_cast<std::uint16_t>(std::min<std::size_t>(room, most(level))),
-                static_cast<std::uint16_t>(level), 0};
+  new (slab_.at(ref)) Leaf(slab_.slot_bytes(ref), prefix);
   bytes_ += slab_.slot_bytes(ref);
   return ref;
 }
 
-void Tree::free_node(RowRef ref) {
+void Tree::free_leaf(RowRef ref) {
   std::memset(static_cast<void*>(slab_.at(ref)), 0, 16);  // no bytes that look like the mark of a free slot
   bytes_ -= slab_.slot_bytes(ref);
   slab_.free(ref);
 }
 
-// Gives the node that is named at *to another slot, for so many entries. False: there is none.
-bool Tree::resize(RowRef* to, unsigned entries) {
-  Node* old = node(*to);
-  const RowRef ref = new_node(old->level, entries);
-  if (ref == 0) return false;
-  Node* n = node(ref);
-  n->count = old->count;
-  std::memcpy(bytes_of(n, 0), bytes_of(old, 0), old->count * entry_bytes(old->level));
-  free_node(*to);
-  *to = ref;
+// Gives the leaf another slot, for so many entries. False: there is none.
+bool Tree::resize(RowRef* ref, unsigned entries) {
+  const Leaf& old = leaf(*ref);
+  const RowRef moved = new_leaf(entries, old.prefix());
+  if (moved == 0) return false;
+  leaf(moved).append(old, {0, old.count()});
+  free_leaf(std::exchange(*ref, moved));
   return true;
 }
 
-// Room for one more entry.
-bool Tree::grow(RowRef* to) {
-  const Node* n = node(*to);
-  return n->count < n->room || resize(to, enlarged(n->count));
+// To all that its keys share, which takes a look at each row. It stays as it is when there is no memory.
+void Tree::lengthen_prefix(RowRef* ref) {
+  const Leaf& old = leaf(*ref);
+  const std::span entries(old.entries(), old.count());
+  SortBuffer first, other;
+  const Bytes prefix = Leaf::prefix_for(key_of(entries.front().row, first), key_of(entries.back().row, other));
+  if (prefix.size() <= old.prefix().size()) return;
+  const RowRef made = new_leaf(fitting(old.count(), prefix), prefix);
+  if (made == 0) return;
+  work::add(entries.size());
+  rows_read_ += entries.size();
+  for (const Entry& e : entries) slab_.prefetch(e.row);
+  for (const Entry& e : entries) leaf(made).append(Entry::of(leaf(made).head_of(key_of(e.row, other)), e.row));
+  free_leaf(std::exchange(*ref, made));
 }
 
-// Splits the child of a link: the entries from some place on go to a new node behind it. REQUIRES: room for a link.
-bool Tree::split(Node* parent, unsigned at, const Target& t) {
-  Link* link = entries<Link>(parent) + at;
-  Node* left = node(link->child);
-  const unsigned n = left->count, place = before(left, t);
+// The shortest key that is above the entry before this one, and not above this one.
+std::string Tree::separator_before(const Leaf& in, unsigned at) const {
+  const Entry &left = in.entries()[at - 1], &right = in.entries()[at];
+  if (left.head() == right.head()) {
+    SortBuffer a, b;
+    const Bytes key = key_of(right.row, a);
+    return std::string(key.substr(0, common_bytes(key, key_of(left.row, b)) + 1));
+  }
+  const std::uint64_t head = __builtin_bswap64(right.head());
+  const auto bytes = static_cast<std::size_t>(std::countl_zero(left.head() ^ right.head())) / 8 + 1;
+  return std::string(in.prefix()).append(reinterpret_cast<const char*>(&head), bytes);
+}
+
+// Makes room for an entry at this place of a full leaf. False: there is no memory.
+bool Tree::split(Path& path, unsigned place) {
+  Leaf& full = leaf(*path.leaf);
+  const unsigned n = full.count();
   const unsigned kept = place == n ? n - 1 : place == 0 ? 1 : n / 2;
-  const RowRef ref = new_node(left->level, enlarged(n - kept));
-  if (ref == 0) return false;
-  Node* right = node(ref);
-  right->count = static_cast<std::uint16_t>(n - kept);
-  std::memcpy(bytes_of(right, 0), bytes_of(left, kept), right->count * entry_bytes(left->level));
-  left->count = static_cast<std::uint16_t>(kept);
-  std::memmove(link + 2, link + 1, (parent->count - at - 1) * sizeof(Link));
-  parent->count++;
-  static_cast<Entry&>(link[1]) = *entries(right);
-  link[1].child = ref;
-  if (kept <= n / 2) resize(&link->child, enlarged(kept));  // it stays large when there is no memory
+  const bool has_ties = full.ties() > n / 8;
+  RowRef right = new_leaf(fitting(n - kept, full.prefix()), full.prefix());
+  if (right == 0) return false;
+  leaf(right).append(full, {kept, n});
+  std::string separator = separator_before(full, kept);
+  full.truncate(kept);
+  if (kept <= n / 2) resize(path.leaf, fitting(kept, full.prefix()));  // it stays large when there is no memory
+  if (has_ties || kept == 1) lengthen_prefix(path.leaf);
+  if (has_ties || kept == n - 1) lengthen_prefix(&right);
+  link_behind(path, std::move(separator), right);
   return true;
+}
+
+// ---- inner nodes
+
+// The leaf becomes the next one after that of the path.
+void Tree::link_behind(Path& path, std::string separator, RowRef ref) {
+  NDB_CHECK(path.depth + 1 < kHeightMax);
+  Subtree added{ref};
+  for (; path.depth > 0; path.depth--) {
+    const auto [node, at] = path.last();
+    node->insert(at + 1, std::move(separator), std::move(added));
+    if (node->size() <= InnerNode::kChildrenMax) return;
+    const bool ascends = at + 1 == last_child(*node);
+    added = {0, node->split(ascends ? at + 1 : node->size() / 2, &separator)};
+  }
+  root_ = {0, std::make_unique<InnerNode>(std::move(root_))};
+  root_.inner->insert(1, std::move(separator), std::move(added));
+}
+
+// Frees the leaf of the path, and the inner nodes that have no other.
+void Tree::unlink(Path& path) {
+  free_leaf(std::exchange(*path.leaf, 0));
+  while (path.depth > 0 && path.last().node->size() == 1) path.depth--;
+  if (path.depth == 0) {
+    root_ = {};
+    return;
+  }
+  path.last().node->erase(path.last().at);
+  lower_root();
+}
+
+void Tree::lower_root() {
+  while (root_.inner != nullptr && root_.inner->size() == 1) {
+    Subtree only = std::move(root_.inner->child(0));
+    root_ = std::move(only);
+  }
+}
+
+// Makes one leaf of this one and the next, if that leaves room.
+bool Tree::join(InnerNode& parent, unsigned left) {
+  RowRef& ref = parent.child(left).leaf;
+  const RowRef next = parent.child(left + 1).leaf;
+  const Leaf &a = leaf(ref), &b = leaf(next);
+  const unsigned sum = a.count() + b.count();
+  if (sum > Leaf::most(0) * 3 / 4) return false;
+  const Bytes prefix = a.prefix().substr(0, common_bytes(a.prefix(), b.prefix()));
+  const RowRef joined = new_leaf(fitting(sum, prefix), prefix);
+  if (joined == 0) return false;
+  leaf(joined).append(a, {0, a.count()});
+  leaf(joined).append(b, {0, b.count()});
+  free_leaf(std::exchange(ref, joined));
+  free_leaf(next);
+  if (leaf(ref).ties() > sum / 8) lengthen_prefix(&ref);
+  parent.erase(left + 1);
+  lower_root();
+  return true;
+}
+
+// True: the path is invalid.
+bool Tree::join_neighbour(const Path& path) {
+  if (path.depth == 0) return false;
+  const auto [parent, at] = path.last();
+  if (at > 0 && join(*parent, at - 1)) return true;
+  return at < last_child(*parent) && join(*parent, at);
 }
 
 // ---- inserting
 
+// A removed row may have left an entry with the same key at this place. The new row takes it over.
+bool Tree::revive(Leaf& in, unsigned at, Bytes key, RowRef row) {
+  if (at == in.count() || !key.starts_with(in.prefix())) return false;
+  Entry& e = in.entries()[at];
+  if (e.head() != in.head_of(key) || !slab_.at(current(e.row))->removed()) return false;
+  SortBuffer buffer;
+  if (key_of(e.row, buffer) != key) return false;
+  e.row = row;
+  return true;
+}
+
 bool Tree::insert(Bytes key, RowRef row) {
   work::add(kEntryUnits);
-  const Target t = target({key, false});
-  const Entry entry{static_cast<std::uint32_t>(t.head), static_cast<std::uint32_t>(t.head >> 32), row};
-  if (root_ == 0 && (root_ = new_node(0, kLeastRoom)) == 0) return false;
-  if (is_full(node(root_))) {
-    const RowRef top = new_node(node(root_)->level + 1u, kLeastRoom);
-    if (top == 0) return false;
-    node(top)->count = 1;
-    Link* link = entries<Link>(node(top));
-    static_cast<Entry&>(*link) = *entries(node(root_));
-    link->child = root_;
-    root_ = top;
-    NDB_CHECK(height() <= kHeightMax);
+  if (rows_ == 0 && (root_.leaf = new_leaf(kLeastRoom, Leaf::prefix_for(key, key))) == 0) return false;
+  Path path = path_to({key, true});
+  Leaf* in = &leaf(*path.leaf);
+  const unsigned place = count_before(*in, {key, false});
+  if (may_be_stale_ && revive(*in, place, key, row)) return true;
+  if (in->is_full()) return split(path, place) && insert(key, row);
+  if (in->count() == in->room()) {
+    if (!resize(path.leaf, fitting(in->count(), in->prefix()))) return false;
+    in = &leaf(*path.leaf);
   }
-  // Full nodes are split on the way down, so that there is room for what comes from below.
-  Entry* first[kHeightMax];  // links to what begins with the new row
-  unsigned firsts = 0;
-  RowRef* to = &root_;
-  while (node(*to)->level != 0) {
-    Node* n = node(*to);
-    const unsigned place = count_before<Link>(n, t);
-    unsigned at = place == 0 ? 0 : place - 1;
-    if (is_full(node(entries<Link>(n)[at].child))) {
-      if (!grow(to)) return false;
-      n = node(*to);
-      if (!split(n, at, t)) return false;
-      const Link& right = entries<Link>(n)[at + 1];
-      if (place != 0 && (right.head() < t.head || (right.head() == t.head && follows(right, t)))) at++;
-    }
-    if (place == 0) first[firsts++] = entries<Link>(n);
-    to = &entries<Link>(n)[at].child;
-  }
-  if (!grow(to)) return false;
-  Node* leaf = node(*to);
-  const unsigned place = count_before<Entry>(leaf, t);
-  Entry* e = entries(leaf) + place;
-  std::memmove(static_cast<void*>(e + 1), e, (leaf->count - place) * sizeof(Entry));
-  *e = entry;
-  leaf->count++;
+  in->admit(key);
+  in->insert(place, Entry::of(in->head_of(key), row));
   rows_++;
-  while (firsts > 0) *first[--firsts] = entry;
   return true;
+}
+
+std::size_t Tree::append(std::span<const KeyedRow> rows, Bytes after) {
+  rows = rows.first(std::min<std::size_t>(rows.size(), Leaf::most(0)));
+  const Bytes first = rows.front().key, prefix = Leaf::prefix_for(first, rows.back().key);
+  NDB_CHECK(after < first);
+  rows = rows.first(std::min<std::size_t>(rows.size(), Leaf::most(prefix.size())));
+  const RowRef ref = new_leaf(static_cast<unsigned>(rows.size()), prefix);
+  if (ref == 0) return 0;
+  Leaf& made = leaf(ref);
+  for (const KeyedRow& r : rows) made.append(Entry::of(made.head_of(r.key), r.row));
+  if (rows_ == 0) {
+    root_.leaf = ref;
+  } else {
+    Path path;
+    path.descend(&root_, last_child);
+    link_behind(path, std::string(first.substr(0, common_bytes(first, after) + 1)), ref);
+  }
+  rows_ += rows.size();
+  return rows.size();
 }
 
 // ---- removing
 
-// The way to the row's entry.
-std::vector<Tree::Step>& Tree::find(Bytes key, RowRef row) {
-  const Target t = target({key, true});
-  way_.clear();
-  NDB_CHECK(root_ != 0);
-  for (RowRef* to = &root_;;) {
-    const Node* n = node(*to);
-    const unsigned place = before(n, t);
-    NDB_CHECK(place > 0);
-    way_.push_back({to, place - 1});
-    if (n->level == 0) {
-      NDB_CHECK(entries(n)[place - 1].row == row);
-      return way_;
-    }
-    to = &entries<Link>(n)[place - 1].child;
-  }
-}
-
-// The first entry of the last node on the way is another one: the links above it say so.
-void Tree::first_changed(const std::vector<Step>& way) {
-  const Entry first = *entries(node(*way.back().to));
-  for (std::size_t i = way.size() - 1; i-- > 0;) {
-    static_cast<Entry&>(entries<Link>(node(*way[i].to))[way[i].at]) = first;
-    if (way[i].at != 0) return;
-  }
-}
-
 void Tree::replace(Bytes key, RowRef row, RowRef by) {
   work::add(kEntryUnits);
-  const std::vector<Step>& way = find(key, row);
-  entries(node(*way.back().to))[way.back().at].row = by;
-  if (way.back().at == 0) first_changed(way);
+  NDB_CHECK(rows_ != 0);
+  Leaf& in = leaf(*path_to({key, true}).leaf);
+  in.entries()[find(in, key, row)].row = by;
 }
 
 void Tree::erase(Bytes key, RowRef row) {
   work::add(kEntryUnits);
-  remove(find(key, row));
+  NDB_CHECK(rows_ != 0);
+  Path path = path_to({key, true});
+  Leaf& in = leaf(*path.leaf);
+  in.erase(find(in, key, row));
   rows_--;
-}
-
-// Removes the entry that the way leads to, and nodes that become empty.
-void Tree::remove(std::vector<Step>& way) {
-  const Step last = way.back();
-  Node* n = node(*last.to);
-  const std::size_t rest = n->count - last.at - 1u;
-  std::memmove(bytes_of(n, last.at), bytes_of(n, last.at + 1), rest * entry_bytes(n->level));
-  if (--n->count == 0) {
-    free_node(*last.to);
-    way.pop_back();
-    if (way.empty())
-      root_ = 0;
-    else
-      remove(way);
-    return;
-  }
-  if (last.at == 0) first_changed(way);
-  for (std::size_t i = way.size() - 1; i > 0; i--) {
-    const Node* sparse = node(*way[i].to);
-    if (sparse->count >= most(sparse->level) / 4) break;
-    join(node(*way[i - 1].to), way[i - 1].at);
-  }
-  while (node(root_)->level != 0 && node(root_)->count == 1) {
-    const RowRef only = entries<Link>(node(root_))->child;
-    free_node(root_);
-    root_ = only;
-  }
-}
-
-// Moves the entries of a sparse node to a neighbour with room for them, or gives it a smaller slot.
-void Tree::join(Node* parent, unsigned at) {
-  Link* links = entries<Link>(parent);
-  for (const unsigned left : {at - 1, at}) {  // at - 1 of 0 is beyond all
-    if (left >= parent->count || left + 1u >= parent->count) continue;
-    Node* a = node(links[left].child);
-    const Node* b = node(links[left + 1].child);
-    const unsigned sum = a->count + unsigned{b->count};
-    if (sum > most(a->level) * 3 / 4) continue;
-    if (a->room < sum && !resize(&links[left].child, enlarged(sum))) continue;
-    a = node(links[left].child);
-    std::memcpy(bytes_of(a, a->count), bytes_of(const_cast<Node*>(b), 0), b->count * entry_bytes(b->level));
-    a->count = static_cast<std::uint16_t>(sum);
-    free_node(links[left + 1].child);
-    std::memmove(static_cast<void*>(links + left + 1), links + left + 2, (parent->count - left - 2u) * sizeof(Link));
-    parent->count--;
-    return;
-  }
-  const Node* n = node(links[at].child);
-  if (n->room > 2 * enlarged(n->count)) resize(&links[at].child, enlarged(n->count));
+  if (in.count() == 0) return unlink(path);
+  if (in.count() >= kSparseEntries || path.depth == 0 || join_neighbour(path)) return;
+  if (in.room() > 2 * enlarged(in.count())) resize(path.leaf, enlarged(in.count()));
 }
 
 bool Tree::drop_some() {
-  for (unsigned i = 0; i < kNodesDroppedAtOnce; i++) {
-    if (root_ == 0) return false;
-    RowRef* to = &root_;
-    Node* parent = nullptr;
-    while (node(*to)->level != 0 && node(*to)->count > 0) {
-      parent = node(*to);
-      to = &entries<Link>(parent)[parent->count - 1].child;
-    }
-    free_node(*to);
-    *to = 0;
-    if (parent != nullptr) parent->count--;
-    rows_ = 0;
+  rows_ = 0;
+  for (unsigned i = 0; i < kLeavesDroppedAtOnce; i++) {
+    if (bytes_ == 0) return false;
+    Path path;
+    path.descend(&root_, last_child);
+    unlink(path);
   }
-  work::add(kNodesDroppedAtOnce);
-  return root_ != 0;
+  work::add(kLeavesDroppedAtOnce);
+  return bytes_ != 0;
 }
 
 // ---- compaction
 
-void Tree::compact_node(RowRef* to, const Compaction& compaction) {
-  work::add(1);
-  const Node* n = node(*to);
-  const unsigned fitting = std::min(enlarged(n->count), most(n->level));
-  const std::uint32_t bytes = Slab::rounded(sizeof(Node) + fitting * entry_bytes(n->level));
-  if (compaction.may_allocate && bytes < slab_.slot_bytes(*to)) {
-    resize(to, fitting);
-  } else if (compaction.moves(*to)) {
-    resize(to, n->room);
+void Tree::correct_stale(Leaf& in) {
+  constexpr unsigned kAhead = 24;  // rows whose cache misses overlap
+  Entry* entries = in.entries();
+  const unsigned count = in.count();
+  const auto fetch = [&](unsigned i) { prefetch_line(&slab_.at(entries[i].row)->flags); };
+  for (unsigned i = 0; i < std::min(kAhead, count); i++) fetch(i);
+  unsigned kept = 0;
+  for (unsigned i = 0; i < count; i++) {
+    if (i + kAhead < count) fetch(i + kAhead);
+    entries[kept] = entries[i];
+    entries[kept].row = current(entries[i].row);
+    kept += slab_.at(entries[kept].row)->removed() ? 0u : 1u;
   }
+  work::add(count / 4);
+  in.truncate(kept);
+  rows_ -= count - kept;
 }
 
 bool Tree::compact_some(const Compaction& compaction, std::string* key) {
-  if (root_ == 0) return false;
-  const Target t = target({*key, !key->empty()});
-  RowRef next = 0;  // the first row behind the leaves that this call covers
-  compact_node(&root_, compaction);
-  Node* n = node(root_);
-  while (n->level > 1) {
-    const unsigned at = std::max(count_before<Link>(n, t), 1u) - 1;
-    Link* link = entries<Link>(n) + at;
-    if (at + 1 < n->count) next = link[1].row;
-    compact_node(&link->child, compaction);
-    n = node(link->child);
+  if (rows_ == 0) return false;
+  work::add(2);
+  key->push_back('\0');  // behind a separator that equals it, but before the longer ones that begin with it
+  Path path = path_to({*key, false});
+  key->clear();
+  for (const auto& [node, at] : std::span(path.steps).first(path.depth)) {
+    if (at < last_child(*node)) *key = node->separator(at + 1);
   }
-  if (n->level == 0) return false;
-  for (unsigned at = 0; compaction.may_allocate && at < n->count; at++) {
-    if (node(entries<Link>(n)[at].child)->count < most(0) / 4) join(n, at);
+  Leaf& in = leaf(*path.leaf);
+  if (may_be_stale_) correct_stale(in);
+  const unsigned entries = fitting(in.count(), in.prefix());
+  const bool shrinks = Slab::rounded(Leaf::bytes_for(entries, in.prefix().size())) < slab_.slot_bytes(*path.leaf);
+  if (in.count() == 0) {
+    unlink(path);
+  } else if (compaction.may_allocate && in.count() < kSparseEntries && join_neighbour(path)) {
+    work::add(kNodeUnits);
+  } else if (compaction.may_allocate && shrinks) {
+    resize(path.leaf, entries);
+  } else if (compaction.moves(*path.leaf)) {
+    resize(path.leaf, in.room());
   }
-  for (unsigned at = 0; at < n->count; at++) compact_node(&entries<Link>(n)[at].child, compaction);
-  if (next == 0) return false;
-  SortBuffer buffer;
-  *key = order_->sort_key(image_of(next), buffer);
-  return true;
+  return !key->empty();
 }
 
 // ---- reading
 
-// To the first entry that is not before the place; behind the last one of a leaf when that is in the next leaf.
-void Tree::seek(const Target& t, Walk* w) const {
-  const Node* n = node(root_);
-  w->level = n->level;
-  for (unsigned level = n->level;; level--) {
-    const unsigned place = before(n, t);
-    w->node[level] = n;
-    w->at[level] = level == 0 || place == 0 ? place : place - 1;
-    if (level == 0) return;
-    n = node(entries<Link>(n)[w->at[level]].child);
-  }
-}
-
 bool Tree::range(const SortPlace& first, const SortPlace& last, bool descending, std::size_t wanted,
                  std::vector<RowRef>& out) const {
-  if (root_ == 0) return false;
-  const Target begin = target(first), end = target(last);
-  Walk w;
-  seek(descending ? end : begin, &w);
-  while (true) {
-    const Node* leaf = w.node[0];
-    const Entry* e = entries(leaf);
+  if (rows_ == 0) return false;
+  Path path = path_to(descending ? last : first);
+  for (bool is_first = true;; is_first = false) {
     // The part of this leaf that is in the range: [from, to).
-    unsigned from = descending ? 0 : w.at[0], to = descending ? w.at[0] : leaf->count;
-    bool more = true;
-    if (!descending && to > 0 && e[to - 1].head() >= end.head) {
-      to = std::max(from, count_before<Entry>(leaf, end));
-      more = to == leaf->count;
-    } else if (descending && leaf->count > 0 && e[0].head() <= begin.head) {
-      from = std::min(to, count_before<Entry>(leaf, begin));
-      more = from == 0;
+    const Leaf& in = leaf(*path.leaf);
+    const unsigned from = is_first || descending ? count_before(in, first) : 0;
+    const unsigned to = is_first || !descending ? count_before(in, last) : in.count();
+    const unsigned found = to - std::min(from, to);
+    const auto n = static_cast<unsigned>(std::min<std::size_t>(found, wanted));
+    for (unsigned i = 0; i < n; i++) out.push_back(in.entries()[descending ? to - 1 - i : from + i].row);
+    if (may_be_stale_) {
+      for (RowRef& row : std::span(out).last(n)) row = current(row);
     }
-    const auto n = static_cast<unsigned>(std::min<std::size_t>(to - from, wanted));
-    for (unsigned i = 0; i < n; i++) out.push_back(e[descending ? to - 1 - i : from + i].row);
     wanted -= n;
-    if (n < to - from) return true;
-    if (!more) return false;
-    // The next leaf.
-    unsigned level = 1;
-    while (level <= w.level && (descending ? w.at[level] == 0 : w.at[level] + 1u == w.node[level]->count)) level++;
-    if (level > w.level) return false;
+    if (n < found) return true;
+    const bool ends_here = descending ? from > 0 : to < in.count();
+    if (ends_here || !path.advance(descending)) return false;
     if (wanted == 0) return true;
-    w.at[level] += descending ? -1u : 1u;
-    for (; level > 0; level--) {
-      const Node* child = node(entries<Link>(w.node[level])[w.at[level]].child);
-      w.node[level - 1] = child;
-      w.at[level - 1] = !descending ? 0 : level == 1 ? child->count : child->count - 1u;
-    }
+    leaf(*path.leaf).prefetch();
   }
 }
 
@@ -383,11 +407,12 @@ std::vector<double> Tree::variety(std::uint64_t seed) const {
     seed = seed * 6364136223846793005u + 1442695040888963407u;
     return static_cast<std::uint32_t>((seed >> 32) * below >> 32);
   };
-  for (std::size_t i = 0; i < kPlaces && root_ != 0; i++) {
-    const Node* n = node(root_);
-    while (n->level != 0) n = node(entries<Link>(n)[draw(n->count)].child);
-    if (n->count < 2) continue;
-    const Entry* e = entries(n) + draw(n->count - 1u);
+  for (std::size_t i = 0; i < kPlaces && rows_ != 0; i++) {
+    Path path;
+    path.descend(&root_, [&](const InnerNode& node) { return draw(node.size()); });
+    const Leaf& in = leaf(*path.leaf);
+    if (in.count() < 2) continue;
+    const Entry* e = in.entries() + draw(in.count() - 1);
     const std::size_t equal = order_->equal_columns(image_of(e[0].row), image_of(e[1].row));
     for (std::size_t c = equal; c < of.size(); c++) different[c]++;
     pairs++;

@@ -1,34 +1,45 @@
 // The tree of an ordered index: a B+-tree over the rows of one fragment replica, in the order of their sort keys.
 //
-//   inner node   links: the first entry below each child, and the child
-//   leaf         entries, 12 bytes: the head of the row's sort key (8 bytes, SortOrder::head) and its RowRef
+//   inner node   the shortest keys that separate its children (inner_node.h)
+//   leaf         a common prefix, and for each row 8 further bytes of its sort key and its RowRef (leaf.h)
 //
-// A node does not keep sort keys. Where two heads are equal, the rows themselves decide, which costs a look at a row or
-// two: for integers only between equal values, as the hash of the key fills up the head of shorter ones.
+// A search reads a row only where these 8 bytes are equal, and a removal never does. A leaf with many equal ones gets
+// a longer prefix when it is split.
 //
-// Nodes are slots of the Slab, so they are charged to DataMemory. A slot is as large as its node needs: nodes grow by
-// an eighth up to 2 KiB, then they are split in two halves. At the end or the beginning of a node only the new row
-// moves to the next one, so ascending keys leave full nodes behind. Memory: 13 bytes a row. Inserting into a million
-// rows takes 0.2 us, reading in order 5 ns a row, without the rows themselves. One thread.
+// Leaves are slots of the Slab, so they are charged to DataMemory. A slot is as large as its leaf needs: leaves grow by
+// an eighth up to 2 KiB, then they are split in two halves. At the end or the beginning of a leaf only one row moves
+// to the next one, so ascending keys leave full leaves behind. Memory: 13 bytes a row. One thread.
+//
+// An entry is *stale* if its row has been removed or moved in bulk, without a search (ordered_indexes.h). It then names
+// the old slot, which keeps its image until compact_some() has passed all leaves.
 //
 // REQUIRES everywhere: the rows in the tree are as they were when they were inserted.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "engine/cold_rows.h"
 #include "engine/compaction.h"
+#include "engine/inner_node.h"
 #include "engine/slab.h"
 #include "store/sort_order.h"
 
 namespace ndb::store {
 
+struct KeyedRow {
+  Bytes key;  // its sort key
+  RowRef row = 0;
+};
+
 class Tree {
  public:
   static constexpr std::uint64_t kEntryUnits = 6;  // of work (base/work.h), to insert, replace or erase an entry
-  static constexpr std::size_t kNodeBytes = 2048;
+  static constexpr std::size_t kNodeBytes = Leaf::kBytes;
+  static constexpr std::uint64_t kRowBytes = 13;  // on average
 
   Tree(Slab& slab, std::shared_ptr<const SortOrder> order) : slab_(slab), order_(std::move(order)) {}
   ~Tree();  // of a large one, call drop_some() before
@@ -36,114 +47,92 @@ class Tree {
   Tree& operator=(const Tree&) = delete;
 
   void set_cold(const ColdRows* cold) { cold_ = cold; }  // before a remnant is inserted
+  void set_stale(bool may_be) { may_be_stale_ = may_be; }
   const SortOrder& order() const noexcept { return *order_; }
   const std::shared_ptr<const SortOrder>& shared_order() const noexcept { return order_; }
+  Bytes key_of(RowRef row, SortBuffer& buffer) const { return order_->sort_key(image_of(row), buffer); }
 
   // False: DataMemory is full, and the row is not in the tree. REQUIRES: no row in it has this sort key.
   bool insert(Bytes key, RowRef row);
+  // Makes a last leaf of the first rows, and returns their number; 0 = DataMemory is full.
+  // REQUIRES: the keys ascend from `after`, which is empty or not below any key in the tree.
+  std::size_t append(std::span<const KeyedRow> rows, Bytes after);
   // REQUIRES for both: the row is in the tree.
   void erase(Bytes key, RowRef row);
   void replace(Bytes key, RowRef row, RowRef by);  // the row has moved, or is about to
 
   // Appends the next rows between the places, from the first one on or, descending, from the last one back; at most so
-  // many. False: there are no more.
+  // many. False: there are no more. The caller has to skip those that are Row::removed().
   bool range(const SortPlace& first, const SortPlace& last, bool descending, std::size_t most,
              std::vector<RowRef>& out) const;
 
-  // Compacts the nodes above the sort key (empty = the first ones) and the leaves beside it: joins sparse leaves, gives
-  // nodes slots that fit, and moves them out of pages that drain. Advances the key. False: these were the last ones.
+  // Compacts the leaf of this sort key (empty = the first one): corrects its stale entries, joins it with a neighbour
+  // if it is sparse, gives it a slot that fits, and moves it out of a page that drains. Advances the key. False: that
+  // was the last one.
   bool compact_some(const Compaction& compaction, std::string* key);
   // So sparse that compact_some() will free much.
   bool sparse() const noexcept { return bytes_ > rows_ * sizeof(Entry) * 3 / 2 + limits::kPageBytes; }
 
-  // Frees some nodes; false = none was left. Once begun, nothing else may follow until then.
+  // Frees some leaves; false = none was left. Once begun, nothing else may follow until then.
   bool drop_some();
 
   // For each column, how many different values the rows have in it and in the columns before it, in proportion to their
   // number. Exact for few values, else an estimate from places that are drawn with the seed. 50 us a column.
   std::vector<double> variety(std::uint64_t seed) const;
 
-  std::uint64_t rows() const noexcept { return rows_; }
-  std::uint64_t bytes() const noexcept { return bytes_; }
-  unsigned height() const noexcept { return root_ == 0 ? 0 : node(root_)->level + 1u; }
-
-  static constexpr unsigned kHeightMax = 12;
+  std::uint64_t rows() const noexcept { return rows_; }    // with the stale entries
+  std::uint64_t bytes() const noexcept { return bytes_; }  // of the leaves
+  unsigned height() const noexcept;
+  std::uint64_t rows_read() const noexcept { return rows_read_; }  // to compare entries
 
  private:
-  struct Node {  // then its entries, or its links
-    std::uint16_t count, room;
-    std::uint16_t level;  // 0 = a leaf
-    std::uint16_t unused;
-  };
-  struct Entry {
-    std::uint32_t low, high;  // the head
-    RowRef row;
-    std::uint64_t head() const noexcept { return std::uint64_t{high} << 32 | low; }
-  };
-  struct Link : Entry {
-    RowRef child;
-  };
-  static_assert(sizeof(Node) == 8 && sizeof(Entry) == 12 && sizeof(Link) == 16);
+  using Entry = Leaf::Entry;
+  static constexpr unsigned kHeightMax = 12;
+  struct Path {  // from the root to a leaf
+    struct Step {
+      InnerNode* node;
+      unsigned at;
+    };
+    std::array<Step, kHeightMax> steps;
+    unsigned depth = 0;
+    RowRef* leaf = nullptr;  // where it is named
 
-  struct Target {  // a place, prepared for comparisons
-    SortPlace place;
-    std::uint64_t head;
-  };
-  struct Step {  // on the way from the root to a leaf
-    RowRef* to;  // where the node is named: root_, or a link
-    unsigned at;
-  };
-  // One position in a leaf, and the way there.
-  struct Walk {
-    const Node* node[kHeightMax];
-    unsigned at[kHeightMax];
-    unsigned level = 0;  // of the root
+    const Step& last() const { return steps[depth - 1]; }
+    template <class Choose>
+    void descend(Subtree* from, Choose choose);
+    bool advance(bool descending);  // to the next leaf. False: there is none
   };
 
-  static constexpr std::size_t entry_bytes(unsigned level) { return level == 0 ? sizeof(Entry) : sizeof(Link); }
-  static constexpr unsigned most(unsigned level) {
-    return static_cast<unsigned>((kNodeBytes - sizeof(Node)) / entry_bytes(level));
-  }
-  Node* node(RowRef ref) const noexcept { return reinterpret_cast<Node*>(slab_.at(ref)); }
-  static char* bytes_of(Node* n, std::size_t i) noexcept {
-    return reinterpret_cast<char*>(n + 1) + i * entry_bytes(n->level);
-  }
-  template <class E = Entry>
-  static E* entries(const Node* n) noexcept {
-    return const_cast<E*>(reinterpret_cast<const E*>(n + 1));
-  }
-  static bool is_full(const Node* n) noexcept { return n->count == most(n->level); }
-
+  Leaf& leaf(RowRef ref) const noexcept { return *reinterpret_cast<Leaf*>(slab_.at(ref)); }
   Bytes image_of(RowRef row) const { return in_memory(*slab_.at(row), cold_); }
-  Target target(const SortPlace& p) const noexcept { return {p, order_->head(p)}; }
-  bool follows(const Entry& e, const Target& t) const;
-  // The number of entries before the place.
-  template <class E>
-  unsigned count_before(const Node* n, const Target& t) const;
-  unsigned before(const Node* n, const Target& t) const {
-    return n->level == 0 ? count_before<Entry>(n, t) : count_before<Link>(n, t);
-  }
+  RowRef current(RowRef row) const noexcept;
+  Path path_to(const SortPlace& place) const;
+  unsigned count_before(const Leaf& in, const SortPlace& place) const;
+  unsigned find(const Leaf& in, Bytes key, RowRef row) const;
+  bool revive(Leaf& in, unsigned at, Bytes key, RowRef row);
 
-  RowRef new_node(unsigned level, unsigned entries);
-  void free_node(RowRef ref);
-  bool resize(RowRef* to, unsigned entries);
-  bool grow(RowRef* to);
-  bool split(Node* parent, unsigned at, const Target& t);
-  void remove(std::vector<Step>& way);
-  void join(Node* parent, unsigned at);
-  void compact_node(RowRef* to, const Compaction& compaction);
-  void first_changed(const std::vector<Step>& way);
-  std::vector<Step>& find(Bytes key, RowRef row);
-  void seek(const Target& t, Walk* w) const;
+  RowRef new_leaf(unsigned entries, Bytes prefix);
+  void free_leaf(RowRef ref);
+  bool resize(RowRef* ref, unsigned entries);
+  void lengthen_prefix(RowRef* ref);
+  std::string separator_before(const Leaf& in, unsigned at) const;
+  bool split(Path& path, unsigned place);
+  void link_behind(Path& path, std::string separator, RowRef ref);
+  void unlink(Path& path);
+  bool join(InnerNode& parent, unsigned left);
+  bool join_neighbour(const Path& path);
+  void lower_root();
+  void correct_stale(Leaf& in);
   std::size_t count_values(std::size_t columns, std::size_t most) const;
 
   Slab& slab_;
   std::shared_ptr<const SortOrder> order_;
   const ColdRows* cold_ = nullptr;
-  RowRef root_ = 0;
+  mutable Subtree root_;  // readers and writers share Path
   std::uint64_t rows_ = 0;
   std::uint64_t bytes_ = 0;
-  std::vector<Step> way_;  // scratch: the leaf is last
+  mutable std::uint64_t rows_read_ = 0;
+  bool may_be_stale_ = false;
 };
 
 }  // namespace ndb::store

@@ -130,6 +130,7 @@ bool FragmentPasses::pump_job(std::uint64_t id, Job& job) {
   const std::shared_ptr<Task>& task = next->second;
   const txn::Replica* r = worker_.replica({job.table, next->first});
   if (!worker_.admits() || r == nullptr || r->role != txn::Role::primary) job.retry = now_ + kPassRetry;
+  if (!worker_.has_room_for_planned()) job.retry = std::max(job.retry, now_ + txn::Context::kPause * 10);
   if (const Time due = std::max(job.retry, pace.due()); now_ < due) {
     wake_ = std::min(wake_, due);
     return false;

@@ -270,7 +270,7 @@ PeerStatus WorkerPart::peer_status() const {
   s->oldest_open = worker_.oldest_open();
   s->durable_wanted = worker_.durable_wanted();
   s->filled_epoch = worker_.persistence().filled_epoch();
-  s->recovered = worker_.persistence().recovered();
+  s->recovered = worker_.recovered();
   s->restored = s->recovered ? worker_.persistence().restored() : 0;
   s->reach = worker_.persistence().reach();
   s->recovers_to = worker_.persistence().recovers_to();
@@ -303,7 +303,7 @@ PeerStatus WorkerPart::peer_status() const {
   s->own_links = own_links_;
   s->peer_links = routes_.direct();
   s->awaited = worker_.awaited();
-  if (!s->indexing.empty() || !worker_.indexing().empty()) s->indexing = worker_.indexing();
+  s->indexing = worker_.indexing();
 }
 
 void WorkerPart::tell_details(Details* d) {

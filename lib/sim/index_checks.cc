@@ -8,6 +8,7 @@ std::string broken_index(const store::Fragment& rows) {
   rows.ordered().each_complete([&](const store::Tree& tree) {
     std::vector<store::RowRef> found;
     tree.range({"", false}, {"", true}, false, SIZE_MAX, found);
+    std::erase_if(found, [&](store::RowRef row) { return rows.row(row)->removed(); });
     if (found.size() != rows.rows()) wrong = "an ordered index has another number of rows than the replica";
     std::string last;
     for (const store::RowRef row : found) {

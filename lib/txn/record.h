@@ -16,6 +16,12 @@ using store::next_record;
 using store::RecordHead;
 using store::RecordKind;
 
+// A `drop` record without changes names whole buckets. Its body is this, and then a bit for each bucket.
+struct DroppedHashes {
+  std::uint32_t first, last;  // of the hash index: it removes only the rows between these two
+};
+inline bool drops_buckets(const RecordHead& head) { return head.kind == RecordKind::drop && head.changes == 0; }
+
 // Consecutive records of a stream that are committed together.
 struct Run {
   static constexpr std::size_t kWritesMax = 32;

@@ -220,6 +220,7 @@ struct Replica {
   }
   // The changes that become visible with a record.
   Bytes changes_shown_by(const RecordHead& head, Bytes body) const {
+    if (drops_buckets(head)) return {};
     if (head.kind == RecordKind::rows || head.kind == RecordKind::drop) return body;
     if (head.kind == RecordKind::write || head.kind == RecordKind::decide)
       return head.pieced != 0 ? pieces.view() : store::own_changes(head, body);

@@ -69,13 +69,24 @@ bool Replicas::is_crowded_by(std::uint64_t own_bytes, std::uint64_t more_bytes) 
   return wanted() + more_bytes + headroom > claim_.for_rows();
 }
 
+std::uint64_t Replicas::bytes_for_sorting() const {
+  constexpr std::uint64_t kMost = 256u << 20;
+  if (context_.slice_rows < limits::kSliceRowsMin) return 64 * context_.slice_rows;  // in tests, few rows play many
+  const std::uint64_t free = claim_.for_rows() - std::min(claim_.for_rows(), wanted());
+  const std::uint64_t workers = claim_.total() / std::max<std::uint64_t>(claim_.share(), 1);
+  return std::min({claim_.share() / 32, free / 4 / std::max<std::uint64_t>(workers, 1), kMost});
+}
+
 bool Replicas::is_freeing() const {
   if (!dropped_tables_.empty() || !dropped_replicas_.empty() || !dropped_rows_.empty()) return true;
-  return slab_.reclaimable_bytes() > std::max(memory_.used_bytes() / 64, 8 * limits::kPageBytes);
+  return slab_.reclaimable_bytes() + slab_.stale_bytes() > std::max(memory_.used_bytes() / 64, 8 * limits::kPageBytes);
 }
 
 bool Replicas::overdrawn() {
-  const auto needed = [&] { return memory_.used_bytes() - std::min(memory_.used_bytes(), slab_.reclaimable_bytes()); };
+  const auto needed = [&] {
+    const std::uint64_t bytes = memory_.used_bytes() + slab_.reserved_bytes();
+    return bytes - std::min(bytes, slab_.reclaimable_bytes() + slab_.stale_bytes());
+  };
   renew_claim();
   while (needed() > claim_.left() && free_some()) {
   }

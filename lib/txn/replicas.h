@@ -113,7 +113,8 @@ class Replicas {
   bool room_for_indexes() const { return wanted() < claim_.for_indexes(); }
   // Background work that has taken `own_bytes` here must not take `more_bytes`, or inserts would soon be refused.
   bool is_crowded_by(std::uint64_t own_bytes, std::uint64_t more_bytes);
-  bool is_freeing() const;  // dropped or deleted rows still take memory
+  std::uint64_t bytes_for_sorting() const;  // that an index build may take now
+  bool is_freeing() const;                  // dropped or deleted rows still take memory
   // Memory that open transactions will need when they commit.
   void promise(std::uint64_t bytes) { promised_ += bytes; }
   void release_promise(std::uint64_t bytes) { promised_ -= bytes; }
@@ -130,7 +131,7 @@ class Replicas {
   std::uint64_t primary_rows();
 
  private:
-  std::uint64_t wanted() const { return memory_.used_bytes() + promised_; }
+  std::uint64_t wanted() const { return memory_.used_bytes() + promised_ + slab_.reserved_bytes(); }
   std::uint64_t bytes_for_versions() const;
   void renew_claim();
   bool claims_room();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/work.h"
+#include "meta/new_fragments.h"
 
 namespace ndb::txn {
 
@@ -24,9 +25,9 @@ Worker::Worker(const WorkerOptions& options)
       clients_(context_),
       participant_(context_, replicas_, space_, replication_, clients_),
       coordinator_(context_, replicas_, replication_, participant_, clients_),
-      moves_(context_, replicas_, persistence_, space_, replication_, participant_),
+      moves_(context_, replicas_, space_, replication_, participant_),
       fill_sender_(context_, replicas_, replication_),
-      fill_receiver_(context_, replicas_, persistence_, space_, replication_, participant_),
+      fill_receiver_(context_, replicas_, index_builder_, persistence_, space_, replication_, participant_),
       takeover_(context_, replicas_, index_builder_, persistence_, space_, replication_, participant_, coordinator_,
                 fill_sender_, fill_receiver_),
       effects_(context_, replicas_, participant_, coordinator_, moves_, fill_receiver_, takeover_),
@@ -55,6 +56,18 @@ void Worker::begin(Time now, env::Outbox& out, Writer& self) {
   context_.step_began = work::meter.units;
   context_.step_results = 0;
   replicas_.share_memory();
+}
+
+bool Worker::recover_some() {
+  if (compactor_.make_room() || !persistence_.recover_some(restorer_)) return false;
+  index_builder_.recovered();
+  return true;
+}
+
+std::vector<TableId> Worker::indexing() const {
+  std::vector<TableId> tables = index_builder_.unfinished();
+  for (const TableId table : persistence_.unsaved_tables()) tables.push_back(meta::unready_copies_of(table));
+  return tables;
 }
 
 void Worker::collect_reads() {
@@ -348,7 +361,7 @@ bool Worker::has_only_replayable() const {
 
 Epoch Worker::durable_wanted() const {
   const bool frees_redo = space_.tight() || !persistence_.room_to_move() || persistence_.owes_checkpoint() ||
-                          replicas_.value_log().wants_checkpoint();
+                          replicas_.value_log().wants_checkpoint() || !persistence_.unsaved_tables().empty();
   return std::max(clients_.durable_wanted(), frees_redo ? persistence_.checkpoint_epoch() : 0);
 }
 

@@ -111,7 +111,7 @@ class Worker {
   void set_stopping(bool on) { context_.stopping = on; }   // orderly shutdown: new transactions go elsewhere
   void set_stopping_alone(bool on) { stops_alone_ = on; }  // without a drain, while the cluster goes on
   // Restores rows from the disk, a bounded piece per call; true when done.
-  bool recover_some() { return !compactor_.make_room() && persistence_.recover_some(restorer_); }
+  bool recover_some();
 
   // ---- queries of the node
   const meta::Catalog& catalog() const { return *context_.catalog; }
@@ -127,10 +127,13 @@ class Worker {
     return context_.out_of_memory;
   }  // for a change that must be applied: the node must stop
   std::uint64_t unacknowledged_bytes() const { return space_.unacknowledged(); }
+  bool has_room_for_planned() const { return space_.has_room_for_planned(); }
   bool roles_settled() const { return context_.roles_settled; }
   bool filled() const {
-    return has_all_rows() && !persistence_.owes_checkpoint() && !replicas_.value_log().places().creating();
+    const bool is_saved = !persistence_.owes_checkpoint() && persistence_.unsaved_tables().empty();
+    return has_all_rows() && is_saved && !index_builder_.is_busy() && !replicas_.value_log().places().creating();
   }
+  bool recovered() const { return persistence_.recovered() && !index_builder_.builds_recovered(); }
   int filled_percent(std::set<NodeId>* from) const { return fill_receiver_.filled_percent(from); }
   const std::vector<std::pair<NodeId, std::uint32_t>>& awaited() const { return fill_sender_.awaited(); }
   Epoch durable_wanted() const;  // the newest epoch that a client or a checkpoint waits for; 0 = none
@@ -151,7 +154,7 @@ class Worker {
   Surveyor& surveyor() { return surveyor_; }
   BackupWriter& backup() { return backup_; }
   const BackupWriter& backup() const { return backup_; }
-  const std::vector<TableId>& indexing() const { return index_builder_.unfinished(); }
+  std::vector<TableId> indexing() const;  // as in wire::Heartbeat
   const FileServer& files() const { return files_; }
   RowMoves& moves() { return moves_; }
   const RowMoves& moves() const { return moves_; }

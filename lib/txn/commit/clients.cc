@@ -70,7 +70,7 @@ bool Clients::down(env::LinkId link) {
   std::erase_if(claimants_, [&](const auto& entry) { return entry.second.link == link; });
   clients_[link] = {};
   users_.erase(link);
-  for (HeldReply& h : held_) {
+  for (HeldReplies& h : held_) {
     if (h.link == link) h.link = 0;
   }
   return true;
@@ -118,14 +118,21 @@ void Clients::refuse(env::LinkId link, WorkerId to, std::uint32_t request, Error
 }
 
 void Clients::reply_when_durable(env::LinkId link, Epoch epoch, Bytes message) {
-  if (epoch <= stored()) {
-    context_.writer(link).raw(message);
-    return;
+  writer_when_durable(link, epoch).raw(message);
+}
+
+Writer& Clients::writer_when_durable(env::LinkId link, Epoch epoch) {
+  if (epoch <= stored()) return context_.writer(link);
+  auto held = held_.end();
+  if (!held_.empty() && held_.back().epoch == epoch && held_.back().link == link) {
+    --held;
+  } else {
+    held = held_.insert(std::ranges::upper_bound(held_, epoch, {}, &HeldReplies::epoch), {link, epoch});
   }
-  const auto at =
-      std::upper_bound(held_.begin(), held_.end(), epoch, [](Epoch e, const HeldReply& h) { return e < h.epoch; });
-  held_.insert(at, HeldReply{link, epoch, std::string(message)});
+  held->count++;
+  waiting_++;
   plan_asking();
+  return held->messages;
 }
 
 Error Clients::check_store_epoch(const Client& client, View view) const {
@@ -153,13 +160,14 @@ void Clients::on_store_epoch(env::LinkId link, Bytes call) {
 }
 
 void Clients::release_replies() {
-  const std::size_t waiting = held_.size();
+  const std::size_t waiting = waiting_;
   while (!held_.empty() && held_.front().epoch <= stored()) {
-    const HeldReply& h = held_.front();
-    if (h.link != 0) context_.writer(h.link).raw(h.message);
+    const HeldReplies& h = held_.front();
+    if (h.link != 0) context_.writer(h.link).raw(h.messages.view());
+    waiting_ -= h.count;
     held_.pop_front();
   }
-  if (held_.size() != waiting) group_.note_answers(context_.now, waiting, waiting - held_.size());
+  if (waiting_ != waiting) group_.note_answers(context_.now, waiting, waiting - waiting_);
   plan_asking();
 }
 
@@ -182,7 +190,7 @@ void Clients::join_peer_round(Epoch closing) {
 
 void Clients::plan_asking() {
   const bool awaits_round = asked_ > stored();
-  ask_at_ = held_.empty() || awaits_round ? kNever : context_.stopping ? 0 : group_.due(held_.size(), stored());
+  ask_at_ = held_.empty() || awaits_round ? kNever : context_.stopping ? 0 : group_.due(waiting_, stored());
 }
 
 void Clients::ask_for_epoch() {

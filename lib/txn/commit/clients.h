@@ -63,6 +63,7 @@ class Clients {
   void on_stored(Epoch epoch);
   // Sends the message now, or when the epoch is stored.
   void reply_when_durable(env::LinkId link, Epoch epoch, Bytes message);
+  Writer& writer_when_durable(env::LinkId link, Epoch epoch);  // for one message, in the same way
   void on_store_epoch(env::LinkId link, Bytes call);
   void release_replies();  // the catalog is new
   void want_durable(Epoch epoch) { wanted_ = std::max(wanted_, epoch); }
@@ -74,10 +75,11 @@ class Clients {
   void ask_for_epoch();  // at wake()
 
  private:
-  struct HeldReply {
+  struct HeldReplies {
     env::LinkId link = 0;
     Epoch epoch = 0;
-    std::string message;
+    std::size_t count = 0;
+    Writer messages{};
   };
 
   Error check_store_epoch(const Client& client, View view) const;
@@ -89,7 +91,8 @@ class Clients {
   std::map<env::LinkId, std::vector<wire::TransactionUser>> users_;
   std::vector<Client> clients_;                        // by link
   std::multimap<std::uint64_t, std::string> holders_;  // of sessions: the certificate of each link
-  std::deque<HeldReply> held_;                         // ascending by epoch
+  std::deque<HeldReplies> held_;                       // ascending by epoch
+  std::size_t waiting_ = 0;                            // replies in all of them
   Epoch wanted_ = 0;                                   // a client that asked for an outcome waits for this epoch
   std::map<std::uint64_t, Claimant> claimants_;
   GroupCommit group_;

@@ -16,6 +16,7 @@ bool Operations::find_rows_of(std::uint32_t id, const wire::LockedRange& range, 
               {range.last, (range.head.flags & Lock::kBehindLast) != 0}, false, Lock::kRowsMax + 1, *rows);
   work::add(1 + rows->size() / 4);
   if (rows->size() > Lock::kRowsMax) return false;
+  std::erase_if(*rows, [&](store::RowRef ref) { return r.rows.row(ref)->removed(); });
   std::size_t bytes = 0;
   for (const store::RowRef ref : *rows) {
     const store::Row& row = *r.rows.row(ref);

@@ -33,12 +33,13 @@ namespace ndb::txn {
     Branch& branch = branches_[id];
     replicas_.before_changes(r, run.epoch);
     operations_.apply_straight(id, run.writes[i].bytes, run.first + i);
-    if (branch.link == 0 || branch.durable || context_.stopping) [[unlikely]] {
+    if (branch.link == 0 || context_.stopping) [[unlikely]] {
       write_committed(id, run.epoch);
       continue;
     }
     constexpr std::uint32_t kBytes = sizeof(wire::ExecuteReply) + sizeof(wire::OpResult);
-    char* p = wire::add_message(context_.writer(branch.link), wire::Type::execute_reply, 0, context_.worker, kBytes);
+    Writer& w = branch.durable ? clients_.writer_when_durable(branch.link, run.epoch) : context_.writer(branch.link);
+    char* p = wire::add_message(w, wire::Type::execute_reply, 0, context_.worker, kBytes);
     save(p, wire::ExecuteReply{branch.request, Error::ok, wire::TxnState::committed, stalled(), 1, 0,
                                context_.catalog->view});
     save(p + sizeof(wire::ExecuteReply), wire::OpResult{Error::ok, 0, 0});

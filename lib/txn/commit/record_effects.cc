@@ -47,9 +47,13 @@ bool RecordEffects::show(Replica& r, Sequence sequence, const RecordHead& head, 
   if (pending.branch != 0)
     return head.kind == RecordKind::prepare || participant_.show(pending.branch, sequence, slice);
   const Bytes changes = r.changes_shown_by(head, body);
-  if (changes.empty()) return true;
+  if (changes.empty() && !drops_buckets(head)) return true;
   // A former primary may still hold uncommitted rows with the same keys.
   if (r.undoing > 0 && !participant_.finish_undoing(r, slice)) return false;
+  if (drops_buckets(head)) {
+    RowMoves::drop_buckets(r, body);
+    return true;
+  }
   return apply_changes(r, changes, sequence, head.kind == RecordKind::rows, slice);
 }
 

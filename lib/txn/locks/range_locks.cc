@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "meta/new_fragments.h"
 
 namespace ndb::txn {
 namespace {
@@ -172,6 +173,15 @@ bool RangeLocks::lock_key(std::uint32_t id, Bytes key, LockMode mode) {
   return true;
 }
 
+// Before the commit point, a range locks no rows in a new fragment, which may lack its trees. It locks them in the old
+// one, where every transaction that can meet this one locks them, too.
+bool RangeLocks::meets_only_copies(const Branch& branch) const {
+  const meta::Distribution& d = branch.replica->table.table->distribution;
+  if (!meta::is_new_fragment(d, branch.replica->ref.fragment)) return false;
+  if (branch.view == 0 || branch.view > context_.catalog->view) return false;
+  return !meta::past_commit_point(d.phase_at(branch.view));
+}
+
 // An index that is not complete here cannot tell the rows, so the whole fragment is locked.
 RangeLocks::Range& RangeLocks::begin(std::uint32_t id, const wire::LockedRange& range, LockMode mode) {
   State& own = state_of(id);
@@ -185,7 +195,10 @@ RangeLocks::Range& RangeLocks::begin(std::uint32_t id, const wire::LockedRange& 
   r.mode = mode;
   r.first_row = branch.touched.size();
   r.changed_bytes = branch.changes.size();
-  if (const store::Tree* tree = branch.replica->rows.ordered().find(range.head.index)) r.order = tree->shared_order();
+  const store::OrderedIndexes::Orders& orders = branch.replica->table.orders;
+  const auto order = std::ranges::find(orders, std::uint64_t{range.head.index}, &store::SortOrder::id);
+  const bool is_complete = branch.replica->rows.ordered().find(range.head.index) != nullptr;
+  if (order != orders.end() && (is_complete || meets_only_copies(branch))) r.order = *order;
   r.keys = Interval::between({range.first, (range.head.flags & wire::RangeLock::kBehindFirst) != 0},
                              {range.last, (range.head.flags & wire::RangeLock::kBehindLast) != 0});
   return r;
@@ -284,6 +297,7 @@ static bool is_left_behind(const Replica& r, std::uint64_t hash) {
 
 RangeLocks::Grant RangeLocks::lock_rows(std::uint32_t id, Range& range, Slice& slice) {
   Branch& branch = branches_[id];
+  if (meets_only_copies(branch)) return Grant::granted;
   const store::Fragment& rows = branch.replica->rows;
   const store::Tree* tree = rows.ordered().find(range.order->id());
   if (tree == nullptr) return range.order.reset(), context_.continue_soon(), Grant::unfinished;
@@ -298,7 +312,7 @@ RangeLocks::Grant RangeLocks::lock_rows(std::uint32_t id, Range& range, Slice& s
       if (slice.over()) return Grant::unfinished;
       work::add(2);
       const std::uint64_t hash = rows.hash_of(row);
-      if (is_left_behind(*branch.replica, hash)) {
+      if (rows.row(row)->removed() || is_left_behind(*branch.replica, hash)) {
         range.walked = range.order->sort_key(rows.in_memory(row), buffer);
         continue;
       }

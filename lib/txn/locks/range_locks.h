@@ -127,6 +127,7 @@ class RangeLocks {
   std::optional<bool> has_image_in(std::uint32_t writer, const Range& range, Slice& slice);
   std::optional<bool> may_write_in(std::uint32_t writer, Range& range, Slice& slice);
   Grant await_writers(std::uint32_t id, Range& range, Slice& slice);
+  bool meets_only_copies(const Branch& branch) const;
   Grant lock_rows(std::uint32_t id, Range& range, Slice& slice);
 
   Context& context_;

@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "base/work.h"
+#include "meta/new_fragments.h"
 #include "meta/ties.h"
 
 namespace ndb::txn {
@@ -11,7 +12,7 @@ namespace ndb::txn {
 namespace {
 constexpr std::size_t kRowsBeside = 64, kRowsAlone = 1024;  // in one step, with and without clients
 constexpr Time kPauseBeside = 200 * kMicrosecond;
-constexpr Time kClientsRemembered = 100 * kMillisecond;  // their requests are often further apart than two pieces
+constexpr std::uint64_t kRowsNotPostponed = 256;  // of a replica: a build of its own would cost more
 constexpr Time kPauseForColumns = 10 * kMillisecond;
 constexpr Time kPauseWithoutMemory = kSecond;
 constexpr Time kTellNoMemory = 60 * kSecond;
@@ -82,58 +83,116 @@ void IndexBuilder::table_changed(TableState& t) {
   for (const auto& r : t.replicas) {
     if (!r) continue;
     replicas_.define_ordered(*r);
-    if (!r->rows.ordered().complete()) wanted(r->ref);
+    if (!r->rows.ordered().is_postponed()) wanted(r->ref);
   }
 }
 
-void IndexBuilder::wanted(const FragmentRef& f) {
-  const Replica* r = replicas_.find(f);
-  if (r == nullptr || r->rows.ordered().complete()) return;
-  if (std::find(building_.begin(), building_.end(), f) == building_.end()) building_.push_back(f);
-  next_piece_ = std::min(next_piece_, context_.now);
-  list_unfinished();
+// ---- replicas that are being filled
+
+bool IndexBuilder::is_filled_by_job(const Replica& r) const {
+  const meta::Table& table = *r.table.table;
+  return meta::receives_copies(*context_.catalog, table, r.ref.fragment) ||
+         meta::is_being_rebuilt(*context_.catalog, table);
 }
 
-void IndexBuilder::list_unfinished() {
-  unfinished_.clear();
-  for (const FragmentRef& f : building_) unfinished_.push_back(f.table);
-  std::sort(unfinished_.begin(), unfinished_.end());
-  unfinished_.erase(std::unique(unfinished_.begin(), unfinished_.end()), unfinished_.end());
+void IndexBuilder::added(Replica& r) {
+  const bool plays_large = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
+  if (r.role == Role::joining || is_filled_by_job(r)) r.rows.postpone_ordered(plays_large ? 2 : kRowsNotPostponed);
+}
+
+void IndexBuilder::review(Replica& r) {
+  if (!r.rows.ordered().is_postponed() || (r.role == Role::joining && !r.filled)) return;
+  if (!is_filled_by_job(r)) wanted(r.ref);
+}
+
+void IndexBuilder::review(TableId table) {
+  const TableState* t = replicas_.table(table);
+  if (t == nullptr) return;
+  for (const auto& r : t->replicas) {
+    if (r) review(*r);
+  }
+}
+
+// The cluster may restart from these rows, without a fill. A replica with few rows goes on waiting for its peer's.
+void IndexBuilder::recovered() {
+  for (Replica& r : replicas_) {
+    if (!r.rows.ordered().complete() && !is_filled_by_job(r)) wanted(r.ref);
+  }
+  builds_recovered_ = !building_.empty();
+}
+
+// ---- building
+
+void IndexBuilder::wanted(const FragmentRef& f) {
+  Replica* r = replicas_.find(f);
+  if (r == nullptr) return;
+  r->rows.resume_ordered();
+  if (r->rows.ordered().complete()) return;
+  if (queued_.insert_or_assign(f, r->rows.ordered().has_reserved_memory()).second) building_.push_back(f);
+  next_piece_ = std::min(next_piece_, context_.now);
+}
+
+std::vector<TableId> IndexBuilder::unfinished() const {
+  constexpr std::size_t kReplicasListed = 512;
+  std::vector<TableId> tables;
+  std::size_t listed = 0;
+  for (const auto& [ref, was_postponed] : queued_) {
+    if (++listed > kReplicasListed) return {0};  // too many to tell
+    tables.push_back(ref.table);
+    if (was_postponed && context_.catalog->feature_level >= meta::kLevelWithBulkMoves)
+      tables.push_back(meta::unready_copies_of(ref.table));
+  }
+  return tables;
 }
 
 void IndexBuilder::step() {
   if (context_.now >= next_expiry_) expire_hash_orders();
   if (context_.now < next_piece_) return;
   next_piece_ = kNever;
-  if (building_.empty()) return;
-  work::Doing doing("building an ordered index");
-  const std::uint64_t served = context_.counters.reads + context_.counters.writes + context_.counters.scans;
-  if (std::exchange(served_, served) != served) beside_until_ = context_.now + kClientsRemembered;
-  const bool beside = context_.now < beside_until_;
+  if (!building_.empty()) build_next();
+  builds_recovered_ = builds_recovered_ && is_busy();
+}
+
+// Only an index whose remaining entries cannot fit leaves the last memory to the clients.
+bool IndexBuilder::lacks_memory(const Replica& r) {
+  if (r.rows.ordered().has_reserved_memory() || r.rows.ordered().complete()) return false;
+  const std::uint64_t rest = unbuilt_bytes(r.rows);
+  return (replicas_.is_crowded_by(0, rest) && replicas_.is_crowded_by(rest, 0)) || !replicas_.room_for_writes();
+}
+
+void IndexBuilder::build_next() {
+  const work::Doing doing("building an ordered index");
+  const bool beside = clients_.are_active();
   Replica* r = replicas_.find(building_.back());
-  // Only an index whose remaining entries cannot fit leaves the last memory to the clients.
-  const std::uint64_t rest = r == nullptr ? 0 : unbuilt_bytes(r->rows);
-  const bool crowds = replicas_.is_crowded_by(0, rest) && replicas_.is_crowded_by(rest, 0);
-  if (crowds || !replicas_.room_for_writes()) {
+  if (r != nullptr && r->rows.ordered().is_postponed()) r = nullptr;  // it is a new replica of that fragment
+  const bool lacks_room = r != nullptr && lacks_memory(*r);
+  const bool lacks_columns = r != nullptr && r->rows.cold() != nullptr && r->rows.cold()->lacks_indexed_columns();
+  is_blocked_ = lacks_room || lacks_columns;  // a pass brings such columns to memory
+  if (lacks_room) {
     NDB_PROBE("txn.index_waits_for_memory");
-    next_piece_ = context_.now + kPauseWithoutMemory;
-    if (told_full_ != 0 && context_.now - told_full_ < kTellNoMemory) return;
-    told_full_ = context_.now;
-    const TableState* t = replicas_.table(building_.back().table);
-    context_.log(env::Severity::warning, "an index of table '" + (t == nullptr ? std::string() : t->table->name) +
-                                             "' waits: there is no room for it in DataMemory");
+    queued_[r->ref] = false;  // a job that waited for it could never bring more memory
+    warn_of_memory(r->table);
+  }
+  if (is_blocked_) {
+    const auto is_urgent = [&](const FragmentRef& f) { return queued_.at(f); };
+    const auto urgent = std::find_if(building_.begin(), building_.end() - 1, is_urgent);
+    const bool has_urgent = urgent != building_.end() - 1;
+    std::rotate(building_.begin(), has_urgent ? urgent + 1 : building_.end() - 1, building_.end());
+    next_piece_ = context_.now + (lacks_room && !has_urgent ? kPauseWithoutMemory : kPauseForColumns);
     return;
   }
-  if (r != nullptr && r->rows.cold() != nullptr && r->rows.cold()->lacks_indexed_columns()) {
-    std::rotate(building_.begin(), building_.end() - 1, building_.end());  // a pass brings them to memory first
-    next_piece_ = context_.now + kPauseForColumns;
-    return;
-  }
-  if (r == nullptr || !r->rows.build_some(beside ? kRowsBeside : kRowsAlone)) {
+  if (r == nullptr || !r->rows.build_some(beside ? kRowsBeside : kRowsAlone, replicas_.bytes_for_sorting())) {
+    queued_.erase(building_.back());
     building_.pop_back();
-    list_unfinished();
   }
   if (!building_.empty()) next_piece_ = context_.now + (beside ? kPauseBeside : 0);
+}
+
+void IndexBuilder::warn_of_memory(const TableState& t) {
+  if (told_full_ != 0 && context_.now - told_full_ < kTellNoMemory) return;
+  told_full_ = context_.now;
+  context_.log(env::Severity::warning,
+               "an index of table '" + t.table->name + "' waits: there is no room for it in DataMemory");
 }
 
 }  // namespace ndb::txn

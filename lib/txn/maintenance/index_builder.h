@@ -1,9 +1,12 @@
 // Gives the replicas of this worker the ordered indexes of their tables, and builds those of tables that have rows, a
 // piece at a time (engine/ordered_indexes.h). Writers keep the finished part up to date meanwhile.
 //
-// Pace: while clients are served, 64 rows every 200 us; otherwise 1,024 rows a step, one step after the other. It
-// stops while DataMemory has no room for new rows. The node's heartbeats name the tables that are not finished, and the
-// leader declares an index ready when no node names its table (control/index_watch.h).
+// A replica that is being filled postpones its indexes: during a recovery, while a peer fills it, and while a job does
+// (meta/new_fragments.h). They are built afterwards, in the memory that was reserved for them.
+//
+// Pace: while clients are served, 40 us of work every 200 us; otherwise steps of 0.6 ms, one after the other. A new
+// index waits while DataMemory has no room for new rows. The node's heartbeats name the tables that are not finished,
+// and the leader declares an index ready when no node names its table (control/index_watch.h).
 //
 // An index that ends with the key also gets a tree in the order of hashes, but only while clients ask for that
 // (meta/ties.h).
@@ -11,6 +14,7 @@
 #include <map>
 #include <vector>
 
+#include "txn/client_activity.h"
 #include "txn/context.h"
 #include "txn/replicas.h"
 
@@ -22,25 +26,35 @@ class IndexBuilder {
 
   void table_changed(TableState& t);  // it may have other indexes
   void wanted(const FragmentRef& f);  // a client asks for an index that its replica here lacks
+  void added(Replica& r);
+  void review(Replica& r);  // its filling may have ended
+  void review(TableId table);
+  void recovered();
   // A client reads this order. Returns null if the replica has no complete tree for it yet.
   const store::Tree* use(Replica& r, std::uint64_t index);
   void step();  // does nothing before wake()
   Time wake() const { return std::min(next_piece_, next_expiry_); }
-  const std::vector<TableId>& unfinished() const { return unfinished_; }  // tables, ascending
+  std::vector<TableId> unfinished() const;  // as in wire::Heartbeat, but in any order
+  // A starting node waits for these two. Neither counts indexes that cannot be built now.
+  bool is_busy() const { return !building_.empty() && !is_blocked_; }
+  bool builds_recovered() const { return builds_recovered_; }
 
  private:
-  void list_unfinished();
+  bool is_filled_by_job(const Replica& r) const;
+  bool lacks_memory(const Replica& r);
+  void build_next();
+  void warn_of_memory(const TableState& t);
   std::vector<std::uint64_t> orders_of(const meta::Table& table, const meta::OrderedIndex& index);
   void expire_hash_orders();
 
   Context& context_;
   Replicas& replicas_;
-  std::vector<FragmentRef> building_;  // the last one first
-  std::vector<TableId> unfinished_;
+  ClientActivity clients_{context_};
+  std::vector<FragmentRef> building_;   // the last one first
+  std::map<FragmentRef, bool> queued_;  // the same. True: its indexes were postponed
+  bool is_blocked_ = false, builds_recovered_ = false;
   std::map<std::pair<TableId, std::uint64_t>, Time> hash_orders_;  // until when each is kept
   Time next_piece_ = kNever, next_expiry_ = kNever;
-  std::uint64_t served_ = 0;  // operations of clients, at the last piece
-  Time beside_until_ = 0;     // clients count as active
   Time told_full_ = 0;
 };
 

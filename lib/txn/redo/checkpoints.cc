@@ -13,6 +13,8 @@ namespace {
 constexpr std::uint64_t kShrinkingShare = 16;          // of DataMemory: when so much was freed, a checkpoint is due
 constexpr std::size_t kCheckpointPiece = 64u << 10;    // of rows, in one step: up to 1 ms if they are small and cold
 constexpr Time kCheckpointPause = 250 * kMicrosecond;  // between pieces, for other work
+constexpr std::size_t kPiecesAlone = 4;                // in one step without clients
+constexpr Time kFreeingPause = 500 * kMillisecond;     // after which a wave of removals counts as ended
 constexpr std::size_t kCheckpointBacklog = 4u << 20;
 constexpr Time kCheckpointRetry = 2 * kSecond;  // after a checkpoint that found no disk space
 constexpr Time kTellFull = 60 * kSecond;
@@ -68,9 +70,13 @@ std::uint64_t Checkpoints::weight(std::uint64_t most) const {
 
 void Checkpoints::remove_superseded() {
   memory_peak_ = std::max(memory_peak_, replicas_.memory_used());
-  memory_freed_ = std::max(memory_freed_, memory_peak_ - replicas_.memory_used());
+  if (const std::uint64_t fall = memory_peak_ - replicas_.memory_used(); fall > memory_freed_) {
+    memory_freed_ = fall;
+    freeing_until_ = context_.now + kFreeingPause;
+  }
   std::size_t i = finished_.size();
   while (i > 0 && !(finished_[i - 1].on_disk && finished_[i - 1].newest <= context_.catalog->durable_epoch)) i--;
+  if (i != 0) copies_.note_usable(finished_[i - 1].id);
   if (i == 0 || (i == 1 && kept_ == finished_[0].from)) return;  // none is usable, or this is done
   NDB_PROBE("txn.trim_behind_checkpoint");
   const Finished& usable = finished_[i - 1];
@@ -85,8 +91,10 @@ void Checkpoints::remove_superseded() {
 bool Checkpoints::due(bool allowed, bool fetching) const {
   if (writer_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   if (owed() && !fetching) return true;
+  if (!fetching && copies_.await_later_than(finished_.empty() ? 0 : finished_.back().id)) return true;
   // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
-  if (allowed && memory_freed_ > replicas_.claim().share() / kShrinkingShare) return true;
+  const bool has_shrunk = memory_freed_ > replicas_.claim().share() / kShrinkingShare;
+  if (allowed && has_shrunk && context_.now >= freeing_until_) return true;
   const store::ValueLog& log = replicas_.value_log();
   if (log.in_use() && removals_tag_ == 0 && (allowed || log.busy()) && log.wants_checkpoint()) {
     NDB_PROBE("disk.checkpoint_frees_places");
@@ -105,6 +113,7 @@ void Checkpoints::begin(Epoch flushed) {
   serial_ = replicas_.value_log().begin_checkpoint();
   h.from = redo_.place();
   h.complete = flushed;
+  copies_.note_checkpoint();
   memory_peak_ = 0;
   freed_before_ = std::exchange(memory_freed_, 0);
   redo_at_last_ = redo_.position();
@@ -157,11 +166,12 @@ void Checkpoints::step() {
   next_piece_ = context_.now + kCheckpointPause;
   if (disk_.out_of_room()) return finish();  // the disk will answer that it is not complete
   if (disk_.checkpoint_backlog() < kCheckpointBacklog) {
-    const Bytes piece = writer_->step(kCheckpointPiece);
+    const Bytes piece = writer_->step(kCheckpointPiece * (clients_.are_active() ? 1 : kPiecesAlone));
     if (!piece.empty()) disk_.write_checkpoint(id_, piece);
     context_.counters.checkpoint_bytes += piece.size();
   } else {
     context_.counters.checkpoint_waits++;
+    next_piece_ += 3 * kCheckpointPause;
   }
   if (!writer_->scanned()) return;
   disk_.write_checkpoint(id_, writer_->end(context_.epoch));
@@ -170,6 +180,7 @@ void Checkpoints::step() {
 
 void Checkpoints::forget(const FragmentRef& ref) {
   if (writer_) writer_->forget(ref);
+  copies_.forget(ref);
 }
 
 void Checkpoints::finish() {

@@ -4,6 +4,8 @@
 // A joining node flushes no epoch, so nothing could be restored from a checkpoint that it writes while it fetches rows.
 // It *skips* those: the redo is freed all the same, and it owes one checkpoint when it has all rows. So a fill takes
 // linear time, however small the ring is.
+//
+// Rows that a reorganisation copies in bulk are written once, by a checkpoint (unlogged_copies.h).
 #pragma once
 #include <optional>
 #include <vector>
@@ -16,6 +18,8 @@
 #include "txn/redo/redo_marks.h"
 #include "txn/replicas.h"
 #include "txn/redo/spills.h"
+#include "txn/redo/unlogged_copies.h"
+#include "txn/client_activity.h"
 
 namespace ndb::txn {
 
@@ -34,6 +38,8 @@ class Checkpoints : private store::CheckpointWriter::Source {
   void begin(Epoch flushed);
   void skip();  // REQUIRES: the disk has all redo, and is not full
   bool owed() const;
+  bool takes_copies(const Replica& r, std::size_t bytes) { return !full_ && copies_.take(r, bytes, id_ + 1); }
+  std::vector<TableId> unsaved_tables() const { return copies_.awaited_tables(); }
   void step();  // writes a piece when it is time for one
 
   // The replica is new, emptied or gone: it is not read any more.
@@ -77,6 +83,8 @@ class Checkpoints : private store::CheckpointWriter::Source {
   DiskTags& tags_;
   const RedoMarks marks_;
   Spills spills_;
+  UnloggedCopies copies_{context_, replicas_};
+  ClientActivity clients_{context_};
   std::optional<store::CheckpointWriter> writer_;  // of the checkpoint under way
   FragmentRef cursor_;                             // its place among the replicas
   StateRest state_;                                // of the replica that it has reached
@@ -89,6 +97,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
   std::vector<Finished> finished_;  // ascending
   std::uint64_t memory_peak_ = 0;   // since the last checkpoint began
   std::uint64_t memory_freed_ = 0;  // the deepest fall below it
+  Time freeing_until_ = 0;          // that fall may go on
   std::uint64_t freed_before_ = 0;  // the same when it began; counts again if it is given up
   std::uint64_t redo_at_last_ = 0;  // position when the last checkpoint began
   std::uint64_t kept_ = 0;          // redo from here on is still needed

@@ -87,11 +87,6 @@ std::uint64_t Persistence::redo_room() const {
   return room > redo_->bytes() ? room - redo_->bytes() : 0;
 }
 
-bool Persistence::room_to_move() const {
-  constexpr std::size_t kBacklogMax = limits::kRedoBufferBytesMax / 8;
-  return !logs() || (ring_room() >= marks_.moving && disk_->backlog() <= kBacklogMax);
-}
-
 // Epochs become durable without this node until it is in sync.
 void Persistence::catalog_changed() {
   if (in_sync_) exact_from_ = 0;  // it may join another group

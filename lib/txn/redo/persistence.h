@@ -42,6 +42,10 @@ class Persistence {
     if (redo_) redo_->record(r.ref, sequence, epoch, record);
   }
   void log(const Replica& r, const Run& run, Bytes records);  // the same writes in both forms
+  // True: these copied rows need no redo, because a checkpoint will save them before their job's commit point.
+  bool leaves_to_checkpoint(const Replica& r, std::size_t bytes) {
+    return logs() && checkpoints_->takes_copies(r, bytes);
+  }
   void log_created(Replica& r);
   void log_dropped(const Replica& r);
   // Peers begin to fill a replica: its state is in their first batch.
@@ -52,7 +56,7 @@ class Persistence {
   std::uint64_t redo_room() const;
   std::uint64_t ring_room() const { return checkpoints_->redo_room(); }
   // Whether a reorganisation may add rows: clients do not wait for its checkpoints.
-  bool room_to_move() const;
+  bool room_to_move() const { return !logs() || ring_room() >= marks_.moving; }
 
   // ---- reading it back. REQUIRES: logs()
   store::Disk& disk() const { return *disk_; }
@@ -96,6 +100,10 @@ class Persistence {
   // ---- checkpoints
   void checkpoint_step(bool allowed);
   bool owes_checkpoint() const { return checkpoints_ && checkpoints_->owed(); }  // until then its files are useless
+  // Tables whose jobs wait for a checkpoint of their copied rows.
+  std::vector<TableId> unsaved_tables() const {
+    return checkpoints_ ? checkpoints_->unsaved_tables() : std::vector<TableId>();
+  }
   // The epoch that must be durable before a checkpoint frees redo; 0 = none.
   Epoch checkpoint_epoch() const { return checkpoints_ ? checkpoints_->wanted_epoch() : 0; }
   Time wake() const { return checkpoints_ ? checkpoints_->wake() : kNever; }

@@ -10,8 +10,9 @@
 //     v      ------- reserve: commits, aborts, ends of epochs
 //
 // `moving` and `roomy` apply to the ring alone. Reorganisations and fills write as fast as they may, and would use up
-// any ring while a checkpoint of wide rows is written. They pause when a third of it is left. Without load a checkpoint
-// leaves two of three files free: more than `roomy`, which is at most half of the ring.
+// any ring while a checkpoint of wide rows is written. They pause when a third of it is left, or more of a small one,
+// so that what they have sent by then stays clear of `low`. Without load a checkpoint leaves two of three files free:
+// more than `roomy`, which is at most half of the ring.
 #pragma once
 #include <algorithm>
 #include <cstdint>
@@ -30,8 +31,8 @@ struct RedoMarks {
         ample(std::min(l.capacity() / 2, limits::kRedoAmpleMax)),
         tight((low + ample) / 2),
         fill(tight - low),
-        moving(l.capacity() / 3),
-        roomy(std::max(ample, moving + fill)),
+        moving(std::max(l.capacity() / 3, (tight + ample) / 2)),
+        roomy(std::clamp(moving + fill, ample, l.capacity() / 2)),
         early(l.capacity() / 16) {}
   std::uint64_t under_way = 0;
   std::uint64_t reserve = 0;

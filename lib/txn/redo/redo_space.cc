@@ -3,12 +3,15 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "meta/new_fragments.h"
 
 namespace ndb::txn {
 
 namespace {
 constexpr Time kWarnAgain = 60 * kSecond;
-constexpr std::uint16_t kAnyShare = 0xffff;  // on the wire; else KiB
+constexpr std::uint16_t kAnyShare = 0xffff;  // on the wire; else an even number of KiB
+constexpr std::uint16_t kPausesPlanned = 1;  // added to that
+constexpr std::size_t kBacklogMax = limits::kRedoBufferBytesMax / 8;
 
 // The prepared transactions of a fragment must fit one chunk of a checkpoint, and one frame. Small ones always do.
 bool too_much_prepared(const Replica& r, std::size_t bytes) {
@@ -62,6 +65,15 @@ Error RedoSpace::admit_piece(const Replica& r, std::size_t bytes) const {
   return own_ + log_bytes > most || context_.open * kEndBytes > most ? Error::redo_full : Error::ok;
 }
 
+Error RedoSpace::admit_planned(const Replica& r, std::size_t bytes) const {
+  const auto pauses = [&](const RemoteReplica& p) { return paused_elsewhere_.contains(place(p.node, p.worker)); };
+  if (paused_ || std::ranges::any_of(r.remotes, pauses)) return Error::redo_full;
+  if (const Error e = admit(r, bytes); e != Error::ok) return e;
+  return own_ != 0 && own_ + bytes > smallest_share(r) / 2 ? Error::stream_full : Error::ok;
+}
+
+bool RedoSpace::has_room_for_planned() const { return !paused_ && paused_elsewhere_.empty() && own_ <= share() / 4; }
+
 void RedoSpace::count(Replica& r) {
   (r.counted_primary ? own_ : followed_) -= r.counted;
   r.counted = r.buffer.size() + kEntryBytes * (r.appended - r.committed);
@@ -77,15 +89,24 @@ void RedoSpace::count_source(const Replica& r) {
 
 std::uint16_t RedoSpace::share_to_send() const {
   const std::uint64_t bytes = share();
-  return bytes == kAny ? kAnyShare : static_cast<std::uint16_t>(std::min<std::uint64_t>(bytes >> 10, kAnyShare - 1));
+  if (bytes == kAny) return kAnyShare;
+  const std::uint64_t even = std::min<std::uint64_t>(bytes >> 10, kAnyShare - 2) / 2 * 2;
+  const bool tells = paused_ && context_.catalog->feature_level >= meta::kLevelWithBulkMoves;
+  return static_cast<std::uint16_t>(even + (tells ? kPausesPlanned : 0));
 }
 
 void RedoSpace::set_share(NodeId node, WorkerId worker, std::uint16_t sent) {
-  shares_[place(node, worker)] = sent == kAnyShare ? kAny : std::uint64_t{sent} << 10;
+  const bool pauses = sent != kAnyShare && (sent & kPausesPlanned) != 0;
+  shares_[place(node, worker)] = sent == kAnyShare ? kAny : std::uint64_t{sent} / 2 << 11;
+  if (pauses && context_.catalog->feature_level >= meta::kLevelWithBulkMoves) {
+    paused_elsewhere_.insert(place(node, worker));
+  } else if (!paused_elsewhere_.empty()) {
+    paused_elsewhere_.erase(place(node, worker));
+  }
 }
 
 void RedoSpace::node_down(NodeId node) {
-  for (std::size_t w = 0; w < limits::kWorkersMax; w++) shares_[place(node, static_cast<WorkerId>(w))] = kAny;
+  for (std::size_t w = 0; w < limits::kWorkersMax; w++) set_share(node, static_cast<WorkerId>(w), kAnyShare);
 }
 
 RedoSpace::Change RedoSpace::watch() {
@@ -97,12 +118,14 @@ RedoSpace::Change RedoSpace::watch() {
   low_ = free < (was_low ? marks.ample : marks.low);
   tight_ = free < (was_tight ? marks.ample : marks.tight) ||
            persistence_.ring_room() < (was_tight ? marks.roomy : marks.moving);
+  const bool was_paused = paused_;
+  paused_ = !persistence_.room_to_move() || persistence_.disk().backlog() > kBacklogMax / (was_paused ? 2 : 1);
   if (low_ != was_low) NDB_PROBE("txn.redo_low");
   if (low_ && !was_low && (told_ == 0 || context_.now - told_ > kWarnAgain)) {
     told_ = context_.now;
     context_.log(env::Severity::warning, "the redo log is nearly full: writes wait for a checkpoint");
   }
-  return {.shares = low_ != was_low, .room = was_tight && !tight_};
+  return {.shares = low_ != was_low || paused_ != was_paused, .room = was_tight && !tight_};
 }
 
 }  // namespace ndb::txn

@@ -2,7 +2,7 @@
 //
 // Each worker that is the primary of fragments replicated here is a *source* (this worker too) and may have its share
 // of RedoMarks::under_way in its streams. A worker that runs low tells its sources to accept no new writes
-// (Error::redo_full) until a checkpoint has freed space.
+// (Error::redo_full) until a checkpoint has freed space. Long before that, it tells them to pause planned work.
 #pragma once
 #include <set>
 #include <utility>
@@ -28,6 +28,9 @@ class RedoSpace {
   // accepted already.
   Error admit(const Replica& r, std::size_t bytes) const;
   Error admit_piece(const Replica& r, std::size_t bytes) const;  // of changes that were admitted as a whole
+  // The same for planned work. It gets half of a share at most, and nothing while a replica is short of room.
+  Error admit_planned(const Replica& r, std::size_t bytes) const;
+  bool has_room_for_planned() const;  // the same for work whose streams are not known yet
   // The least that the replicas of this stream grant to this worker; 0 while one of them is low.
   std::uint64_t smallest_share(const Replica& r) const;
   // A transaction is admitted piece by piece, and checkpoints make room for the next ones.
@@ -73,6 +76,8 @@ class RedoSpace {
   std::uint64_t followed_ = 0;  // and in the others
   std::set<std::pair<NodeId, WorkerId>> sources_{{context_.node, context_.worker}}, recounted_;
   bool low_ = false;
+  bool paused_ = false;                     // planned work waits for this log,
+  std::set<std::size_t> paused_elsewhere_;  // and for these, as in shares_
   bool tight_ = false;
   Time told_ = 0;                      // when the last warning about it was logged
   std::vector<std::uint64_t> shares_;  // of other workers' logs, by node and worker

@@ -338,6 +338,7 @@ void FillReceiver::on_end(const FillMessage& m, NodeId from) {
   if (!r->resumed || m.batch != r->fill_batches) return;
   r->filled = true;
   begun_.erase(r->ref);
+  index_builder_.review(*r);
   if (filled() && replicas_.overdrawn()) context_.out_of_memory = true;
   request();
 }

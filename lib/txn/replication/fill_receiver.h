@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "txn/context.h"
+#include "txn/maintenance/index_builder.h"
 #include "txn/messages.h"
 #include "txn/commit/participant.h"
 #include "txn/redo/persistence.h"
@@ -15,10 +16,11 @@ namespace ndb::txn {
 
 class FillReceiver {
  public:
-  FillReceiver(Context& context, Replicas& replicas, Persistence& persistence, RedoSpace& space,
-               Replication& replication, Participant& participant)
+  FillReceiver(Context& context, Replicas& replicas, IndexBuilder& index_builder, Persistence& persistence,
+               RedoSpace& space, Replication& replication, Participant& participant)
       : context_(context),
         replicas_(replicas),
+        index_builder_(index_builder),
         persistence_(persistence),
         space_(space),
         replication_(replication),
@@ -58,6 +60,7 @@ class FillReceiver {
 
   Context& context_;
   Replicas& replicas_;
+  IndexBuilder& index_builder_;
   Persistence& persistence_;
   RedoSpace& space_;
   Replication& replication_;

@@ -2,20 +2,19 @@
 
 #include <algorithm>
 
+#include "meta/new_fragments.h"
+
 namespace ndb::txn {
 
 namespace {
 constexpr std::size_t kMoveBytes = 128u << 10;  // of one batch, about; a small redo log makes the mover ask for less
+constexpr std::size_t kDropBytes = 512u << 10;  // of the rows that one record looks at
+static_assert(sizeof(store::BucketSet) * 8 == limits::kBuckets, "a record holds it as it is");
 }  // namespace
 
-RowMoves::RowMoves(Context& context, Replicas& replicas, const Persistence& persistence, RedoSpace& space,
-                   Replication& replication, Participant& participant)
-    : context_(context),
-      replicas_(replicas),
-      persistence_(persistence),
-      space_(space),
-      replication_(replication),
-      participant_(participant) {
+RowMoves::RowMoves(Context& context, Replicas& replicas, RedoSpace& space, Replication& replication,
+                   Participant& participant)
+    : context_(context), replicas_(replicas), space_(space), replication_(replication), participant_(participant) {
   participant_.row_locked = [this](FragmentRef ref, std::uint32_t branch, bool ok, Bytes image, Bytes key,
                                    std::uint64_t hash) {
     if (row_locked) row_locked(ref, branch, ok, image, key, hash);
@@ -51,6 +50,7 @@ RowMoves::Taken RowMoves::take(FragmentRef from, std::span<const FragmentId> to,
     const std::uint16_t b = meta::bucket_of(r->rows.hash_of(ref));
     return d.next.empty() || d.map[b] != from.fragment || !std::ranges::binary_search(to, d.next[b]);
   });
+  for (const store::RowRef ref : found_) r->rows.fetch_whole(ref);
   if (!r->rows.pin(found_, &r->move_pins)) return taken;
   store::Pins pins = std::move(r->move_pins);
   const std::uint32_t branch = participant_.hold_rows(*r);
@@ -114,27 +114,52 @@ std::uint64_t RowMoves::drop(FragmentRef from, std::uint64_t cursor, std::size_t
       std::ranges::any_of(participant_.uncommitted_images(*r), strays))
     return cursor;
   found_.clear();
-  const std::uint64_t next = r->rows.scan(cursor, found_, r->rows.rows_in(kMoveBytes, rows_max));
-  removals_.clear();
-  std::uint32_t n = 0;
-  store::KeyBuffer buffer;
-  for (const store::RowRef ref : found_) {
-    const store::Row* row = r->rows.row(ref);
-    const std::uint64_t hash = r->rows.hash_of(ref);
-    if (d.next.empty() || d.next[meta::bucket_of(hash)] == from.fragment) continue;
-    if (row->lock != 0 || !row->committed()) return cursor;
-    const Bytes key = r->rows.key_of(ref, buffer);
-    removals_.put(Change{ChangeKind::remove, 0, static_cast<std::uint16_t>(key.size()), 0, hash});
-    removals_.raw(key);
-    n++;
+  store::HashRange hashes;
+  const std::uint64_t next = r->rows.scan(cursor, found_, r->rows.rows_in(kDropBytes, rows_max), &hashes);
+  std::erase_if(found_, [&](store::RowRef ref) {
+    return d.next.empty() || d.next[meta::bucket_of(r->rows.hash_of(ref))] == from.fragment;
+  });
+  if (std::ranges::any_of(found_, [&](store::RowRef ref) { return r->rows.row(ref)->lock != 0; })) return cursor;
+  const auto n = static_cast<std::uint32_t>(found_.size());
+  if (n > 0) {
+    const bool names_buckets = context_.catalog->feature_level >= meta::kLevelWithBulkMoves;
+    removals_.clear();
+    names_buckets ? name_buckets(*r, hashes) : name_keys(*r);
+    const Error e = space_.admit(*r, removals_.size());
+    if (e == Error::txn_too_large && rows_max > 1) return drop(from, cursor, rows_max / 2, dropped, busy);
+    if (e != Error::ok) return cursor;
+    replication_.append(*r, {.kind = RecordKind::drop, .changes = names_buckets ? 0 : n}, removals_.view());
   }
-  if (const Error e = n > 0 ? space_.admit(*r, removals_.size()) : Error::ok; e != Error::ok) {
-    return e == Error::txn_too_large && rows_max > 1 ? drop(from, cursor, rows_max / 2, dropped, busy) : cursor;
-  }
-  if (n > 0) replication_.append(*r, {.kind = RecordKind::drop, .changes = n}, removals_.view());
   *dropped += n;
   *busy = false;
   return next;
+}
+
+void RowMoves::name_buckets(const Replica& r, const store::HashRange& hashes) {
+  const meta::Distribution& d = r.table.table->distribution;
+  if (const std::pair now{r.ref, d.view}; std::exchange(foreign_to_, now) != now) {
+    work::add(limits::kBuckets / 32);
+    for (std::uint16_t b = 0; b < limits::kBuckets; b++) foreign_[b] = d.next[b] != r.ref.fragment;
+  }
+  removals_.put(DroppedHashes{static_cast<std::uint32_t>(hashes.from), static_cast<std::uint32_t>(hashes.to - 1)});
+  removals_.put(foreign_);
+}
+
+// Of found_, for the nodes of release 1.4.
+void RowMoves::name_keys(const Replica& r) {
+  store::KeyBuffer buffer;
+  for (const store::RowRef ref : found_) {
+    const Bytes key = r.rows.key_of(ref, buffer);
+    removals_.put(Change{ChangeKind::remove, 0, static_cast<std::uint16_t>(key.size()), 0, r.rows.hash_of(ref)});
+    removals_.raw(key);
+  }
+}
+
+void RowMoves::drop_buckets(Replica& r, Bytes record_body) {
+  Reader in(record_body);
+  const auto hashes = in.get<DroppedHashes>();
+  const auto buckets = in.get<store::BucketSet>();
+  if (in.done()) r.rows.remove_buckets(buckets, {hashes.first, std::uint64_t{hashes.last} + 1});
 }
 
 std::uint64_t RowMoves::outcomes(FragmentRef from, std::uint64_t session, Writer& w) const {
@@ -155,8 +180,7 @@ void RowMoves::end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const
 Error RowMoves::put(FragmentRef to, Bytes changes, std::uint64_t tag) {
   Replica* r = primary(to);
   if (r == nullptr) return Error::stale_view;
-  if (!persistence_.room_to_move()) return Error::redo_full;
-  if (const Error e = space_.admit(*r, changes.size()); e != Error::ok) return e;
+  if (const Error e = space_.admit_planned(*r, changes.size()); e != Error::ok) return e;
   // Every image is checked: they came over the network.
   ChangeView c;
   Bytes rest = changes;
@@ -197,7 +221,7 @@ Error RowMoves::check_headroom(FragmentRef to, std::size_t bytes) {
 Error RowMoves::put_outcomes(FragmentRef to, Bytes outcomes, std::uint64_t tag) {
   Replica* r = primary(to);
   if (r == nullptr) return Error::stale_view;
-  if (const Error e = space_.admit(*r, outcomes.size()); e != Error::ok) return e;
+  if (const Error e = space_.admit_planned(*r, outcomes.size()); e != Error::ok) return e;
   Outcomes check;  // they came over the network
   Reader in(outcomes);
   if (!check.merge(in, 0) || !in.done()) return Error::bad_message;

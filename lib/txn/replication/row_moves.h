@@ -7,7 +7,6 @@
 
 #include "txn/context.h"
 #include "txn/commit/participant.h"
-#include "txn/redo/persistence.h"
 #include "txn/redo/redo_space.h"
 #include "txn/replicas.h"
 #include "txn/replication/replication.h"
@@ -16,8 +15,7 @@ namespace ndb::txn {
 
 class RowMoves {
  public:
-  RowMoves(Context& context, Replicas& replicas, const Persistence& persistence, RedoSpace& space,
-           Replication& replication, Participant& participant);
+  RowMoves(Context& context, Replicas& replicas, RedoSpace& space, Replication& replication, Participant& participant);
 
   // ---- the old fragment
   struct Taken {               // a batch of share-locked rows
@@ -35,8 +33,9 @@ class RowMoves {
   // The row is share-locked by `branch` (release), or gone (empty image); !ok: time-out or lost, try again.
   std::function<void(FragmentRef, std::uint32_t branch, bool ok, Bytes image, Bytes key, std::uint64_t hash)>
       row_locked;
-  // Appends removals of those rows of the next range that now belong to another fragment. Returns the next cursor.
+  // Appends the removal of those rows of the next range that now belong to another fragment. Returns the next cursor.
   std::uint64_t drop(FragmentRef from, std::uint64_t cursor, std::size_t rows_max, std::uint32_t* dropped, bool* busy);
+  static void drop_buckets(Replica& r, Bytes record_body);  // at each replica, when the record is committed
   // The outcomes that it remembers (txn/outcomes.h), a part at a time, for the fragment that receives its rows.
   std::uint64_t outcomes(FragmentRef from, std::uint64_t session, Writer& w) const;
   void end_of_outcomes(FragmentRef from, FragmentId to, Writer& w) const;
@@ -67,15 +66,18 @@ class RowMoves {
   }
   Error lack_of_memory() const { return replicas_.is_freeing() ? Error::not_ready : Error::memory_full; }
   std::uint64_t find_rows(Replica& r, std::uint64_t cursor, std::size_t rows_max);
+  void name_buckets(const Replica& r, const store::HashRange& hashes);
+  void name_keys(const Replica& r);
 
   Context& context_;
   Replicas& replicas_;
-  const Persistence& persistence_;
   RedoSpace& space_;
   Replication& replication_;
   Participant& participant_;
-  std::vector<store::RowRef> found_;  // scratch
-  Writer removals_;                   // scratch
+  std::vector<store::RowRef> found_;         // scratch
+  Writer removals_;                          // scratch
+  store::BucketSet foreign_;                 // the buckets of other fragments,
+  std::pair<FragmentRef, View> foreign_to_;  // for this one in this view
 };
 
 }  // namespace ndb::txn

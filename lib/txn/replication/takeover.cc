@@ -104,12 +104,15 @@ void Takeover::update_table(const std::shared_ptr<const meta::Table>& table) {
       made.born = born;
       made.role = self->state == meta::NodeState::in_sync ? Role::backup : Role::joining;
       persistence_.log_created(made);
+      index_builder_.added(made);
     }
     update_replica(*t.replicas[f]);
+    index_builder_.review(*t.replicas[f]);
     // The old fragments have given no lease since the last phase but one, and writers leave them out from the next.
     if (d.phase == meta::Phase::switched) t.replicas[f]->row_lease.hold(context_.now);
     space_.count_source(*t.replicas[f]);
   }
+  for (const TableId hidden : table->alteration.tables) index_builder_.review(hidden);
 }
 
 void Takeover::update_replica(Replica& r) {

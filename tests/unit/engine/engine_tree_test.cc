@@ -202,7 +202,7 @@ TEST_CASE("a tree agrees with a sorted model at every size and in every order of
     INFO("way " << static_cast<int>(way));
     Modelled m({{1, way == Way::down}});
     Prng random(static_cast<std::uint64_t>(way) + 1);
-    // A leaf holds 170 entries, an inner node 127 links.
+    // A leaf holds 170 entries, an inner node 128 children.
     const std::set<std::uint64_t> looked_at{1, 8, 9, 17, 169, 170, 171, 172, 255, 340, 341, 10795, 21590, 21591, 30000};
     for (std::uint64_t i = 1; i <= *looked_at.rbegin(); i++) {
       const auto n = static_cast<std::int64_t>(i);
