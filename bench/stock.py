@@ -40,16 +40,17 @@ def running(words: list[str], log: str, address: str | tuple[str, int]) -> Itera
 
 
 @contextlib.contextmanager
-def data_nodes(programs: str, parameters: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yields their directory and the connect string."""
+def data_nodes(programs: str, parameters: Sequence[str], spares: Sequence[int] = ()) -> Iterator[tuple[str, str]]:
+    """Yields their directory and the connect string. The spares run without a node group."""
+    nodes = dict.fromkeys((1, 2), ("127.0.0.1", 0)) | dict.fromkeys(spares, ("127.0.0.1", cluster.NO_GROUP))
     with tempfile.TemporaryDirectory(prefix="ndb-measure.") as directory, contextlib.ExitStack() as servers:
         port = cluster.free_ports(1)[0]
         address = f"127.0.0.1:{port}"
         with open(f"{directory}/config.ini", "w", encoding="utf-8") as file:
-            file.write(cluster.configuration(directory, {49: ("127.0.0.1", port)}, dict.fromkeys((1, 2), ("127.0.0.1", None)),
+            file.write(cluster.configuration(directory, {49: ("127.0.0.1", port)}, nodes,
                                              ["NoOfReplicas=2", "FragmentLogFileSize=64M", *parameters]))
         commands = [["ndb_mgmd", "-f", f"{directory}/config.ini", f"--configdir={directory}"],
-                    *(["ndbd", f"--ndb-nodeid={node}", f"--ndb-connectstring={address}"] for node in (1, 2))]
+                    *(["ndbd", f"--ndb-nodeid={node}", f"--ndb-connectstring={address}"] for node in nodes)]
         for name, *words in commands:
             command = [f"{programs}/{name}", *words, "--nodaemon"]
             servers.enter_context(running(command, f"{directory}/log", ("127.0.0.1", port)))
