@@ -9,6 +9,8 @@
 #include "base/text.h"
 #include "meta/command.h"
 #include "meta/listed.h"
+#include "meta/load_mark.h"
+#include "meta/names.h"
 #include "meta/widening.h"
 #include "store/row_converter.h"
 
@@ -279,6 +281,21 @@ Rewrite BackupReader::rewrite_after_replay(TableId table) const {
   return mark == Rewrite::filling || mark == Rewrite::doubtful ? Rewrite::doubtful : Rewrite::none;
 }
 
+std::vector<TableId> BackupReader::undo_loads(Epoch reached) {
+  std::vector<TableId> emptied;
+  for (const auto& [mark_id, mark] : tables_) {
+    if (!is_copy(mark)) continue;
+    for (auto& [table, t] : tables_) {
+      if (!meta::marks_load(mark, head_.cluster, table, reached)) continue;
+      t.first_number = mark.first_number;
+      content_.at(table).is_emptied = true;
+      if (content_.contains(t.side)) content_.at(t.side).is_emptied = true;
+      emptied.push_back(table);
+    }
+  }
+  return emptied;
+}
+
 Failure BackupReader::check() {
   for (const Part& p : parts_) {
     std::map<FragmentRef, store::BucketSum> found;
@@ -331,6 +348,7 @@ Failure BackupReader::each_row(TableId table, const TakeRow& take) {
 
 Failure BackupReader::each_stored_row(TableId table, const TakeRow& take) {
   const Content& c = content_.at(table);
+  if (c.is_emptied) return {};
   if (const meta::Table& t = tables_.at(table);
       c.rebuilt && t.former && t.former->id < table && tables_.contains(t.former->id)) {
     meta::Table then = t;

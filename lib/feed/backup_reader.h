@@ -55,6 +55,8 @@ class BackupReader {
   // Then an entry of the archive (feed/archive.h). A table that another one has replaced loses its name.
   Failure replay(const EntryHead& head, Bytes body);
   void note_earlier_event(Bytes encoded);  // one that the backup includes
+  // Last, with the epoch that has been reached: empties the tables that a load was filling then, and returns them.
+  std::vector<TableId> undo_loads(Epoch reached);
   using TakeRow = std::function<Failure(Bytes image)>;
   Failure each_row(TableId table, const TakeRow& take);       // a row that was moving may come several times, unchanged
   Failure each_row_once(TableId table, const TakeRow& take);  // takes memory, and reads the rows twice
@@ -73,6 +75,7 @@ class BackupReader {
     store::RowShape shape;
     std::unique_ptr<MergedChanges> changes;
     bool rebuilt = false;                     // since the backup: it began with the rows of its former version
+    bool is_emptied = false;                  // by undo_loads()
     std::vector<meta::Column> first_columns;  // after that rebuild, with the defaults that its rows got
     std::string arrived;  // changes: rows that a reorganisation brought to a fragment after its rows had been copied
     std::size_t tidy_at = kChangesUntidied;  // changed rows

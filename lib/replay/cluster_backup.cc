@@ -49,6 +49,8 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   time_ms_ = reader_.written_ms();
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
+  std::vector<TableId> emptied;
+  if (!options_.restore_epoch) emptied = reader_.undo_loads(epoch_);  // otherwise the feed completes or undoes them
   std::vector<Candidate> tables;
   const auto rewrite_of = [&](TableId id) {
     if (options_.restore_epoch) return feed::Rewrite::none;  // the feed completes the table
@@ -60,7 +62,12 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   }
   disk_objects_ = reader_.disk_objects();
   rows_ = reader_.rows();
-  return choose(tables, reader_.databases(), reader_.about().partial);
+  if (Failure f = choose(tables, reader_.databases(), reader_.about().partial)) return f;
+  for (const TableId id : emptied) {
+    if (!restored_.contains(id)) continue;
+    tool_.note(fmt::format("table '{}' gets no rows, because its LOAD DATA had not ended", restored_.at(id).from));
+  }
+  return {};
 }
 
 Failure ClusterBackup::read(std::uint64_t backup) {
@@ -232,15 +239,21 @@ Failure ClusterBackup::find_losses(client::Cluster& cluster, const std::set<std:
   return {};
 }
 
-Failure ClusterBackup::each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) {
+Failure ClusterBackup::each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) {
   const meta::Table& t = reader_.tables().at(table);
   const store::RowShape shape = *store::RowShape::make(t);
-  return reader_.each_row_once(table, [&](Bytes image) {
+  Result<LongValueParts> parts = LongValueParts();
+  if (is_long(t.columns[column].type)) parts = long_value_parts(reader_, t);
+  if (!parts) return parts.failure();
+  return reader_.each_row(table, [&](Bytes image) {
     const store::Value v = shape.get(image, column);
-    if (v.is_null() || v.reference) return Failure{};
     std::string text;
-    store::value_to_text(t.columns[column], v, &text);
-    take(text);
+    if (v.reference) {
+      for (const auto& [number, part] : (*parts)[store::LongValue::of(v.bytes)->id]) text += part;
+    } else if (!v.is_null()) {
+      store::value_to_text(t.columns[column], v, &text);
+    }
+    take({.text = text, .is_null = v.is_null(), .is_in_parts = v.reference});
     return Failure{};
   });
 }

@@ -25,7 +25,7 @@ class ClusterBackup final : public Restoration {
   Result<std::uint64_t> newest_before(const feed::PointInTime& until);
   Failure replay_archive(const feed::PointInTime& until);
   Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) override;
-  Failure each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) override;
+  Failure each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) override;
   Failure print_rows();
   bool picks_objects(const meta::Catalog& catalog) const;
   Failure restore_definitions();

@@ -34,7 +34,7 @@ struct Line {  // its views are valid until the next line is read
 
 class Input {
  public:
-  // False: the input has ended. A last line without its end is dropped: its writer died.
+  // False: the input has ended. A last line without its end is a failure: its writer died.
   Result<bool> next(Line* line);
   bool ready() const;  // more can be read without waiting
   std::uint64_t line_number() const { return lines_; }

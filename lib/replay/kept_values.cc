@@ -1,11 +1,13 @@
 #include "replay/kept_values.h"
 
+#include <climits>
 #include <cmath>
 #include <optional>
 #include <string>
 
 #include "base/text.h"
 #include "meta/widening.h"
+#include "store/ascii.h"
 #include "store/charset.h"
 #include "store/text.h"
 #include "store/value.h"
@@ -78,6 +80,25 @@ bool fits_digits(const schema::FieldNote& note, Bytes text) {
   return shown && without_zero_tail(*shown) == without_zero_tail(text);
 }
 
+bool gains_length_limit(const NotedColumn& from, const NotedColumn& to) {
+  return to.note.length_bytes() != 0 && to.note.length_bytes() != from.note.length_bytes();
+}
+
+bool fits_length(const schema::FieldNote& note, Bytes text) {
+  return store::characters_in(text) >> (CHAR_BIT * note.length_bytes()) == 0;
+}
+
+bool takes_parts(const meta::Column& from, const meta::Column& to) {
+  return meta::is_long(to.type) && (to.domain != meta::Domain::json || from.domain == to.domain);
+}
+
+// TEXT to LONGTEXT, for example.
+bool only_raises_size_limit(meta::Column from, const meta::Column& to) {
+  if (from.size_limit == 0 || (to.size_limit != 0 && to.size_limit < from.size_limit)) return false;
+  from.size_limit = to.size_limit;
+  return same_type(from, to);
+}
+
 }  // namespace
 
 NotedColumn::NotedColumn(const meta::Table& t, const meta::Column& column) : stored(column) {
@@ -88,14 +109,21 @@ NotedColumn::NotedColumn(const meta::Table& t, const meta::Column& column) : sto
 
 bool may_change_values(const NotedColumn& from, const NotedColumn& to) {
   if (changes_meaning(from, to) || gains_sign_rule(from, to) || gains_digits(from, to)) return true;
+  if (from.stored.nullable && !to.stored.nullable) return true;
+  if (gains_length_limit(from, to)) return true;
+  if (only_raises_size_limit(from.stored, to.stored)) return false;
   return !same_type(from.stored, to.stored) && !meta::is_widening(from.stored, to.stored);
 }
 
-bool keeps_value(const NotedColumn& from, const NotedColumn& to, Bytes text) {
+bool keeps_value(const NotedColumn& from, const NotedColumn& to, const BackupValue& value) {
+  if (value.is_null) return to.stored.nullable;
+  if (value.is_in_parts && !takes_parts(from.stored, to.stored)) return false;
   if (changes_meaning(from, to)) return false;
+  const Bytes text = value.text;
   if (gains_sign_rule(from, to) && text.starts_with('-')) return false;
   if (gains_digits(from, to) && !fits_digits(to.note, text)) return false;
-  return keeps_stored_value(from.stored, to.stored, text);
+  if (gains_length_limit(from, to) && !fits_length(to.note, text)) return false;
+  return same_type(from.stored, to.stored) || keeps_stored_value(from.stored, to.stored, text);
 }
 
 }  // namespace ndb::restore

@@ -13,9 +13,15 @@ struct NotedColumn {
   schema::FieldNote note;
 };
 
+struct BackupValue {
+  Bytes text{};
+  bool is_null = false;
+  bool is_in_parts = false;  // and a restore copies those as they are
+};
+
 // False: each value stays as it is.
 bool may_change_values(const NotedColumn& from, const NotedColumn& to);
-// `text`: of a value of `from`. False: `to` would round, cut or pad it, or cannot hold it.
-bool keeps_value(const NotedColumn& from, const NotedColumn& to, Bytes text);
+// False: `to` would round, cut or pad this value of `from`, or cannot hold it.
+bool keeps_value(const NotedColumn& from, const NotedColumn& to, const BackupValue& value);
 
 }  // namespace ndb::restore

@@ -62,12 +62,12 @@ Failure Restorer::find_losses(client::Cluster& /*cluster*/, const std::set<std::
   return {};
 }
 
-Failure Restorer::each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) {
+Failure Restorer::each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) {
   texts_.assign(backup_.tables.at(table).columns.size(), {});
   return each_row({table}, [&](const native::Table& t, const StoredRow& row) {
     loading::TextField field;
     const bool is_readable = value_text(t, row, column, &field).empty();  // else its row will be rejected
-    if (is_readable && field.kind != loading::TextField::Kind::null) take(field.text);
+    if (is_readable) take({.text = field.text, .is_null = field.kind == loading::TextField::Kind::null});
     return Failure{};
   });
 }

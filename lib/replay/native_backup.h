@@ -25,7 +25,7 @@ class Restorer final : public Restoration {
  private:
   using TakeRow = std::function<Failure(const native::Table&, const native::StoredRow&)>;
   Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) override;
-  Failure each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) override;
+  Failure each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) override;
   Failure each_row(const std::set<std::uint32_t>& tables, const TakeRow& take);
   // A value's parts, by the name of its row and its column.
   using Parts = std::map<std::pair<std::string, std::uint32_t>, std::map<std::uint32_t, std::string>>;

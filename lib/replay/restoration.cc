@@ -11,7 +11,6 @@
 #include "admin/schema.h"
 #include "client/side_table.h"
 #include "replay/constraints.h"
-#include "replay/kept_values.h"
 #include "replay/object_table.h"
 #include "replay/tool_executor.h"
 #include "schema/digests.h"
@@ -42,13 +41,13 @@ Failure Restoration::find_changed_values(std::uint32_t id, const meta::Table& th
     const NotedColumn from(then, then.columns[i]), to(now, now.columns[static_cast<std::size_t>(place)]);
     if (!may_change_values(from, to)) continue;
     std::optional<std::string> changed;
-    const auto test = [&](Bytes text) {
-      if (!changed && !keeps_value(from, to, text)) changed = text;
+    const auto test = [&](const BackupValue& value) {
+      if (changed || keeps_value(from, to, value)) return;
+      changed = value.is_null ? "NULL" : fmt::format("'{:.60}'", view::printable(std::string(value.text)));
     };
     if (Failure f = each_value(id, i, test)) return f;
     if (!changed) continue;
-    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value '{:.60}'", name, now.name,
-                            view::printable(*changed)));
+    losses_.add(fmt::format("column '{}' of table '{}' cannot keep the backup's value {}", name, now.name, *changed));
   }
   return {};
 }

@@ -12,6 +12,7 @@
 #include "load/tsv.h"
 #include "feed/archive.h"
 #include "feed/part.h"
+#include "replay/kept_values.h"
 #include "replay/losses.h"
 #include "replay/qualifiers.h"
 #include "replay/room_watch.h"
@@ -130,8 +131,9 @@ class Restoration {
   Failure create_tables(std::map<std::uint32_t, meta::Table> definitions, bool derived = false);
   // For create_tables(): the losses that only one kind of backup has. `missing`: the tables that are to be created.
   virtual Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) = 0;
-  // The same: the texts of a column's values, without nulls and those that are stored in parts.
-  virtual Failure each_value(std::uint32_t table, std::uint16_t column, const std::function<void(Bytes)>& take) = 0;
+  // The same: the values of a column.
+  using TakeValue = std::function<void(const BackupValue&)>;
+  virtual Failure each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) = 0;
   // Even if every row of the backup were as long as these tables allow. Then they need not be measured.
   bool surely_fits(const std::map<std::uint32_t, meta::Table>& definitions);
   void leave_out(std::uint32_t table);  // REQUIRES: before create_tables()

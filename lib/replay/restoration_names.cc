@@ -43,7 +43,7 @@ bool admits_unfinished(feed::Rewrite rewrite, const std::string& table, bool is_
     return false;
   }
   if (rewrite == feed::Rewrite::deleting) {
-    losses->add(fmt::format("table '{}' may keep some rows of an unfinished LOAD DATA or TRUNCATE PARTITION", table));
+    losses->add(fmt::format("table '{}' may keep some rows of an unfinished DROP or TRUNCATE PARTITION", table));
   } else if (rewrite != feed::Rewrite::none) {
     losses->add(fmt::format("table '{}' may have only a part of its rows, {}", table, kCause));
   }

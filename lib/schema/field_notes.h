@@ -15,6 +15,10 @@ struct FieldNote {
   std::uint8_t flags = 0;
   std::uint8_t digits = 0, decimals = 0;  // of FLOAT(M, D) and DOUBLE(M, D)
 
+  // Two bits of the flags, for a TEXT whose size the cluster does not know: MariaDB's bytes for its length.
+  static constexpr int kLengthBytesShift = 4;
+  int length_bytes() const { return flags >> kLengthBytesShift & 3; }
+
   bool has(Flag flag) const { return (flags & flag) != 0; }
   bool is_plain() const { return type == Type::as_stored && flags == 0 && digits == 0; }
 };

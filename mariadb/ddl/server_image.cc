@@ -48,6 +48,14 @@ std::string knowledge_in(const TABLE& form) {
              : "";
 }
 
+// The cluster counts the size of a text in UTF-8, so it has no limit for other character sets.
+uint unknown_length_bytes(const Field& field) {
+  constexpr uint kOfLongText = 4;
+  if (field.type() != MYSQL_TYPE_BLOB || !field.has_charset() || field.compression_method() != nullptr) return 0;
+  if (field.charset()->mbmaxlen > 1 && collation_of(field.charset())) return 0;
+  return static_cast<const Field_blob&>(field).pack_length_no_ptr() % kOfLongText;
+}
+
 schema::FieldNote note_of(const Field& field) {
   using Note = schema::FieldNote;
   static const std::map<std::string_view, Note::Type> kTypes{
@@ -66,6 +74,7 @@ schema::FieldNote note_of(const Field& field) {
     note.digits = static_cast<std::uint8_t>(field.field_length);
     note.decimals = static_cast<std::uint8_t>(field.decimals());
   }
+  note.flags |= static_cast<std::uint8_t>(unknown_length_bytes(field) << Note::kLengthBytesShift);
   return note;
 }
 

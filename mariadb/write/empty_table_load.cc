@@ -4,6 +4,7 @@
 #include "errors.h"
 #include "handler/row_source.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/load_mark.h"
 #include "meta/loads.h"
 #include "schema_client.h"
 #include "session.h"
@@ -78,9 +79,17 @@ Failure lock_for_load(THD* thd, const meta::Catalog& catalog, const meta::Table&
   return begin_rewrite(thd, t, children);
 }
 
-meta::Table mark_of_load(TABLE& form, const meta::Table& t) {
+// REQUIRES: the table is locked and empty. After the wait, it is empty in an epoch that precedes all parts.
+Result<meta::Table> mark_of_load(TABLE& form, const meta::Table& t) {
+  client::Cluster& cluster = Session::of(form.in_use).transaction().cluster();
+  if (Failure failure = cluster.wait_for_disks()) return failure;
+  cluster.refresh();
+  const auto catalog = cluster.catalog();
   meta::Table mark = named_as_copy(meta::rules::as_defined(t));
   mark.foreign.clear();
+  mark.comment = meta::load_mark_comment(catalog->cluster_id, t.id, catalog->durable_epoch);
+  mark.server_image.clear();  // it belongs to a table with the former comment
+  mark.server_rule.clear();
   if (form.found_next_number_field == nullptr) return mark;
   form.file->info(HA_STATUS_AUTO);
   mark.first_number = std::max<std::uint64_t>(t.first_number, form.file->stats.auto_increment_value);
@@ -120,9 +129,10 @@ Failure begin_load_into_empty_table(Binding& binding) {
   if (Failure failure = exclude_backups(thd)) return failure;
   if (Failure failure = lock_for_load(thd, **catalog, t)) return failure;
   if (Failure failure = check_table_is_empty(thd, binding.table())) return failure;
-  const meta::Table mark = mark_of_load(form, t);
-  if (Failure failure = SchemaClient(thd).create(mark)) return failure;
-  Statement::of(thd).finally([thd, id = t.id, mark] { end_load_into_empty_table(thd, id, mark); });
+  const Result<meta::Table> marked = mark_of_load(form, t);
+  if (!marked) return marked.failure();
+  if (Failure failure = SchemaClient(thd).create(*marked)) return failure;
+  Statement::of(thd).finally([thd, id = t.id, mark = *marked] { end_load_into_empty_table(thd, id, mark); });
   return {};
 }
 

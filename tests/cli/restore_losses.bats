@@ -51,6 +51,22 @@ refuses() {
   [ "$(value 'SELECT v = 0 FROM other0 WHERE id = 2')" = 1 ]
 }
 
+@test "a NULL, and a value in parts, are tested before anything is written" {
+  long="printf('%.60000c', 'x')"
+  ndb-sql -e "CREATE TABLE loose (id INT PRIMARY KEY, n INT, filled INT, body TEXT);
+    INSERT INTO loose VALUES (1, 1, 1, 'short'), (2, NULL, 2, $long)"
+  back_up --table=loose
+  for target in "n INT NOT NULL, filled INT, body TEXT|value NULL" "n INT, filled INT, body TINYTEXT|value 'x" \
+    "n INT, filled INT, body VARCHAR(100)|value 'x"; do
+    ndb-sql -e "DROP TABLE IF EXISTS tight; CREATE TABLE tight (id INT PRIMARY KEY, ${target%|*})"
+    refuses "cannot keep the backup's ${target#*|}" "$TO" --rename=loose:tight
+    [ "$(value 'SELECT count(*) FROM tight')" = 0 ]
+  done
+  ndb-sql -e 'DROP TABLE tight; CREATE TABLE tight (id INT PRIMARY KEY, n INT, filled INT NOT NULL, body TEXT(65000) NOT NULL)'
+  ndb-restore "$TO" --rename=loose:tight
+  [ "$(value "SELECT id FROM tight WHERE body = $long")" = 2 ]
+}
+
 @test "the values of NDB's backup are not rounded either" {
   ndb-sql -e 'CREATE TABLE coarse (id INT PRIMARY KEY, price DECIMAL(10, 0))'
   refuses "column 'price' of table 'coarse'" "$DIR/native" --table=parcels --rename=parcels:coarse --exclude-missing-columns

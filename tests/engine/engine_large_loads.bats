@@ -71,6 +71,35 @@ kill_data_nodes() {
   on 2 "$(load_of rows); INSERT INTO child VALUES (1)"
 }
 
+@test "a restore gives all rows of a load or none, wherever the backup or the archive has caught it" {
+  restores() { # NAME ROWS FOLDER OPTION..
+    ndb-restore --quiet "$DIR/$3" --table="$DB.t" --rename="$DB.t:$DB.$1" "${@:4}"
+    gives 2 "SELECT count(*) FROM $1" "$2"
+  }
+  now() { ndb-changes --from=now | tail -n 1 | jq .epoch; }
+  on 1 'INSERT INTO t VALUES (50000, NULL)'
+  ndb-mgm backup archive start --to="$DIR/early"
+  ndb-mgm backup start --wait --to="$DIR/early"
+  before=$(now)
+  on 1 'DELETE FROM t'
+  begin_until load.part_committed 1 "$(load_of rows)"
+  ndb-mgm backup start --wait --table="$DB.t" --to="$DIR/chosen"
+  ndb-mgm backup start --wait --to="$DIR/amid"
+  ndb-mgm backup verify
+  amid=$(now)
+  resume 1
+  outcome
+  ndb-mgm backup archive stop --to="$DIR/early"
+  on 1 'TRUNCATE t' # for the memory
+
+  restores chosen 0 chosen
+  restores amid 0 amid
+  gives 2 'INSERT INTO amid () VALUES (); SELECT count(*) FROM amid WHERE id > 50000' 1
+  restores earlier 1 early --to-epoch="$before"
+  restores replayed 0 early --to-epoch="$amid"
+  restores ended 9000 amid --archive="$DIR/early" --to-epoch=latest
+}
+
 @test "KILL, the death of the server and a crash of the cluster leave no row of a load" {
   for fault in query:part_committed {server,cluster}:{part_committed,filled}; do
     begin_until "load.${fault#*:}" 1 "$(load_of rows)"

@@ -102,22 +102,24 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   restore --to-epoch=latest --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" | grep "table '.*#sql-alter-.*' is left out"
 }
 
-@test "a restore names a table that was losing a partition" {
+@test "a table that was losing a partition is restored with all its rows" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY LIST (id % 2) (PARTITION a VALUES IN (0), PARTITION b VALUES IN (1));
     INSERT INTO t VALUES (1), (2)"
   begin_until deletion.before_commit 1 'ALTER TABLE t TRUNCATE PARTITION a'
   back_up
   resume 1
   outcome
-  run ndb-mgm backup verify
-  [[ $status -ne 0 && $output == *"rewriting table '$DB.t'"* ]]
-  loses 'may keep some rows' --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  ndb-mgm backup verify
+  restore --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
   gives 1 "SELECT count(*) FROM ${DB}_copy.t" 2
 }
 
 @test "a restore into an existing table names each rule or value that the table would not keep" {
   local changes=("INT CHECK (v > 0)|INT|1|the CHECK of column" "JSON|LONGTEXT|'[]'|check for JSON"
     "INET6|VARCHAR(60)|'::1'|cannot keep" "DECIMAL(5,2)|DECIMAL(5,2) UNSIGNED|-1|cannot keep" "DOUBLE|DOUBLE(5,2)|1.234|cannot keep"
+    "TEXT|TINYTEXT|repeat('x', 256)|cannot keep" "BLOB|TINYBLOB|repeat('x', 256)|cannot keep"
+    "MEDIUMBLOB|BLOB|repeat('x', 65536)|cannot keep" "MEDIUMTEXT CHARSET latin1|TEXT CHARSET latin1|repeat('x', 65536)|cannot keep"
+    "LONGTEXT CHARSET utf8mb4|LONGTEXT CHARSET latin1|concat(repeat('x', 70000), _utf8mb4 x'E4B8AD')|cannot keep"
     "INT, w INT, UNIQUE u (v)|INT, w INT, UNIQUE u (v, w)|1|unique index" "INT REFERENCES p (id)|INT REFERENCES q (id)|NULL|foreign key")
   on 1 'CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE q LIKE p'
   for i in "${!changes[@]}"; do

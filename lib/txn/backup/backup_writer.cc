@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/probe.h"
 #include "base/work.h"
+#include "meta/loads.h"
 #include "txn/redo/checkpoints.h"
 #include "txn/owned_rows.h"
 
@@ -275,6 +276,8 @@ void BackupWriter::mark_rewrite(const meta::Table& t, Writer& marks) const {
   const bool is_held = defining_->sql_servers.holds_table(t.id);
   if (!is_held && !complete_.is_rewritten_after(t.id, epoch_)) return;
   const std::string name = is_held ? t.name : complete_.name_when_filled(t.id);
+  // At this level a partition's rows go in one commit, and a load has a mark of its own (meta/load_mark.h).
+  if (name.empty() && defining_->feature_level >= meta::kLevelWithUndoneLoads) return;
   marks.u32(t.id);
   marks.put(name.empty() ? feed::Rewrite::deleting : feed::Rewrite::filling);
   marks.bytes32(name);
