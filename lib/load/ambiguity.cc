@@ -34,6 +34,39 @@ std::string comparable_name(Bytes name) {
   return lowered(std::string(name));
 }
 
+constexpr Bytes kNumerals = "0123456789";
+
+bool begins_with_digit(Bytes text) { return text.find_first_of(kNumerals) == 0; }
+
+bool begins_with_year(Bytes text) {
+  const Bytes number = text.substr(0, text.find_first_not_of(kNumerals));
+  return number.size() == 4 && (number.starts_with("19") || number.starts_with("20"));
+}
+
+// "2nd name" and "5 km", but not "3.5" or "9f86d081".
+bool is_number_and_words(Bytes text) {
+  const auto is_letter = [](char c) { return static_cast<unsigned char>(c) >= 0x80 || std::isalpha(c) != 0; };
+  const auto letter = std::ranges::find_if(text, is_letter);
+  return letter != text.end() && Bytes(letter, text.end()).find_first_of(kNumerals) == Bytes::npos;
+}
+
+bool is_numbered_text(Bytes text) { return begins_with_digit(text) && is_number_and_words(text); }
+
+struct Tally {
+  std::size_t values = 0, alike = 0;
+};
+
+Tally tally_below(const Input& rest, std::size_t field, bool (*is_alike)(Bytes)) {
+  Tally tally;
+  rest.peek([&](const Record& r) {
+    if (field >= r.fields.size() || r.fields[field].text.empty()) return;
+    if (r.fields[field].kind == TextField::Kind::null) return;
+    tally.values++;
+    if (is_alike(r.fields[field].text)) tally.alike++;
+  });
+  return tally;
+}
+
 }  // namespace
 
 std::string SyntaxDoubt::about(const Record& r) {
@@ -82,13 +115,19 @@ RepeatedHeader::Match RepeatedHeader::compare(const Record& r) const {
   return std::ranges::is_permutation(found, names_) ? Match::reordered : Match::none;
 }
 
-bool looks_like_value(const TextField& f) {
+bool looks_like_value(const Record& first, std::size_t field, const Input& rest) {
+  const TextField& f = first.fields[field];
   if (f.kind == TextField::Kind::null) return true;
   if (f.text.empty()) return false;
-  if (f.text[0] >= '0' && f.text[0] <= '9') return true;
   const std::size_t at_sign = f.text.find('@', 1);
   const bool is_mail_address = at_sign != Bytes::npos && f.text.find('.', at_sign) != Bytes::npos;
-  return is_mail_address || f.text.find("://") != Bytes::npos;
+  if (is_mail_address || f.text.find("://") != Bytes::npos) return true;
+  if (!begins_with_digit(f.text)) return false;
+  if (begins_with_year(f.text)) {
+    const Tally years = tally_below(rest, field, begins_with_year);
+    return 2 * years.alike > years.values;
+  }
+  return !is_number_and_words(f.text) || tally_below(rest, field, is_numbered_text).alike > 0;
 }
 
 }  // namespace ndb::loading

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "load/layout.h"
+#include "load/input.h"
 
 namespace ndb::loading {
 
@@ -43,7 +43,8 @@ class RepeatedHeader {
   std::bitset<256> first_bytes_;  // that a header can begin with
 };
 
-// No header would have this field.
-bool looks_like_value(const TextField& f);
+// Whether no header would have this field of the first record. A name may begin with a digit, such as "2023" or "2nd
+// name", so such a field is a value only if those below it are of its kind.
+bool looks_like_value(const Record& first, std::size_t field, const Input& rest);
 
 }  // namespace ndb::loading

@@ -118,11 +118,14 @@ bool FileRows::could_be_row(Record r) {
 bool FileRows::may_be_header(const Record& r) {
   if (options_.dialect == Dialect::ndb || options_.dialect == Dialect::postgres || options_.skip_lines > 0)
     return false;
-  if (all_blank(r) || std::ranges::any_of(r.fields, looks_like_value) || !could_be_row(r)) return false;
+  if (all_blank(r) || !could_be_row(r)) return false;
   for (std::size_t i = 0; i < map_.columns.size(); i++) {
     if (map_.columns[i] == FieldMap::kIgnored || r.fields[i].text.empty()) continue;
     const meta::Column& c = table().columns[static_cast<std::size_t>(map_.columns[i])];
     if (!holds_text(c.type) || c.domain != meta::Domain::plain) return false;
+  }
+  for (std::size_t i = 0; i < r.fields.size(); i++) {
+    if (looks_like_value(r, i, input_)) return false;
   }
   return true;
 }

@@ -132,6 +132,18 @@ Result<Input::State> Input::next(Record* r) {
   }
 }
 
+void Input::peek(const std::function<void(const Record&)>& see) const {
+  const std::unique_ptr<RecordReader> reader = make_reader(layout_);
+  Bytes rest = unread();
+  Record r;
+  for (std::size_t n = 0; n < kSampleRows; n++) {
+    std::size_t consumed = 0;
+    if (reader->next(rest, source_.ended(), &r, &consumed) != State::record) return;
+    see(r);
+    rest.remove_prefix(consumed);
+  }
+}
+
 Failure Input::read_more() {
   const std::size_t offered = unread().size();
   while (true) {

@@ -22,6 +22,8 @@ class Input {
   Failure open(const meta::Table& table);
   // The next record, valid until the next call; State::more = the file has ended. REQUIRES: open().
   Result<State> next(Record* r);
+  // Shows the following records that have been read from the file already, and leaves them for next().
+  void peek(const std::function<void(const Record&)>& see) const;
 
   const std::string& name() const { return name_; }
   const Layout& layout() const { return layout_; }

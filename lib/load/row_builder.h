@@ -20,7 +20,7 @@ struct RowOptions {
   bool dry_run = false;                                                     // rows are checked, and have no image
   bool takes_error_members = false;                                         // of an ENUM, as a change feed has them
   bool obeys_server_types = false;                                          // server_types.h
-  bool cuts_times = false;                                                  // cut_fraction() of spelling.h
+  bool cuts_times = false;                                                  // store/time_fraction.h
 };
 
 class RowBuilder {

@@ -34,10 +34,6 @@ inline constexpr const char* kDecimalDoubt =
 Spelling respell_number(const meta::Column& c, Bytes text, const SpellingOptions& o);
 Spelling respell_time(const meta::Column& c, Bytes text, const SpellingOptions& o);
 
-// A time without the fractional digits that its column lacks: LOAD DATA cuts them, where store/text.h would round.
-// The result is a view of `text` or of *room.
-Bytes cut_fraction(const meta::Column& c, Bytes text, std::string* room);
-
 // What one value proves about its file.
 char decimal_sign_of(Bytes number);  // 0: nothing
 DateOrder date_order_of(Bytes date);

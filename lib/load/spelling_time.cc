@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "load/spelling.h"
 #include "store/text.h"
+#include "store/time_fraction.h"
 
 namespace ndb::loading {
 
@@ -97,7 +98,7 @@ Spelling in_column_zone(const meta::Column& c, Spelling time, std::optional<std:
   store::Value v;
   std::string room, unused;
   if (time.text.substr(5, 2) == "00" || time.text.substr(8, 2) == "00" ||
-      store::value_from_text(c, cut_fraction(c, time.text, &room), &v, &unused) != Error::ok)
+      store::value_from_text(c, store::cut_fraction(time.text, c.scale, &room), &v, &unused) != Error::ok)
     return {};
   const std::int64_t written = v.i / kMicroseconds - (v.i % kMicroseconds < 0 ? 1 : 0);
   const auto utc = offset ? written - *offset : zone->to_utc(written);
@@ -110,15 +111,6 @@ Spelling in_column_zone(const meta::Column& c, Spelling time, std::optional<std:
 }
 
 }  // namespace
-
-Bytes cut_fraction(const meta::Column& c, Bytes text, std::string* room) {
-  const std::size_t point = text.find('.', text.find(':'));
-  if (point == Bytes::npos) return text;
-  const std::size_t end = std::min(text.find_first_not_of("0123456789", point + 1), text.size());
-  if (end - point - 1 <= c.scale) return text;
-  const std::size_t kept = c.scale == 0 ? point : point + 1 + c.scale;
-  return room->assign(text.substr(0, kept)).append(text.substr(end));
-}
 
 DateOrder date_order_of(Bytes date) {
   date = trim(date);

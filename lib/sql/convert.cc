@@ -6,6 +6,7 @@
 
 #include "store/collator.h"
 #include "store/text.h"
+#include "store/time_fraction.h"
 #include "sql/exact.h"
 
 namespace ndb::sql {
@@ -58,7 +59,10 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
     return n ? exact_to_stored(c, *n, out, scratch) : Error::value_out_of_range;
   }
   if (kind == SQLITE_TEXT || kind == SQLITE_BLOB) {
-    const Error e = store::value_from_text(c, text_of(v), out, scratch);
+    std::string cut;
+    const bool is_time = type.exact() && !type.number();
+    const Bytes text = is_time ? store::cut_fraction(text_of(v), c.scale, &cut) : text_of(v);
+    const Error e = store::value_from_text(c, text, out, scratch);
     if (e == Error::ok || kind == SQLITE_BLOB || type.exact()) return e;
     if (const auto n = type.kind == Kind::integer ? Number::parse(text_of(v)) : std::nullopt) {  // a DOUBLE would round
       *out = store::Value::of_int(n->to_int64().value_or(0));

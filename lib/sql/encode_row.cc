@@ -1,9 +1,12 @@
 #include "sql/encode_row.h"
 
+#include <cmath>
+
 #include "base/text.h"
 #include "client/filled_columns.h"
 #include "schema/field_notes.h"
 #include "sql/convert.h"
+#include "sql/exact.h"
 #include "store/text.h"
 
 namespace ndb::sql {
@@ -33,6 +36,22 @@ static Failure check_number_for_bytes(const WriteHead& head, const meta::Column&
   if (!head.has_hexadecimal || sqlite3_value_type(v) != SQLITE_INTEGER) return {};
   return {Error::bad_definition,
           "column '" + binary.name + "' is binary, and 0x4142 is a number here; write bytes as x'4142'"};
+}
+
+// Through the extension, SQLite has turned a long constant into a double before the column gets it.
+static Failure check_no_digits_are_lost(const WriteHead& head, const meta::Column& column, sqlite3_value* v) {
+  if (sqlite3_value_type(v) != SQLITE_FLOAT || !type_of(column).number()) return {};
+  const double given = std::fabs(sqlite3_value_double(v));
+  const std::optional<Number> rounded = Number::of_double(given);
+  if (!rounded) return {};
+  for (const std::string& text : head.long_numbers) {
+    if (!is_double_of(text, given)) continue;
+    const std::optional<Number> meant = Number::parse(text);
+    if (meant && meant->rounded(column.scale) == rounded->rounded(column.scale)) continue;
+    return {Error::value_out_of_range,
+            fmt::format("SQLite would round the constant {} for column '{}'; put it in quotes", text, column.name)};
+  }
+  return {};
 }
 
 static Failure check_signs(const VirtualTable& t, const std::vector<store::Value>& values) {
@@ -66,6 +85,9 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
     }
     if (is_binary(definition[i].type)) {
       if (Failure f = check_number_for_bytes(t.state->head, definition[i], given)) return f;
+    }
+    if (!t.state->head.long_numbers.empty()) {
+      if (Failure f = check_no_digits_are_lost(t.state->head, definition[i], given)) return f;
     }
     if (Error e = from_sqlite(definition[i], given, &values[i], &scratch[i]); e != Error::ok) {
       if (e == Error::value_out_of_range) return store::out_of_range(definition[i]);

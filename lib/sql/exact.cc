@@ -2,6 +2,7 @@
 
 #include "store/text.h"
 #include "store/decimal.h"
+#include "store/time_fraction.h"
 
 namespace ndb::sql {
 
@@ -106,8 +107,8 @@ std::optional<Number> exact_from_text(Kind kind, Bytes text) {
   // A date has the form of a time of day with nothing behind it; a Z is allowed.
   const meta::Column c = column_of(kind == Kind::time ? meta::Type::time : meta::Type::timestamp, kMicroDigits);
   store::Value v;
-  std::string scratch;
-  if (store::value_from_text(c, text, &v, &scratch) != Error::ok) return {};
+  std::string scratch, cut;
+  if (store::value_from_text(c, store::cut_fraction(text, c.scale, &cut), &v, &scratch) != Error::ok) return {};
   return Number::scaled(v.i, kMicroDigits);
 }
 
@@ -125,6 +126,16 @@ std::string exact_to_text(ValueType type, const Number& n) {
     store::value_to_text(column_of(t, digits), store::Value::of_int(*us), &out);
   }
   return out;
+}
+
+std::optional<Number> cut_time(Kind kind, const Number& seconds, int digits) {
+  const int kept = std::clamp(digits, 0, kMicroDigits);
+  const std::optional<Number> nearest = seconds.rounded(kept);
+  const std::optional<Number> rest = nearest ? Number::add(seconds, -*nearest) : std::nullopt;
+  if (!rest || rest->zero()) return nearest;
+  const bool goes_up = kind == Kind::time && seconds.negative();
+  if (rest->negative() == goes_up) return nearest;
+  return Number::add(*nearest, Number::scaled(goes_up ? 1 : -1, kept));
 }
 
 std::optional<Nanos> nanos_of_decimal(const meta::Column& c, Bytes stored) {
@@ -153,12 +164,9 @@ Error exact_to_stored(const meta::Column& c, const Number& n, store::Value* v, s
     *v = store::Value::of_uint(whole.value_or(0));
     return whole ? Error::ok : Error::value_out_of_range;
   }
-  // A half goes up also before 1970, as it does in a text.
-  const std::int64_t shift = c.type == meta::Type::time ? 0 : 1'000'000'000'000;
-  const auto shifted = Number::add(n, Number(shift));
-  auto us = shifted ? microseconds(*shifted, c.scale) : std::nullopt;
-  if (!us || (shift != 0 && *us < 0)) return Error::value_out_of_range;
-  *us -= shift * 1'000'000;
+  const auto cut = cut_time(type_of(c).kind, n, c.scale);
+  const auto us = cut ? microseconds(*cut, c.scale) : std::nullopt;
+  if (!us) return Error::value_out_of_range;
   constexpr std::int64_t kDay = kDaySeconds * 1'000'000;
   if (c.type == meta::Type::date && *us % kDay != 0) return Error::value_out_of_range;
   *v = store::Value::of_int(c.type == meta::Type::date ? *us / kDay : *us);

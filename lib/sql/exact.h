@@ -41,9 +41,12 @@ std::string_view name_of(Kind kind);  // "DECIMAL"
 std::optional<Number> exact_from_text(Kind kind, Bytes text);
 std::string exact_to_text(ValueType type, const Number& n);
 
+// Without the fractional digits beyond these, as its text would be: a TIME goes towards zero, and a date back in time.
+std::optional<Number> cut_time(Kind kind, const Number& seconds, int digits);
+
 // A stored value of an exact column.
 Number exact_from_stored(const meta::Column& c, const store::Value& v);
-// Rounded to the column's digits. The value may view `scratch`.
+// A number is rounded to the column's digits, and a time is cut. The value may view `scratch`.
 Error exact_to_stored(const meta::Column& c, const Number& n, store::Value* v, std::string* scratch);
 // The same two for a DECIMAL column. Without a result, a Number may still have one.
 std::optional<Nanos> nanos_of_decimal(const meta::Column& c, Bytes stored);

@@ -143,6 +143,12 @@ void round(sqlite3_context* ctx, int, sqlite3_value** argv) {
   give(ctx, n[0].rounded(digits));
 }
 
+void cut_digits(sqlite3_context* ctx, int, sqlite3_value** argv) {
+  std::array<Number, 1> n;
+  if (!take(ctx, argv, &n)) return;
+  give(ctx, cut_time(static_cast<Kind>(sqlite3_value_int(argv[1])), n[0], sqlite3_value_int(argv[2])));
+}
+
 void absolute(sqlite3_context* ctx, int, sqlite3_value** argv) {
   std::array<Number, 1> n;
   if (take(ctx, argv, &n)) give(ctx, n[0].negative() ? -n[0] : n[0]);
@@ -230,12 +236,12 @@ void add_functions(sqlite3* db) {
     const char* name;
     int arguments;
     void (*call)(sqlite3_context*, int, sqlite3_value**);
-  } all[] = {{"ndb_exact", 2, exact},        {"ndb_text", 3, text},           {"ndb_real", 1, real},
-             {"ndb_integer", 1, integer},    {"ndb_native", 1, native},       {"ndb_add", 2, add},
-             {"ndb_subtract", 2, subtract},  {"ndb_multiply", 2, multiply},   {"ndb_divide", 3, divide},
-             {"ndb_quotient", 2, quotient},  {"ndb_remainder", 2, remainder}, {"ndb_round", 2, round},
-             {"ndb_abs", 1, absolute},       {"ndb_bits", 3, bits},           {"time_to_sec", 1, time_to_sec},
-             {"sec_to_time", 1, sec_to_time}};
+  } all[] = {{"ndb_exact", 2, exact},         {"ndb_text", 3, text},           {"ndb_real", 1, real},
+             {"ndb_integer", 1, integer},     {"ndb_native", 1, native},       {"ndb_add", 2, add},
+             {"ndb_subtract", 2, subtract},   {"ndb_multiply", 2, multiply},   {"ndb_divide", 3, divide},
+             {"ndb_quotient", 2, quotient},   {"ndb_remainder", 2, remainder}, {"ndb_round", 2, round},
+             {"ndb_abs", 1, absolute},        {"ndb_bits", 3, bits},           {"time_to_sec", 1, time_to_sec},
+             {"sec_to_time", 1, sec_to_time}, {"ndb_cut", 3, cut_digits}};
   for (const auto& f : all) {
     sqlite3_create_function(db, f.name, f.arguments, kFlags, nullptr, f.call, nullptr, nullptr);
   }

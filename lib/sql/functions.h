@@ -9,6 +9,7 @@
 //   ndb_add, ndb_subtract, ndb_multiply, ndb_quotient (cut off to a whole number), ndb_remainder (a, b)
 //   ndb_divide(a, b, digits)          rounded to so many digits after the point, or four more than `a` has
 //   ndb_round(n, digits), ndb_abs(n)
+//   ndb_cut(n, kind, digits)          a time without its further fractional digits
 //   ndb_bits(a, operator, b)          & | << >> on 64 bits
 //   ndb_sum(n)                        an aggregate, also over windows
 //

@@ -139,10 +139,13 @@ int open(sqlite3_vtab* v, sqlite3_vtab_cursor** out) {
   if (s.embedded) s.watch_statements();
   auto query = LockingQuery::of_running_statement(s);
   if (!query) return failed(table_of(v), query.failure());
+  std::vector<WideNumbers::Use> uses;
+  if (s.embedded) uses = uses_of_wide_numbers(table_of(v));
+  if (Failure f = check_uses(table_of(v), uses)) return failed(table_of(v), f);
   auto* cursor = new Cursor(table_of(v));
   s.cursors.add(cursor);
   cursor->query = std::move(*query);
-  if (s.embedded) cursor->uses = uses_of_wide_numbers(table_of(v));
+  cursor->uses = std::move(uses);
   *out = cursor;
   return SQLITE_OK;
 }

@@ -209,6 +209,7 @@ void Session::State::watch_statements() {
   if (writing == nullptr || writing == head_text) return;
   head_text = writing;
   head = write_head(head_text);
+  head.long_numbers = long_numbers(head_text);
 }
 
 }  // namespace ndb::sql

@@ -215,6 +215,35 @@ std::string unquoted(const std::string& w) {
   return out;
 }
 
+bool fits_double(std::string_view number) {
+  std::string digits(number.substr(0, number.find_first_of("eE")));
+  std::erase_if(digits, [](char c) { return c == '-' || c == '.'; });
+  const std::size_t first = digits.find_first_not_of('0');
+  if (first == std::string::npos) return true;
+  return digits.find_last_not_of('0') - first < std::numeric_limits<double>::digits10;
+}
+
+bool is_double_of(std::string_view number, double d) {
+  constexpr double kTolerance = 1e-15;
+  double nearest = 0;
+  std::from_chars(number.data(), number.data() + number.size(), nearest);
+  return std::fabs(nearest - d) <= kTolerance * nearest;
+}
+
+std::vector<std::string> long_numbers(std::string_view sql) {
+  constexpr std::string_view kLowestBigint = "9223372036854775808";
+  std::vector<std::string> found;
+  std::string_view previous;
+  for (const Token& t : tokens(sql)) {
+    const bool is_negative = std::exchange(previous, t.text) == "-";
+    if (t.kind != Token::Kind::number || t.text.size() <= std::numeric_limits<double>::digits10) continue;
+    if (t.text.find_first_of("xX") != std::string_view::npos || (is_negative && t.text == kLowestBigint)) continue;
+    std::int64_t whole = 0;
+    if (!parse_number(t.text, &whole) && !fits_double(t.text)) found.emplace_back(t.text);
+  }
+  return found;
+}
+
 WriteHead write_head(std::string_view sql) {
   if (sql.starts_with("\xef\xbb\xbf")) sql.remove_prefix(3);
   auto w = words(sql);

@@ -24,6 +24,10 @@ std::vector<Token> tokens(std::string_view sql);
 // counts as part of its statement.
 std::size_t statement_end(const std::string& sql, std::size_t from = 0);
 std::size_t statement_begin(std::string_view sql);  // behind white space and comments
+// The constants of more than 15 digits that are no BIGINT, without their signs. SQLite rounds them to doubles.
+std::vector<std::string> long_numbers(std::string_view sql);
+bool fits_double(std::string_view number);             // it has at most 15 significant digits
+bool is_double_of(std::string_view number, double d);  // but for the last bits, in which SQLite's parser may err
 // The table that a statement writes to, and the columns that an INSERT names; in lower case and without quotes.
 struct WriteHead {
   std::string schema, table;
@@ -31,6 +35,7 @@ struct WriteHead {
   std::set<std::string> assigned{};              // by an UPDATE
   bool inserts = false;
   bool has_hexadecimal = false;  // a number such as 0x41, anywhere in the statement
+  std::vector<std::string> long_numbers{};
 };
 WriteHead write_head(std::string_view sql);
 std::string unquoted(const std::string& word);

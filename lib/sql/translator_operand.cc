@@ -191,27 +191,26 @@ Value Translator::cast(const Scope& scope) {
   const bool known = !parse_type(declared, &c);
   const ValueType t = known ? type_of(c) : ValueType{};
   const bool has_digits = declared.find('(') != std::string::npos;
-  const auto rounded = [&](const std::string& sql) -> Value {
-    if (!t.calendar()) return {fmt::format("ndb_round({}, {})", sql, t.digits), t};
-    const std::string shift = as(number("1000000000000"), {Kind::whole});  // a half goes up also before 1970
-    return {fmt::format("ndb_subtract(ndb_round(ndb_add({0}, {1}), {2}), {1})", sql, shift, t.digits), t};
+  const auto with_digits = [&](const std::string& sql) -> Value {
+    if (t.number()) return {fmt::format("ndb_round({}, {})", sql, t.digits), t};
+    return {fmt::format("ndb_cut({}, {}, {})", sql, static_cast<int>(t.kind), t.digits), t};
   };
   if (t.kind == Kind::time && v.type.calendar()) {
     const ValueType time{Kind::time, v.type.digits};
     const std::string sql = as({"substr(" + plain({v.sql, {Kind::datetime, v.type.digits}}) + ", 12)", {}}, time);
-    return has_digits ? rounded(sql) : Value{sql, time};
+    return has_digits ? with_digits(sql) : Value{sql, time};
   }
   if (t.exact() && v.type.exact() && (t.number() != v.type.number() || t.calendar() != v.type.calendar()))
     refuse(fmt::format("a {} cannot be cast to a {}", name_of(v.type.kind), name_of(t.kind)));
   if (t.number()) {
     const std::string number = as(v, t);
-    return !has_digits && t.kind == Kind::decimal ? Value{number, {Kind::decimal, v.type.digits}} : rounded(number);
+    return !has_digits && t.kind == Kind::decimal ? Value{number, {Kind::decimal, v.type.digits}} : with_digits(number);
   }
   if (t.kind == Kind::date) {
     const ValueType moment{Kind::datetime};
     return {as({"substr(" + plain({as(v, moment), moment}) + ", 1, 10)", {}}, t), t};
   }
-  if (t.exact()) return has_digits ? rounded(as(v, t)) : Value{as(v, t), t};
+  if (t.exact()) return has_digits ? with_digits(as(v, t)) : Value{as(v, t), t};
   // The outer CAST gives the affinity, with which SQLite compares the result with a text.
   if (v.type.number() && t.kind == Kind::integer) return {"CAST(ndb_integer(" + v.sql + ") AS INTEGER)", t};
   if (v.type.number() && known && t.kind == Kind::any) return {"CAST(ndb_real(" + v.sql + ") AS REAL)", t};

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
+#include <cmath>
 #include <ranges>
 #include <set>
 
@@ -10,6 +10,7 @@
 #include "sql/exact.h"
 #include "sql/plan.h"
 #include "sql/program.h"
+#include "sql/tokens.h"
 #include "store/text.h"
 
 namespace ndb::sql {
@@ -29,7 +30,7 @@ int number_at(std::string_view text) {  // 0 if it begins with none
 bool is_wide_number(const meta::Column& column) { return is_text_in_extension(column) && type_of(column).number(); }
 
 // How SQLite holds a value. It sorts every number before every text, and asks a collation only about two texts.
-enum class Storage : std::uint8_t { wide_decimal, wide_unsigned, text, number, unknown };
+enum class Storage : std::uint8_t { wide_decimal, wide_unsigned, text, number, rounded_constant, unknown };
 using StorageOf = std::function<Storage(const WideNumbers::Column&)>;
 
 // A source that is no column of the cluster.
@@ -53,6 +54,8 @@ class ValueFlow {
   using Use = WideNumbers::Use;
   ValueFlow(std::map<WideNumbers::Column, Use>* uses, StorageOf storage_of)
       : uses_(uses), storage_of_(std::move(storage_of)) {}
+
+  void hold_rounded_constant(int number) { registers_[number] = {other_value(Storage::rounded_constant)}; }
 
   void take(const Instruction& i) {
     for (const auto& [number, sources] : jumps_[i.address]) registers_[number].insert(sources.begin(), sources.end());
@@ -92,8 +95,13 @@ class ValueFlow {
     for (const auto& [number, sources] : registers_) jumps_[address][number].insert(sources.begin(), sources.end());
   }
 
+  void note_mismatch(const Sources& sources, const Sources& others) {
+    if (others.contains(other_value(Storage::rounded_constant))) note(sources, Use::mismatched);
+  }
+
   // These values are compared as they are, without an affinity.
   void meet(const Sources& sources) {
+    note_mismatch(sources, sources);
     std::set<Storage> kinds;
     for (const WideNumbers::Column& source : sources) kinds.insert(storage_of_(source));
     const bool has_texts = kinds.contains(Storage::wide_decimal);
@@ -115,6 +123,7 @@ class ValueFlow {
     if (affinity < kTextAffinity) return sources;
     if (affinity >= kNumericAffinity) note(sources, Use::calculated);
     std::erase_if(sources, [&](const WideNumbers::Column& source) {
+      if (storage_of_(source) == Storage::rounded_constant) return false;
       return affinity != kTextAffinity || storage_of_(source) != Storage::wide_decimal;
     });
     return sources;
@@ -133,6 +142,8 @@ class ValueFlow {
     }
     note(i.p1, use);
     note(i.p3, use);
+    note_mismatch(registers_[i.p1], registers_[i.p3]);
+    note_mismatch(registers_[i.p3], registers_[i.p1]);
   }
 
   // p4 is "name(arguments)", with -1 for a variable number of them.
@@ -177,7 +188,11 @@ class ValueFlow {
     } else if (i.name == "Concat") {
       registers_[i.p3] = {other_value(Storage::text)};
     } else if (i.name == "Affinity") {
-      for (int n = i.p1; const char affinity : i.p4) registers_[n] = with_affinity(registers_[n], affinity), n++;
+      for (int n = i.p1; const char affinity : i.p4) {
+        before_affinity_[n] = registers_[n];
+        registers_[n] = with_affinity(registers_[n], affinity);
+        n++;
+      }
     }
   }
 
@@ -195,7 +210,10 @@ class ValueFlow {
       for (int n = 0; n < i.p3; n++) note_key(i.p1, n, registers_[i.p2 + n]);
     } else if (i.name == "Found" || i.name == "NotFound") {
       const int count = number_at(i.p4);  // 0: the key is a record
-      for (int n = 0; n < count; n++) note_key(i.p1, n, registers_[i.p3 + n]);
+      for (int n = 0; n < count; n++) {
+        note_key(i.p1, n, registers_[i.p3 + n]);
+        note_mismatch(before_affinity_[i.p3 + n], key_sources_[original_of(i.p1)][n]);
+      }
       for (const auto& [place, sources] : count == 0 ? records_[i.p3] : Fields{}) note_key(i.p1, place, sources);
     }
   }
@@ -209,14 +227,12 @@ class ValueFlow {
       const auto fields = fields_.find(original_of(i.p1));
       registers_[i.p3] = fields != fields_.end() ? fields->second[i.p2] : Sources{other_value(Storage::unknown)};
     } else if (i.name == "MakeRecord") {
-      Fields& record = records_[i.p3];
-      record.clear();
-      for (int n = 0; n < i.p2; n++) {
-        const auto place = static_cast<std::size_t>(n);
-        const bool converts = place < i.p4.size() && i.p4[place] == kTextAffinity;
-        record[n] = converts ? with_affinity(registers_[i.p1 + n], kTextAffinity) : registers_[i.p1 + n];
-      }
+      make_record(i);
+    } else if (i.name == "OpenWrite") {
+      constexpr unsigned kRootIsInRegister = 0x10;
+      if ((static_cast<unsigned>(i.p5) & kRootIsInRegister) != 0) new_table_ = i.p1;
     } else if (is_among(i.name, {"Insert", "IdxInsert", "SorterInsert"})) {
+      if (i.p1 == new_table_) note(last_record_, Use::copied);
       for (const auto& [place, sources] : records_[i.p2]) {
         fields_[original_of(i.p1)][place].insert(sources.begin(), sources.end());
         note_key(i.p1, place, sources);
@@ -227,6 +243,20 @@ class ValueFlow {
       originals_[i.p3] = i.p1;
     } else if (i.name == "OpenEphemeral" || i.name == "SorterOpen") {
       keys_[i.p1] = i.key_collations();
+    }
+  }
+
+  void make_record(const Instruction& i) {
+    Fields& record = records_[i.p3];
+    record.clear();
+    last_record_.clear();
+    for (int n = 0; n < i.p2; n++) {
+      const auto place = static_cast<std::size_t>(n);
+      const int affinity = place < i.p4.size() ? i.p4[place] : kBlobAffinity;
+      const Sources& sources = registers_[i.p1 + n];
+      last_record_.insert(sources.begin(), sources.end());
+      if (affinity >= kNumericAffinity) note(sources, Use::calculated);
+      record[n] = affinity == kTextAffinity ? with_affinity(sources, affinity) : sources;
     }
   }
 
@@ -244,7 +274,7 @@ class ValueFlow {
 
   std::map<WideNumbers::Column, Use>* uses_;
   StorageOf storage_of_;
-  Fields registers_;
+  Fields registers_, before_affinity_;
   std::map<int, Fields> key_sources_;  // all that is stored or sought in a transient table, by cursor
   std::map<int, int> coroutine_ends_;  // by the register of the coroutine
   std::vector<int> permutation_;
@@ -255,24 +285,40 @@ class ValueFlow {
   std::map<int, std::vector<std::string>> keys_;
   std::map<int, std::string> tables_;
   std::string collation_;  // of the next function
+  Sources last_record_;    // before its affinities
+  int new_table_ = -1;     // the cursor of CREATE TABLE .. AS
 };
 
-bool fits_double(std::string digits) {
-  std::erase_if(digits, [](char c) { return c == '-' || c == '.'; });
-  const std::size_t first = digits.find_first_not_of('0');
-  if (first == std::string::npos) return true;
-  return digits.find_last_not_of('0') - first < std::numeric_limits<double>::digits10;
+// The statement's text lacks the constants of views and triggers. Of those, only the large ones can be told.
+bool is_rounded_constant(const Instruction& i, const std::vector<std::string>& long_constants) {
+  if (i.name != "Real") return false;
+  double value = 0;
+  std::from_chars(i.p4.data(), i.p4.data() + i.p4.size(), value);
+  const double size = std::fabs(value);
+  if (size > kWholeDoubleMax && !fits_double(i.p4)) return true;
+  return std::ranges::any_of(long_constants, [&](const std::string& text) { return is_double_of(text, size); });
 }
 
 }  // namespace
 
 WideNumbers::WideNumbers(sqlite3* db, const std::string& statement, const std::set<const VirtualTable*>& tables) {
   const StorageOf storage = [&](const Column& source) { return storage_of(source, tables); };
-  ValueFlow flow(&uses_, storage);
+  std::vector<std::vector<Instruction>> programs;
   (void)list_program(db, statement, [&](const Instruction& i) {
-    if (i.address == 0) flow = ValueFlow(&uses_, storage);
-    flow.take(i);
+    if (i.address == 0 || programs.empty()) programs.emplace_back();
+    programs.back().push_back(i);
   });
+  const std::vector<std::string> long_constants = long_numbers(statement);
+  for (const std::vector<Instruction>& program : programs) {
+    ValueFlow flow(&uses_, storage);
+    for (const Instruction& i : program) {  // the first instruction jumps to the end, which loads the constants
+      if (i.address >= program.front().p2 && is_rounded_constant(i, long_constants)) flow.hold_rounded_constant(i.p2);
+    }
+    for (const Instruction& i : program) {
+      flow.take(i);
+      if (is_rounded_constant(i, long_constants)) flow.hold_rounded_constant(i.p2);
+    }
+  }
 }
 
 WideNumbers::Use WideNumbers::use_of(const sqlite3_vtab* table, int column) const {
@@ -301,6 +347,24 @@ std::vector<WideNumbers::Use> uses_of_wide_numbers(const VirtualTable& t) {
     }
   }
   return uses;
+}
+
+Failure check_uses(const VirtualTable& t, const std::vector<WideNumbers::Use>& uses) {
+  for (std::size_t place = 0; place < uses.size(); place++) {
+    const std::string& name = t.table.definition().columns[t.declared[place]].name;
+    if (uses[place] == WideNumbers::Use::mismatched) {
+      return {Error::value_out_of_range,
+              fmt::format("SQLite would round the constant that column '{}' is compared with; put it in quotes", name)};
+    }
+    if (uses[place] == WideNumbers::Use::copied) {
+      return {
+          Error::illegal_change,
+          fmt::format("the new table would compare column '{}' as a text; write CAST(.. AS NUMERIC), or first create "
+                      "the table with a column of TEXT COLLATE {}",
+                      name, kExactCollation)};
+    }
+  }
+  return {};
 }
 
 Result<bool> give_wide_number(const meta::Column& column, const store::Value& value, WideNumbers::Use use,

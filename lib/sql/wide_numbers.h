@@ -25,6 +25,8 @@ class WideNumbers {
     calculated,  // SQLite converts the text to a number
     compared,    // without an affinity, so only a number compares correctly
     misread,     // as a text under another collation, so nothing does
+    mismatched,  // compared with a constant that SQLite has rounded
+    copied,      // by CREATE TABLE .. AS, into a TEXT column without the collation
   };
   using Column = std::pair<std::string, int>;  // the table as EXPLAIN prints it
 
@@ -38,6 +40,9 @@ class WideNumbers {
 
 // By the running statements, for each of SQLite's columns of the table. Empty: all are exact.
 std::vector<WideNumbers::Use> uses_of_wide_numbers(const VirtualTable& t);
+
+// Refuses the uses that are wrong even if the cursor gives no value.
+Failure check_uses(const VirtualTable& t, const std::vector<WideNumbers::Use>& uses);
 
 // False: the value is to be given as usual.
 Result<bool> give_wide_number(const meta::Column& column, const store::Value& value, WideNumbers::Use use,

@@ -116,12 +116,23 @@ refused() { # WORDS STATEMENT
 
 @test "a cast to a time has the digits that it names; an order costs no digits" {
   [ "$(value "SELECT CAST('2024-1-5' AS DATE), CAST('2024-01-01 23:59:59.9996' AS DATE), CAST('2024-01-01 23:59:59.9996' AS DATETIME(0)),
-    CAST('10:00:00.66' AS TIME(1))")" = $'2024-01-05\t2024-01-01\t2024-01-02 00:00:00\t10:00:00.7' ]
+    CAST('10:00:00.66' AS TIME(1))")" = $'2024-01-05\t2024-01-01\t2024-01-01 23:59:59\t10:00:00.6' ]
   ndb-sql -e 'CREATE TABLE o (id INT PRIMARY KEY, d DECIMAL(30,2)); INSERT INTO o VALUES (1, 0)' \
     -e 'INSERT INTO o SELECT 2, iif(id = 1, 12345678901234567.89, 0) FROM o ORDER BY id'
   ndb-sql -e 'INSERT INTO o SELECT 3, 999999999999999 + 0.01 UNION SELECT 4, iif(1, 123456789.01 * 123456789.01, 0)'
   [ "$(value 'SELECT d FROM o WHERE id > 1 ORDER BY id')" = '12345678901234567.89 999999999999999.01 15241578752659656.78' ]
-  [ "$(value "SELECT CAST('1960-01-01 10:00:00.5' AS DATETIME(0))")" = '1960-01-01 10:00:01' ]
+  [ "$(value "SELECT CAST('1960-01-01 10:00:00.5' AS DATETIME(0))")" = '1960-01-01 10:00:00' ]
+}
+
+@test "a column cuts the fractions of a second that it has no digits for, as in MariaDB" {
+  ndb-sql -e "CREATE TABLE cut (id INT PRIMARY KEY, at DATETIME DEFAULT '2024-12-31 23:59:59.9', fine DATETIME(6), t TIME(1));
+    INSERT INTO cut VALUES (1, '2024-12-31 23:59:59.9', '2024-12-31 23:59:59.9999999', '-01:02:03.99');
+    INSERT INTO cut (id, fine, t) SELECT 2, fine, t - '00:00:00.09' FROM cut;
+    INSERT INTO cut SELECT 3, fine, fine, t FROM cut WHERE id = 1"
+  [ "$(value 'SELECT DISTINCT at, fine, t FROM cut')" = $'2024-12-31 23:59:59\t2024-12-31 23:59:59.999999\t-01:02:03.9' ]
+  ndb-sql -e 'CREATE INDEX at ON cut (at)'
+  [ "$(value "SELECT count(*) FROM cut WHERE at < '2024-12-31 23:59:59.1'")" = 3 ]
+  [ "$(value "SELECT count(*) FROM cut WHERE at >= '2024-12-31 23:59:59.1'")" = 0 ]
 }
 
 @test "a column of nothing but NULL fits any type" {
@@ -130,9 +141,9 @@ refused() { # WORDS STATEMENT
   [ "$(value 'WITH p AS (SELECT NULL AS since) SELECT id FROM nu, p WHERE since IS NULL OR at > since')" = 1 ]
 }
 
-@test "a half second goes up before 1970, too; the key of a FULL JOIN has the types of both sides" {
+@test "a half second is cut before 1970, too; the key of a FULL JOIN has the types of both sides" {
   ndb-sql -e "CREATE TABLE old (id INT PRIMARY KEY, at DATETIME, u BIGINT UNSIGNED); INSERT INTO old VALUES (1, CAST('1960-01-01 10:00:00.5' AS DATETIME), 7)"
-  [ "$(value 'SELECT at FROM old')" = '1960-01-01 10:00:01' ]
+  [ "$(value 'SELECT at FROM old')" = '1960-01-01 10:00:00' ]
   [ "$(value 'SELECT u / x FROM (SELECT id AS x FROM old) RIGHT JOIN (SELECT 2.5 AS x) USING (x), old')" = 2.8000 ]
   [ "$(value 'SELECT u / old.id FROM old RIGHT JOIN (SELECT 1.0 AS id) USING (id)')" = 7 ]
 }

@@ -131,3 +131,18 @@ CASES
   "${program[@]}"
   [[ $(count keyless) == 4 && -z $(ls ndb/imports) ]]
 }
+
+@test "a name that begins with a digit does not make a header a row" {
+  ndb-sql -e 'CREATE TABLE texts (a VARCHAR(40), b VARCHAR(40))'
+  for file in 'region,2023\nnorth,1500\nsouth,2010\neast,7' 'Name,2nd name\nAnn,Marie' 'item,2023-Q1\ntea,17' '1st,2nd\n3,4'; do
+    printf '%b\n' "$file" >header.csv
+    says 1 --no-header ndb-import --table=texts header.csv
+  done
+  [ "$(count texts)" -eq 0 ]
+  for file in 'north,2023\nsouth,2024' 'north,17\nsouth,none' 'Ann,12 Main St\nBob,7 High St' '9f86d0,a\nab12cd,b' \
+    '2026-01-02,up\n2026-01-03,down'; do
+    printf '%b\n' "$file" >rows.csv
+    ndb-import --quiet --table=texts rows.csv
+  done
+  [ "$(count texts)" -eq 10 ]
+}

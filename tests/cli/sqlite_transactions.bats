@@ -225,3 +225,38 @@ assert rows("SELECT amount, big FROM debt ORDER BY amount DESC LIMIT 1") == [("1
 assert rows("SELECT id FROM debt GROUP BY id HAVING max(CAST(amount AS REAL)) > 1e17") == [(4,)]
 EOF
 }
+
+@test "a constant that SQLite rounds, and a copy that would compare as text, are refused" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE wide (k BIGINT UNSIGNED PRIMARY KEY, b BIGINT UNSIGNED, d DECIMAL(22,2), f DOUBLE)')")
+db.isolation_level = None
+db.execute("INSERT INTO wide VALUES ('9223372036854775809', '18446744073709551615', '123456789012345678.91', 0.5), (1, 9, 9.5, 0.5)")
+db.execute("CREATE TEMP VIEW top AS SELECT k FROM wide WHERE b = 18446744073709551615")
+for condition in ["b = 18446744073709551615", "k = 9223372036854775809", "d >= 123456789012345678.91", "10000000000000000001 < b",
+                  "b IN (1, 2, 3, 18446744073709551615)", "k IN (1, 9223372036854775809)", "k IN (1, 2, 3, 9223372036854775809)",
+                  "d BETWEEN -123456789012345678.91 AND 0"]:
+    refused(db, "SELECT k FROM wide WHERE " + condition, "put it in quotes")
+for statement in ["SELECT * FROM top", "DELETE FROM wide WHERE b = 18446744073709551615", "UPDATE wide SET d = 123456789012345678.91",
+                  "INSERT INTO wide (k) VALUES (9223372036854775811)"]:
+    refused(db, statement, "put it in quotes")
+assert rows("SELECT k FROM wide WHERE b = '18446744073709551615'") == [("9223372036854775809",)]
+assert rows("SELECT k FROM wide WHERE b = 9 AND d > 8.2 AND f > 0.12345678901234567 AND d < 1e17") == [(1,)]
+db.execute("INSERT INTO wide (k, d) VALUES (2, 0.30000000000000004)")
+
+for query in "SELECT * FROM wide", "SELECT b FROM wide ORDER BY f", "SELECT max(d) FROM wide":
+    refused(db, "CREATE TEMP TABLE copy AS " + query, "as a text")
+db.execute("CREATE TEMP TABLE copy AS SELECT f, CAST(d AS NUMERIC) d FROM wide WHERE b > 0")
+db.execute("CREATE TEMP TABLE exact (d TEXT COLLATE ndb_exact)")
+db.execute("INSERT INTO exact SELECT d FROM wide")
+assert rows("SELECT count(*) FROM copy WHERE d > 10") == rows("SELECT count(*) FROM exact WHERE d > 10") == [(1,)]
+refused(db, "INSERT INTO copy SELECT f, d FROM wide", "would round")
+EOF
+}
+
+@test "the extension cuts the fractions of a second" {
+  python <<'EOF'
+rows("SELECT ndb_sql('CREATE TABLE late (at DATETIME PRIMARY KEY)')")
+db.execute("INSERT INTO late VALUES (?)", ("2024-12-31 23:59:59.9",))
+assert rows("SELECT at FROM late") == [("2024-12-31 23:59:59",)]
+EOF
+}

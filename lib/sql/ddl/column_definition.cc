@@ -9,6 +9,7 @@
 #include "store/charset.h"
 #include "store/domain.h"
 #include "store/text.h"
+#include "store/time_fraction.h"
 
 namespace ndb::sql {
 
@@ -251,6 +252,8 @@ Failure settle_column(meta::Column* c) {
     c->default_value = c->type == meta::Type::date ? "0000-00-00" : "0000-00-00 00:00:00";
   store::Value v;
   std::string scratch;
+  if (dated || c->type == meta::Type::time)
+    c->default_value = std::string(store::cut_fraction(*c->default_value, c->scale, &scratch));
   if (store::value_from_text(*c, *c->default_value, &v, &scratch) != Error::ok || !fits(v.bytes))
     return wrong_column(*c, "its default " + literal(*c->default_value) + " is not a value of its type");
   if (c->domain != meta::Domain::plain) c->default_value = std::string(v.bytes);
