@@ -95,8 +95,8 @@ Failure LogWatch::read(BackgroundSession& session, client::Feed& feed) {
     log_gate().rest(10 * LogGate::kBeat);
     return log_incident(session);
   }
-  if (const std::string table = missed_.find(**batch); !table.empty())
-    incident_ = fmt::format("misses the writes of other clients, such as to table '{}'", table);
+  if (const std::string subject = missed_.find(**batch); !subject.empty())
+    incident_ = "misses the writes of other clients, such as to " + subject;
   if (feed.reader().has_more_slices()) return {};
   epoch_ = (*batch)->epoch;
   return log_incident(session);

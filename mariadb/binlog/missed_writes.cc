@@ -3,19 +3,28 @@
 #include <rpl_filter.h>
 
 #include "binlog/copies.h"
+#include "binlog/logged_objects.h"
 #include "connections.h"
 #include "dictionary.h"
+#include "local_tables.h"
 #include "log_settings.h"
 #include "meta/names.h"
+#include "objects/store.h"
 #include "rename_pairs.h"
 #include "statement.h"
 
 namespace ndb::mariadb {
 namespace {
 
+const meta::Database* database_of(const feed::Event& e) {
+  if (e.database_after) return &*e.database_after;
+  return e.database_before ? &*e.database_before : nullptr;
+}
+
 // The tables that a statement of this server may have defined, and the versions of the catalog that arose meanwhile.
 struct OwnChange {
-  std::vector<TableName> names;  // one without a table stands for its whole database
+  std::vector<TableName> names{};  // one without a table stands for its whole database
+  std::string database{};          // without its tables
   Version after = 0;
   Version last = std::numeric_limits<Version>::max();
 
@@ -26,8 +35,17 @@ struct OwnChange {
       return changed.is({name.database, name.table.empty() ? changed.table : name.table});
     });
   }
+  // The first table of a local database brings that into the cluster.
+  bool names_database(const meta::Database& changed, bool is_new) const {
+    if (same_in_mariadb(changed.name, database)) return true;
+    return std::ranges::any_of(names, [&](const TableName& name) {
+      return same_in_mariadb(changed.name, name.database) && (is_new || name.table.empty());
+    });
+  }
   bool explains(const feed::Event& e) const {
-    return after < e.version && e.version <= last && (names_table(e.before) || names_table(e.after));
+    if (e.version <= after || e.version > last) return false;
+    if (const meta::Database* changed = database_of(e)) return names_database(*changed, !e.database_before);
+    return names_table(e.before) || names_table(e.after);
   }
 };
 
@@ -81,7 +99,24 @@ bool belongs_in_log(const meta::Table& t) {
   return binlog_filter->db_ok(t.database.empty() ? std::string(meta::kDefaultDatabase).c_str() : t.database.c_str());
 }
 
+bool belongs_in_log(const meta::Database& database) {
+  return !is_system_database(database.name) && binlog_filter->db_ok(database.name.c_str());
+}
+
+// A view, trigger or routine. A drop only empties its row, and the row of an event changes with each run.
+std::optional<objects::ObjectName> logged_object_in(const feed::Change& change) {
+  using objects::ObjectStore;
+  if (change.after.empty() || !ObjectStore::is_in(ObjectStore::Of::objects, *change.table->definition)) return {};
+  objects::ObjectName name = ObjectStore::object_in(change.table->shape, change.after).first;
+  if (!binlog::is_logged_kind(name.kind) && name.kind != "TRIGGER") return {};
+  if (!binlog_filter->db_ok(name.database.c_str())) return {};
+  return name;
+}
+
 }  // namespace
+
+OwnDefinitions::OwnDefinitions(const std::string& database)
+    : number_(own_changes().begin({.database = database, .after = dictionary().catalog_version()})) {}
 
 OwnDefinitions::OwnDefinitions(LEX& statement)
     : number_(own_changes().begin({.names = names_defined_by(statement), .after = dictionary().catalog_version()})) {}
@@ -93,11 +128,14 @@ std::string MissedWrites::find(const feed::Batch& batch) {
   for (const feed::Event& e : batch.events) {
     const meta::TableState& t = e.after ? e.after : e.before;
     if (e.existing || e.implied || own_changes().explain(e)) continue;
-    if (t && belongs_in_log(*t.table)) return t->name;
+    if (t && belongs_in_log(*t.table)) return fmt::format("table '{}'", t->name);
+    const meta::Database* database = database_of(e);
+    if (database != nullptr && belongs_in_log(*database)) return fmt::format("database '{}'", database->name);
   }
   for (const feed::Change& change : batch.changes) {
     if (change.operation >= feed::Operation::define || own_sessions_.contains(change.txn.session)) continue;
-    if (belongs_in_log(*change.table->definition)) return change.table->definition->name;
+    if (belongs_in_log(*change.table->definition)) return fmt::format("table '{}'", change.table->definition->name);
+    if (const auto object = logged_object_in(change)) return object->title();
   }
   return {};
 }

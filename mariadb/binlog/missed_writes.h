@@ -11,6 +11,7 @@ namespace ndb::mariadb {
 class OwnDefinitions {
  public:
   explicit OwnDefinitions(LEX& statement);
+  explicit OwnDefinitions(const std::string& database);  // only that of the database itself
   ~OwnDefinitions();
   OwnDefinitions(const OwnDefinitions&) = delete;
   OwnDefinitions& operator=(const OwnDefinitions&) = delete;
@@ -21,7 +22,7 @@ class OwnDefinitions {
 
 class MissedWrites {
  public:
-  // The name of a table that another client has changed, and that the log would have; empty = none.
+  // Something that another client has changed, and that the log would have: "table 'd.t'". Empty = nothing.
   // REQUIRES: the batches come in their order.
   std::string find(const feed::Batch& batch);
 

@@ -3,6 +3,7 @@
 #include <scope.h>
 
 #include "guard.h"
+#include "missed_writes.h"
 #include "os/files.h"
 #include "schema_client.h"
 
@@ -99,6 +100,7 @@ Failure Backlog::submit(THD* thd, const Change& change) {
   Failure failure = schema.reach();
   if (!has(change)) return {};  // the newest catalog has overruled it
   if (!failure) {
+    const OwnDefinitions own(change.database.name);
     failure = change.copy.empty() ? schema.publish_database(change.database)
                                   : settle_in_cluster({change.database.name, change.copy}, change.final_name);
   }

@@ -14,7 +14,8 @@ setup_file() {
 }
 teardown_file() { stop_sql; }
 setup() {
-  new_database
+  DB='' on 2 "CREATE DATABASE d$BATS_TEST_NUMBER"
+  DB=d$BATS_TEST_NUMBER
   on 2 'CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE marker (id INT); RESET MASTER'
 }
 
@@ -41,12 +42,15 @@ shut_down() {
     INSERT INTO u (n, body) SELECT nextval(s), repeat('word ', 9000) FROM seq_1_to_3; CREATE INDEX n ON u (n);
     ALTER TABLE u ADD UNIQUE one (n); ALTER TABLE u MODIFY n VARCHAR(9), ALGORITHM = COPY; OPTIMIZE TABLE u;
     CREATE TABLE v SELECT * FROM u; RENAME TABLE v TO w; ALTER TABLE w ENGINE=InnoDB; ALTER TABLE w ENGINE=NDB;
-    TRUNCATE u; DROP TABLE w; CREATE DATABASE gone; CREATE TABLE gone.t (n INT); DROP DATABASE gone"
+    TRUNCATE u; DROP TABLE w; CREATE DATABASE gone; CREATE TABLE gone.t (n INT); ALTER DATABASE gone COMMENT 'x';
+    CREATE VIEW gone.v AS SELECT 1; CREATE TRIGGER gone.g BEFORE INSERT ON gone.t FOR EACH ROW SET @n = 1;
+    CREATE PROCEDURE p() DO 1; DROP PROCEDURE p; DROP DATABASE gone"
   fails 2 'CREATE TABLE twice (n INT PRIMARY KEY) SELECT 1 AS n FROM seq_1_to_2' 1062
   on 2 'INSERT INTO u (n) VALUES (1), (2)'
   fails 2 'ALTER TABLE u ADD c INT DEFAULT 1, ADD UNIQUE (c)' 1062
   fails 2 'INSERT INTO t VALUES (1), (1)' 1062
-  on 1 'CREATE DATABASE unlogged; CREATE TABLE unlogged.t (n INT); INSERT INTO unlogged.t VALUES (1)'
+  on 1 'CREATE DATABASE unlogged; CREATE TABLE unlogged.t (n INT); INSERT INTO unlogged.t VALUES (1);
+    CREATE VIEW unlogged.v AS SELECT 1'
   has_had_no_incident
 }
 
@@ -80,6 +84,23 @@ shut_down() {
   on 1 'TRUNCATE t'
   on 2 'CREATE TABLE own (n INT)'
   until_true has_reason "'$DB.t'"
+}
+
+@test "the databases, views, triggers and routines of another server are missed" {
+  local count=0
+  while IFS='|' read -r statement subject; do
+    on 1 "$statement"
+    until_true has_incidents $((count += 1))
+    [[ $(reasons | tail -n 1) == *"$subject"* ]]
+  done <<CASES
+CREATE DATABASE other|database 'other'
+DROP DATABASE other|database 'other'
+CREATE VIEW v AS SELECT 1|view '$DB.v'
+DROP VIEW v|view '$DB.v'
+CREATE FUNCTION f() RETURNS INT RETURN 1|function '$DB.f'
+CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET @n = 1|trigger '$DB.g'
+DROP TRIGGER g|trigger '$DB.g'
+CASES
 }
 
 @test "a restart is an incident only if another has written meanwhile" {
