@@ -62,7 +62,7 @@ void publish_defined_database(THD* thd) {
   const bool creates = lex.sql_command == SQLCOM_CREATE_DB;
   if ((!creates && lex.sql_command != SQLCOM_ALTER_DB) || thd->is_error() || lex.name.str == nullptr) return;
   const std::string name = decoded_name(folder_name(std::string(view_of(lex.name))));
-  if (same_name(name, "performance_schema") || same_name(name, "sys")) return;  // mariadb-upgrade creates them anew
+  if (same_name(name, "performance_schema") || same_in_mariadb(name, "sys")) return;  // mariadb-upgrade creates them
   const bool built_in = name == meta::kDefaultDatabase || name == meta::kInfoDatabase;
   if (creates && (built_in || (lex.create_info.if_not_exists() && is_listed_database(name)))) return;
   const Failure failure = backlog().publish_database(thd, local_database(thd, name));

@@ -162,9 +162,8 @@ std::vector<TableName> new_local_names(THD* thd) {
 }  // namespace
 
 bool is_system_database(std::string_view name) {
-  constexpr std::string_view kNames[] = {"mysql", "sys", "performance_schema", "information_schema",
-                                         meta::kInfoDatabase};
-  return std::ranges::any_of(kNames, [&](std::string_view system) { return same_name(name, system); });
+  if (same_name(name, "performance_schema") || same_name(name, "information_schema")) return true;  // on any server
+  return same_in_mariadb(name, "mysql") || same_in_mariadb(name, "sys") || same_in_mariadb(name, meta::kInfoDatabase);
 }
 
 bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {

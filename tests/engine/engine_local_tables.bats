@@ -44,6 +44,14 @@ engines() { gives 1 "SELECT table_name, engine FROM information_schema.tables WH
   [[ $status -ne 0 && -z $(on 1 "SHOW DATABASES LIKE '${DB^^}'") ]]
 }
 
+@test "SYS is no system database" {
+  on 1 'CREATE DATABASE SYS'
+  refused 'CREATE TABLE SYS.u (n INT) ENGINE=InnoDB'
+  on 1 'CREATE TABLE SYS.t (n INT); CREATE TABLE sys.own (n INT) ENGINE=InnoDB; DROP TABLE sys.own'
+  ndb-sql -e 'SELECT * FROM SYS.t'
+  on 1 'DROP DATABASE SYS'
+}
+
 @test "a partition of a local table does not become a new local table" {
   on 1 "$ALLOW; CREATE TABLE t (n INT) ENGINE=InnoDB PARTITION BY LIST (n) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2))"
   refused 'ALTER TABLE t CONVERT PARTITION a TO TABLE u'
