@@ -14,8 +14,10 @@
 #include "partition_move.h"
 #include "partition_removal.h"
 #include "partitions.h"
+#include "row_conversion.h"
 #include "schema_client.h"
 #include "settings.h"
+#include "table_rows.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -165,6 +167,25 @@ bool shrinks_unseen(const Field& old, const Field& field, const meta::Table& tar
          conversion_of(old, field, old.table->in_use->variables.sql_mode) == Conversion::may_refuse;
 }
 
+// InnoDB fills them also in place, and the cluster cannot.
+bool must_fill_nulls(TABLE& old, const TABLE& altered, const Alter_info& statement, const meta::Table& t) {
+  std::vector<const Field*> origins;
+  Field** next = altered.field;
+  for (const Create_field& given : items_of(statement.create_list)) {
+    const Field& field = **next++;
+    if (given.field == nullptr || !is_stored(*given.field)) continue;
+    if (given.field->real_maybe_null() && !field.real_maybe_null()) origins.push_back(given.field);
+  }
+  if (origins.empty()) return false;
+  bool has_null = false;
+  const Strictness quiet(old.in_use, Strictness::silent);
+  const Failure unread = TableRows(old, TableName::of(t)).read([&](std::uint64_t) {
+    has_null = std::ranges::any_of(origins, [](const Field* origin) { return origin->is_real_null(); });
+    return !has_null;
+  });
+  return !unread && has_null;  // the online change refuses a NULL that was not found
+}
+
 bool lowers_counter(TABLE& old, std::uint64_t next_number) {
   if (next_number == 0 || old.found_next_number_field == nullptr) return false;
   old.file->info(HA_STATUS_AUTO);
@@ -235,6 +256,9 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
     if (given.field != nullptr && shrinks_unseen(*given.field, field, alteration.target()))
       doubt(rows, fmt::format("only a copy can test the lengths in column '{}'", field.field_name.str));
   }
+  const bool insists = facts.algorithm == AlterFacts::Algorithm::inplace || facts.lock == AlterFacts::Lock::none;
+  if (insists && !facts.is_strict && must_fill_nulls(old, altered, statement, alteration.old()))
+    doubt(obstacle, "only a copy can replace the NULLs");
   if (may_change_generated_values(altered, statement))
     doubt(rows, "only a copy can compute a column from a new default");
   const bool adds_check = adds_check_that_rows_may_fail(old, altered, statement);
