@@ -19,6 +19,18 @@ load pipeline
   [ "$(rows "$TARGET" t | wc -l)" -eq 2 ]
 }
 
+@test "an input that ends within a line fails, and the next run continues after its whole epochs" {
+  load_rows 10
+  copy
+  ndb-sql -e 'UPDATE t SET n = 1'
+  ndb-changes --from="$(ndb-apply -c "$TARGET" --position)" >"$DIR/feed"
+  head -c -5 "$DIR/feed" >"$DIR/cut"
+  run ndb-apply -c "$TARGET" <"$DIR/cut"
+  [[ $status -ne 0 && $output == *"line $(wc -l <"$DIR/feed"): the input ends in the middle of this line"* ]]
+  copy
+  equal t
+}
+
 @test "what they have reported survives a crash of the target" {
   crash_target() {
     DIR=$TARGET_DIR kill_all node1
