@@ -127,6 +127,7 @@ struct Branch {
   bool unheard = false;       // its client has opened it, and its coordinator has sent nothing yet (wire/direct.h)
   bool abort_wanted = false;  // while logging: abort as soon as it is prepared
   bool is_replayable = false;
+  bool replays = false;      // the request under way repeats locks that its transaction has had all along
   std::uint64_t origin = 0;  // wire::Lineage
   std::uint64_t base = 0;    // of the replay that has opened it, and had no orphan to take over
   View held_in = 0;          // not 0: that replay has sent the request under way, so LockHistory judges it
@@ -210,7 +211,7 @@ struct Branch {
     staged_upto = charged_rows = charged_changes = staged_bytes = 0;
     results_count = 0;
     first_error = Error::ok;
-    abort_wanted = unheard = confirmed = is_replayable = false;
+    abort_wanted = unheard = confirmed = is_replayable = replays = false;
     origin = base = held_in = 0;
     weight = 0;
     epoch = relayed_in = 0;

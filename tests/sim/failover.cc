@@ -1,10 +1,11 @@
 // The workload `failover`: transactions that never retry, while data nodes crash, fall silent and restart. Laws:
-//   * with one failed node in each group, no transaction fails that shares no row (I22)
+//   * with one failed node in each group, no transaction fails that shares no row and no range (I22)
 //   * a replay commits exactly what its transaction has written, also after rollbacks to marks
 //   * a row that is only locked still excludes others, even if the replay comes late or meets a second failure
 //   * planned work holds no transaction back for long, although some wait for others where the cluster cannot see it
 //   * one snapshot outlives all of that, and never changes
 #include "sim/cluster_run.h"
+#include "wire/range_lock.h"
 #include "wire/replay.h"
 
 namespace ndb::simtest {
@@ -12,10 +13,12 @@ namespace {
 
 constexpr Time kFailoverStepLimit = 120 * kSecond;
 constexpr std::uint64_t kGuardRow = 1, kGuardedRow = 2;
+constexpr std::uint64_t kGuardValue = std::uint64_t{1} << 31;  // no other row has it
 
 struct FailoverRun : ClusterRun {
   using ClusterRun::ClusterRun;
   bool is_harsh = false;  // clients pause, and failures overlap, so transactions may fail
+  bool locks_ranges = false;
   std::uint64_t increments = 0, lost_increments = 0, commits = 0;
   Time longest_first_request = 0;
 };
@@ -54,26 +57,45 @@ class PacedSession : public sim::Actor {
   virtual bool send_next(client::ClientMachine& m) = 0;  // false: it waits for something else
   virtual void take(const client::RequestResult& r, client::ClientMachine& m, Time waited) = 0;
 
+  // Of the values from `low` to `high`.
+  void add_range(client::ClientMachine& m, wire::Op lock, std::uint64_t low, std::uint64_t high) {
+    const meta::Table& t = *m.catalog()->table(run_.table.id());
+    const store::RowShape shape = *store::RowShape::make(t);
+    const store::SortOrder order(t.ordered.at(0), shape);
+    std::string first, last;
+    order.append(0, store::Value::of_uint(low), &first);
+    order.append(0, store::Value::of_uint(high), &last);
+    Writer payload;
+    payload.put(wire::RangeLock{.index = order.id(),
+                                .serial = ++ranges_,
+                                .first_bytes = static_cast<std::uint16_t>(first.size()),
+                                .last_bytes = static_cast<std::uint16_t>(last.size()),
+                                .flags = wire::RangeLock::kBehindLast});
+    payload.raw(first + last);
+    m.add(handle_, lock, t.id, 0, {}, payload.view(), wire::kRange);
+  }
+
   FailoverRun& run_;
   Prng prng_;
   client::Handle handle_ = client::kNoHandle;
 
  private:
+  std::uint32_t ranges_ = 0;
   Time due_ = 0, sent_at_ = 0;
   bool is_waiting_ = false;
 };
 
-// Works on rows of its own. It may wait for a whole transaction of another session, as for a second connection.
+// Works on rows and values of its own. It may wait for another session's whole transaction, like a second connection.
 class LoneSession final : public PacedSession {
  public:
   using Rows = std::map<std::uint64_t, std::uint64_t>;
 
   LoneSession(FailoverRun& run, std::uint64_t number, const LoneSession* helper)
-      : PacedSession(run), first_(number * kRows), last_value_(number << 32), helper_(helper) {}
+      : PacedSession(run), first_(number * kRows), last_value_(number * kValues), helper_(helper) {}
   const Rows& rows() const { return committed_; }
 
  private:
-  static constexpr std::uint64_t kRows = 12;
+  static constexpr std::uint64_t kRows = 12, kValues = std::uint64_t{1} << 32;
   struct Savepoint {
     std::uint32_t requests = 0;
     Rows rows;
@@ -88,6 +110,8 @@ class LoneSession final : public PacedSession {
 
   bool send_next(client::ClientMachine& m) override {
     if (requests_left_ == 0 && helper_ends_ != 0 && helper_->ends_ < helper_ends_ && !run_.quiet) return false;
+    expected_.clear();
+    if (run_.locks_ranges && m.requests(handle_) != 0 && prng_.chance(0.25)) return lock_own_values(m);
     if (savepoint_ && prng_.chance(0.3)) {
       m.roll_back(handle_, savepoint_->requests);
       written_ = savepoint_->rows;
@@ -95,14 +119,20 @@ class LoneSession final : public PacedSession {
       savepoint_ = Savepoint{m.requests(handle_), written_};
       m.settle(handle_, savepoint_->requests);
     }
-    expected_.clear();
     if (requests_left_ != 0 || prng_.chance(0.5)) add_operations(m);
     const std::uint8_t steps = savepoint_ ? wire::kWithSteps : 0;
     m.send(handle_, requests_left_-- == 0 ? std::uint8_t{wire::kCommit} : steps);
     return true;
   }
 
-  // Each request writes, because the commit of a transaction that has only read leaves no outcome to ask for.
+  bool lock_own_values(client::ClientMachine& m) {
+    const wire::Op lock = prng_.chance(0.5) ? wire::Op::read_shared : wire::Op::read_exclusive;
+    add_range(m, lock, last_value_ - prng_.below(last_value_ % kValues + 1), last_value_ + prng_.below(kRows));
+    m.send(handle_, savepoint_ ? wire::kWithSteps : 0);
+    return true;
+  }
+
+  // Each other request writes, because the commit of a transaction that has only read leaves no outcome to ask for.
   void add_operations(client::ClientMachine& m) {
     const TestTable& table = run_.table;
     for (std::uint64_t id = first_ + prng_.below(kRows); id < first_ + kRows; id += 1 + prng_.below(kRows)) {
@@ -131,7 +161,7 @@ class LoneSession final : public PacedSession {
     client::ResultReader results(r);
     Error error = Error::ok;
     Bytes image;
-    for (std::size_t i = 0; r.error == Error::ok && results.next(&error, &image); i++) {
+    for (std::size_t i = 0; r.error == Error::ok && !expected_.empty() && results.next(&error, &image); i++) {
       if ((image.empty() ? 0 : run_.table.value_of(image)) != expected_.at(i))
         run_.world.fail("a transaction does not find what it has written");
     }
@@ -148,7 +178,7 @@ class LoneSession final : public PacedSession {
   std::uint64_t ends_ = 0, helper_ends_ = 0, requests_left_ = 0;
   Rows committed_, written_;
   std::optional<Savepoint> savepoint_;
-  std::vector<std::uint64_t> expected_;  // for each operation: the value that it reads, or 0
+  std::vector<std::uint64_t> expected_;  // for each operation on a row: the value that it reads, or 0
 };
 
 // Locks the guard, reads the counter without keeping a lock, and writes it. Only the guard prevents lost updates, and
@@ -163,11 +193,16 @@ class GuardedSession final : public PacedSession {
   void begin() override { step_ = Step::lock; }
 
   bool send_next(client::ClientMachine& m) override {
-    if (step_ == Step::lock) run_.table.add(m, handle_, wire::Op::read_exclusive, kGuardRow);
+    if (step_ == Step::lock) lock_guard(m);
     if (step_ == Step::read) peek(m);
     if (step_ == Step::write) run_.table.put(m, handle_, wire::Op::replace, kGuardedRow, seen_.value_or(0) + 1);
     m.send(handle_, step_ == Step::commit ? wire::kCommit : 0);
     return true;
+  }
+
+  void lock_guard(client::ClientMachine& m) {
+    if (run_.is_harsh && prng_.chance(0.3)) return add_range(m, wire::Op::read_exclusive, kGuardValue, kGuardValue);
+    run_.table.add(m, handle_, wire::Op::read_exclusive, kGuardRow);
   }
 
   // The brief lock waits for the last holder's commit to show here, too.
@@ -266,6 +301,7 @@ class Saboteur {
   void fail_one_in_some_groups() {
     const sim::ClusterSettings& settings = run_.cluster.settings();
     const auto catalog = run_.cluster.newest();
+    is_one_silent_ = false;
     for (const auto& [id, group] : catalog->groups) {
       if (id == 0 || run_.prng.chance(0.5)) fail_soon(group.members[run_.prng.below(group.members.size())]);
       if (run_.is_harsh && settings.replicas > 2) fail_soon(group.members[run_.prng.below(group.members.size())]);
@@ -303,6 +339,10 @@ class Saboteur {
   void fail_soon(NodeId node) {
     const sim::ProcessId victim = run_.cluster.data()[node - 1U];
     const bool freezes = run_.prng.chance(0.3);
+    // A silent node delays the replays for another failure. Late ones may fail beside any range (docs/ISOLATION.md).
+    const bool makes_replays_late = faults_ != 0 && (freezes || is_one_silent_);
+    if (makes_replays_late && run_.locks_ranges && !run_.is_harsh) return;
+    if (freezes) is_one_silent_ = true;
     faults_++;
     run_.world.after(static_cast<Time>(run_.prng.below(60)) * kMillisecond, [this, victim, freezes] {
       faults_--;
@@ -321,6 +361,7 @@ class Saboteur {
   FailoverRun& run_;
   const std::vector<sim::ProcessId> clients_;
   int faults_ = 0;  // that are planned or last
+  bool is_one_silent_ = false;
 };
 
 sim::ClusterSettings settings_for_failover(std::uint64_t seed) {
@@ -348,7 +389,8 @@ class Founder final : public sim::Actor {
     if (!m.catalog() || !m.catalog()->table(run_.table.id())) return now + 10 * kMillisecond;
     if (std::exchange(has_sent_, true)) return kNever;
     const client::Handle h = m.open();
-    for (const std::uint64_t id : {kGuardRow, kGuardedRow}) run_.table.put(m, h, wire::Op::write, id, 0);
+    run_.table.put(m, h, wire::Op::write, kGuardRow, kGuardValue);
+    run_.table.put(m, h, wire::Op::write, kGuardedRow, 0);
     m.send(h, wire::kCommit);
     return kNever;
   }
@@ -377,6 +419,7 @@ Verdict run_failover_with(std::uint64_t seed, bool is_flawed) {
   run.redefines_table = run.orders_value = run.indexes_value = true;
   const bool is_only_planned = seed % 4 == 0 && !is_flawed;
   run.is_harsh = seed % 4 == 1 || is_flawed;
+  run.locks_ranges = seed % 4 != 3 || run.cluster.settings().groups == 1;
   Founder founder(run);
   if (!run.begin()) return run.verdict("");
   run.world.start(run.cluster.add_client(founder, limits::kClientDeadline));

@@ -173,8 +173,8 @@ Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, B
   if (branch.held_in != 0) [[unlikely]] {
     if (!LockHistory::admits(context_, *branch.replica, op, payload, branch.held_in))
       return fail(branch, Error::verify_failed);
-  } else if (context_.lock_history != nullptr && !branch.moves_rows()) [[unlikely]] {
-    context_.lock_history->note(*branch.replica, op);
+  } else if (context_.lock_history != nullptr) [[unlikely]] {
+    if (!branch.replays && !branch.moves_rows()) context_.lock_history->note(*branch.replica, op, payload);
   }
   if (op.kind != Op::read &&
       (branch.changes.size() > limits::kRedoUnderWayMax || locks_.size() >= limits::kRowLocksMax)) [[unlikely]] {
@@ -628,7 +628,7 @@ bool Operations::plan_straight(const Replica& r, const RequestedWrite& write, st
   if (moves || r.ranged != 0 || r.rows.cold() != nullptr || context_.before_images) return false;
   if (context_.now < r.row_lease.until) return false;
   if (context_.lock_history != nullptr) [[unlikely]]
-    context_.lock_history->note(r, write.op);
+    context_.lock_history->note(r, write.op, {});
   const Op kind = write.op.kind;
   *row = r.rows.find(write.key, w->hash);
   w->inserts = *row == 0;

@@ -65,6 +65,7 @@ bool Participant::run_direct(const wire::Execute& head, Bytes operations, const 
   Branch& branch = branches_[id];
   branch.flags = kBranchPatient | kBranchAttempt;
   branch.is_replayable = (head.request & wire::kReplayable) != 0;
+  branch.replays = false;
   branch.held_in = 0;
   branch.steps = {target.step, 0};
   branch.since = context_.now;

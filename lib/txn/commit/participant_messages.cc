@@ -114,6 +114,7 @@ void Participant::on_execute(const wire::Message& m, NodeId from) {
   branches_[id].flags = h.flags;
   branches_[id].weight = h.weight;
   branches_[id].is_replayable = (h.anchor.reserved & kBranchReplayable) != 0;
+  branches_[id].replays = lineage.base != 0;
   branches_[id].held_in = lineage.base == branches_[id].base ? lineage.held_in : 0;
   branches_[id].steps = (h.flags & kBranchWithSteps) != 0 ? rest.get<wire::Steps>() : wire::Steps{};
   if ((h.flags & kBranchRetract) != 0) {

@@ -15,14 +15,12 @@ TxnId name_of_any_range(const Replica& r) { return {r.ref.table | std::uint64_t{
 
 bool is_range(const wire::Operation& op) { return op.kind < wire::Op::insert && (op.flags & wire::kRange) != 0; }
 
-bool takes_no_lock(const wire::Operation& op) {
-  if (op.kind == wire::Op::read) return true;
-  return op.kind < wire::Op::insert && (op.flags & wire::kUnlock) != 0;
-}
-
-bool releases_range(const wire::Operation& op, Bytes payload) {
-  const std::optional<wire::LockedRange> range = is_range(op) ? wire::read_range_lock(payload) : std::nullopt;
-  return range && (range->head.flags & wire::RangeLock::kRelease) != 0;
+bool takes_no_lock(const wire::Operation& op, Bytes payload) {
+  if (op.kind >= wire::Op::insert) return false;
+  if (op.kind == wire::Op::read || (op.flags & wire::kUnlock) != 0) return true;
+  if (!is_range(op)) return false;
+  const std::optional<wire::LockedRange> range = wire::read_range_lock(payload);
+  return range && ((range->head.flags & wire::RangeLock::kRelease) != 0 || range->head.awaits_writers());
 }
 
 // While a row is locked in both of its places, the lock in the old one proves enough.
@@ -49,8 +47,8 @@ void LockHistory::end() {
   locked_.clear();
 }
 
-[[gnu::noinline]] void LockHistory::note(const Replica& r, const wire::Operation& op) {
-  if (!covers(r) || takes_no_lock(op)) return;
+[[gnu::noinline]] void LockHistory::note(const Replica& r, const wire::Operation& op, Bytes payload) {
+  if (!covers(r) || takes_no_lock(op, payload)) return;
   if (locked_.size() >= kRememberedLocksMax) return end();
   for (const TxnId& name : {name_of_any_lock(r), is_range(op) ? name_of_any_range(r) : name_of_row(op)}) {
     Locked& locked = locked_.make(name);
@@ -71,7 +69,7 @@ bool LockHistory::conflicts(const Replica& r, const wire::Operation& op) const {
 
 [[gnu::noinline]] bool LockHistory::admits(const Context& context, const Replica& r, const wire::Operation& op,
                                            Bytes payload, View held_in) {
-  if (takes_no_lock(op) || releases_range(op, payload) || arrives_in(r, op)) return true;
+  if (takes_no_lock(op, payload) || arrives_in(r, op)) return true;
   const LockHistory* history = context.lock_history;
   if (history == nullptr || !history->covers(r)) return false;
   if (held_in < r.former_view) return false;  // a further primary may have come in between

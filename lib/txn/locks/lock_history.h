@@ -1,6 +1,8 @@
 // What ordinary transactions have locked since this worker became the primary of further fragments. A replay that
 // comes after the period of precedence (precedence.h) may lock a row again only if nobody else has done so meanwhile.
 //
+// No replay is noted, not even one that inherits its branch: its locks are older than the history, or in it already.
+//
 // Equal values would not prove that: a transaction may lock a row only to exclude others, and leave it unchanged.
 #pragma once
 #include "txn/context.h"
@@ -15,7 +17,7 @@ class LockHistory {
 
   void begin(View view);  // for the replicas that become primaries in this view or later; one that runs goes on
   void end();
-  void note(const Replica& r, const wire::Operation& op);  // it may end the history, which is bounded
+  void note(const Replica& r, const wire::Operation& op, Bytes payload);  // it may end the history, which is bounded
 
   // Whether an operation of a replay may take its lock in a branch that is no orphan's heir.
   static bool admits(const Context& context, const Replica& r, const wire::Operation& op, Bytes payload, View held_in);
