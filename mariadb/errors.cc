@@ -70,6 +70,15 @@ void report_interruption(THD* thd, const Failure& failure) {
   add_reason(thd, failure);
 }
 
+// Whether a cut has ended the statement's wait. It may have healed since, so that only the lack of another cause tells.
+bool is_ended_by_cut(const THD& thd, const Failure& failure) {
+  if (thd.killed != NOT_KILLED) return false;
+  if (failure.error != Error::cancelled && failure.error != Error::lock_wait_timeout) return false;
+  if (membership().ends_waits_of(thd)) return true;
+  if (failure.error != Error::cancelled || has_exceeded_statement_time(thd)) return false;
+  return failure.text.empty() || failure.text.starts_with("interrupted");  // a cancelled job has its own sentence
+}
+
 void report_rollback(THD* thd, const Failure& failure) {
   thd->mark_transaction_to_rollback(true);
   // A client with an open transaction must learn that it is lost, which a statement's timeout would not tell it.
@@ -93,9 +102,10 @@ bool ends_snapshot(Error e) {
 
 int report(THD* thd, const Failure& failure) {
   if (thd->is_error()) return kReported;
-  const bool may_be_interrupted = failure.error == Error::cancelled || failure.error == Error::lock_wait_timeout;
-  if (may_be_interrupted && thd->killed == NOT_KILLED && membership().ends_waits_of(*thd))
-    return report(thd, {Error::unreachable, "this server " + membership().trouble()});
+  if (is_ended_by_cut(*thd, failure)) {
+    const std::string trouble = membership().trouble();
+    return report(thd, {Error::unreachable, "this server " + (trouble.empty() ? "was cut off for a while" : trouble)});
+  }
   const std::string sentence = with_innodb_errno(failure);
   if (const uint code = number_with_own_sentence(failure.error))
     return my_message(code, sentence.c_str(), MYF(0)), kReported;

@@ -7,6 +7,7 @@ load engine_traffic
 
 teardown() {
   [ -n "${OWN_NETWORK:-}" ] || return 0
+  rm -f "$DIR/writing"
   stop_traffic
   end_ours KILL "$DIR/restarted.pid"
   stop_sql
@@ -19,6 +20,13 @@ lose_packets() {
   on 1 'CREATE OR REPLACE TABLE passed (n INT)'
   gives 2 "SHOW STATUS LIKE 'Ndb_connected'" 'Ndb_connected 0'
   ip rule del pref 1
+}
+
+keep_writing() {
+  while [ -e "$DIR/writing" ]; do
+    on 2 "BEGIN; REPLACE INTO t VALUES ($1); COMMIT" 2>>"$DIR/errors" || true
+    sleep 0.1
+  done
 }
 
 @test "a server that is cut off ends its statements, and works under no old object, account or lock" {
@@ -35,5 +43,12 @@ lose_packets() {
   on 1 'CREATE TABLE t (id INT PRIMARY KEY)'
   restart_by_hand 2 --ndb-connectstring="bind-address=127.0.0.9,$NDB_CONNECTSTRING"
   PATIENCE=120 until_true gives 2 'SELECT count(*) FROM t' 0
+  touch "$DIR/writing"
+  keep_writing 2 3>&- &
+  local writer=$!
   rules_hold 'lose_packets to' 'lose_packets from'
+  rm "$DIR/writing"
+  wait "$writer"
+  grep -q 'ERROR 1296' "$DIR/errors"
+  ! grep 'ERROR 1317' "$DIR/errors" # nobody has killed a statement
 }
