@@ -43,6 +43,7 @@ class Waiter {
       if (failure && !answered_) return no_server(failure);
       const std::vector<NodeId> late = late_nodes();
       if (!failure && !states_.empty() && late.empty()) return report(kExitDone);
+      if (have_all_left_) return report(wanted_ == "NO_CONTACT" ? kExitDone : kExitRefused);
       const Time now = os::monotonic_now();
       if (!late.empty()) waiting.now_for(fmt::format("for {} to be {}", node_list(late), wanted_));
       if (now < deadline) continue;
@@ -66,6 +67,9 @@ class Waiter {
     for (const auto& [id, state] : now) {
       if (verbose_ > 1 && states_[id] != state) print_line(fmt::format("Node {}: {}", id, state));
     }
+    if (!now.empty()) has_seen_nodes_ = true;
+    // A restarted server knows no generation, and no nodes, until the metadata log has a leader.
+    have_all_left_ = has_seen_nodes_ && now.empty() && (status->stock || status->generation != 0);
     states_ = std::move(now);
     return {};
   }
@@ -104,6 +108,7 @@ class Waiter {
                               : arguments_.flag("single-user") ? "SINGLEUSER"
                                                                : "STARTED";
   States states_;
+  bool has_seen_nodes_ = false, have_all_left_ = false;
   bool answered_ = false;  // a management server has, at some time
 };
 

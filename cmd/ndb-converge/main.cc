@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/dispatch.h"
 #include "cli/duration.h"
+#include "cli/pace.h"
 #include "config/plain_text.h"
 #include "config/roles.h"
 #include "observe.h"
@@ -78,6 +79,7 @@ class Converge final : public Command {
     o.text("--repair", &repair_, "spares replace members that failed this long ago, such as 10m", "DURATION");
     o.number("--timeout", &manner_.timeout_s, "give up waiting for a step (exit 7) after this time; 0 = never",
              "SECONDS");
+    pace_.declare(o);
     o.number("--groups", &groups_, "keep so many node groups, and leave further nodes outside", "N");
     o.text("--only", &only_, "take only steps of these kinds", "KIND[,KIND...]");
     o.number("--if-generation", &if_generation_, "refuse (exit 6) unless this is the present generation", "N");
@@ -86,23 +88,48 @@ class Converge final : public Command {
   int run(Tool& tool) override {
     if (const std::string mistake = read_options(); !mistake.empty()) return tool.usage(mistake);
     if (Failure f = read_text()) return tool.fail(f);
-    const Run::Read read = path_.empty() ? read_members : read_state;
-    Result<State> state = read(tool);
+    Result<State> state = observe(tool);
     if (!state) return tool.fail(state.failure());
-    if (Failure f = check_cluster(state->status)) return tool.fail(f);
-    if (!path_.empty()) state->grain = read_grain(tool, state->status);
     if (Failure f = foresee(tool, *state)) return tool.fail(f);
     if (check_) return report_differences(tool);
     if (dry_run_) return report_script(tool, *state);
 
     if (!tool.connectstring.empty()) ::setenv("NDB_CONNECTSTRING", tool.connectstring.c_str(), 1);
     tool.on_interrupt("the cluster completes the step that it has begun; run the command again to continue");
-    Run steps(tool, manner_, read, std::move(*state));
+    RunLock lock(tool);
+    if (needs_lock(state->status)) {
+      if (!lock.take(deadline_of_step()))
+        return tool.refuse("another ndb-converge is running; wait for it, or interrupt it", kExitStillRunning);
+      state = observe(tool);
+      if (!state) return tool.fail(state.failure());
+    }
+    Run steps(tool, lock, manner_, reader(), std::move(*state));
     if (const int status = steps.follow([&](const State& now) { return next_of_run(now); })) return status;
     return report_run(tool, steps.taken());
   }
 
  private:
+  Run::Read reader() const { return path_.empty() ? read_members : read_state; }
+
+  Result<State> observe(Tool& tool) const {
+    Result<State> state = reader()(tool);
+    if (!state) return state;
+    if (Failure f = check_cluster(state->status)) return f;
+    if (!path_.empty()) state->grain = read_grain(tool, state->status);
+    return state;
+  }
+
+  // A mere repair takes none, because a run with a file may be waiting for the failed member.
+  bool needs_lock(const ClusterStatus& status) const {
+    if (path_.empty() || script_.empty() || status.stock) return false;
+    return status.feature_level >= meta::kLevelWithTableLocks;
+  }
+
+  Time deadline_of_step() const {
+    if (manner_.timeout_s == 0 || manner_.timeout_s > UINT32_MAX) return kNever;
+    return os::monotonic_now() + static_cast<Time>(manner_.timeout_s) * kSecond;
+  }
+
   // The mistake, if there is one.
   std::string read_options() {
     if (path_.empty() && repair_.empty()) return "a file or --repair is required; see 'ndb-converge --help'";
@@ -116,6 +143,9 @@ class Converge final : public Command {
       wishes_.only.insert(static_cast<Action>(name - converge::kActionNames.begin()));
     }
     if (!only_.empty() && wishes_.only.empty()) return "--only names no kind of step";
+    Tool::Keys keys;
+    if (Failure f = pace_.add_to(&keys)) return f.text;
+    manner_.pace = pace_.words();
     wishes_.groups = groups_;
     if (check_) wishes_.allow_shrink = true;
     manner_.message = "ndb-converge " + path_;
@@ -136,6 +166,7 @@ class Converge final : public Command {
     if (if_generation_ != 0 && if_generation_ != status.generation)
       return {Error::generation_moved,
               fmt::format("the configuration is at generation {}, not {}", status.generation, if_generation_)};
+    if (status.stock && !manner_.pace.empty()) return stock_failure(manner_.pace.front());
     if (!repair_after_s_ || status.feature_level >= meta::kLevelWithSpares) return {};
     if (status.stock) return stock_failure("--repair");
     return {Error::illegal_change, "--repair needs a higher feature level; use 'ndb-mgm upgrade' first"};
@@ -281,6 +312,7 @@ class Converge final : public Command {
   std::string path_, repair_, only_;
   bool dry_run_ = false, check_ = false;
   std::uint64_t groups_ = 0, if_generation_ = 0;
+  PaceOptions pace_;
   converge::Wishes wishes_;
   converge::Manner manner_;
   std::optional<std::uint64_t> repair_after_s_;

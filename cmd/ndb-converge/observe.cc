@@ -4,6 +4,7 @@
 #include "admin/job.h"
 #include "admin/stock_reports.h"
 #include "base/text.h"
+#include "config/spelling.h"
 #include "os/files.h"
 #include "os/waiting.h"
 #include "view/json_records.h"
@@ -88,7 +89,7 @@ void add_restart_of_server(const JsonValue& node, converge::State* state) {
     const std::string name = setting.text.substr(0, equal);
     const std::string wanted = config::effective(state->config, *state->config.find(id), name);
     const bool is_any_port = name == "PortNumber" && wanted == "0";
-    if (is_any_port || wanted == setting.text.substr(equal + 1)) continue;
+    if (is_any_port || config::same_value(name, wanted, setting.text.substr(equal + 1))) continue;
     std::string& why = state->pending[id].why;
     if (why.empty() || converge::moves_server(name)) why = name;
     state->unlisted.insert(id);
@@ -111,6 +112,18 @@ void add_overrides(converge::State* state) {
       continue;
     if (state->pending.try_emplace(n.id, PendingRestart{false, "DataMemory"}).second) state->unlisted.insert(n.id);
   }
+}
+
+Failure add_moves(Tool& tool, converge::State* state) {
+  if (state->status.stock || state->status.job == 0) return {};
+  const auto jobs = read_jobs(tool);
+  if (!jobs) return jobs.failure();
+  for (const Job& job : *jobs) {
+    if (job.kind == "alter" || !job.running() || job.state == "rolling_back") continue;
+    std::vector<GroupId>& drained = state->moves[job.id];
+    for (const std::uint64_t group : job.drain) drained.push_back(static_cast<GroupId>(group));
+  }
+  return {};
 }
 
 }  // namespace
@@ -144,6 +157,7 @@ Result<converge::State> read_state(Tool& tool) {
   if (!pending) return pending.failure();
   state->pending = std::move(*pending);
   if (!state->status.stock) add_overrides(&*state);
+  if (Failure f = add_moves(tool, &*state)) return f;
   const Result<bool> spread = is_spread(tool, *state);
   if (!spread) return spread.failure();
   state->is_spread = *spread;

@@ -21,6 +21,7 @@ int Run::follow(const Next& next) {
     if (!found) return tool_.fail(found.failure());
     const std::optional<converge::Step>& due = *found;
     if (!due) return kExitDone;
+    if (!lock_.confirm()) return tool_.refuse("another ndb-converge has taken over", kExitMoved);
     if (std::ranges::count(taken_, *due, &ScriptedStep::step) == kAttempts)
       return tool_.refuse("a step has no lasting effect: " + due->reason);
     auto commands = converge::commands_of(*due, state_, manner_);
@@ -53,6 +54,7 @@ converge::NextStep Run::await_room(const Next& next) {
   converge::NextStep found = next(state_);
   while (found.error() == Error::not_enough_memory && has_spread_ && os::monotonic_now() < deadline) {
     os::Waiting::sleep(kSecond);
+    lock_.keep();
     if (Failure f = read_again({}, false)) return f;
     found = next(state_);
   }
@@ -84,8 +86,10 @@ Run::Outcome Run::take(const ScriptedStep& step, bool is_bound, const Next& next
     if (command.takes_version && is_bound)
       command.words.push_back(fmt::format("--if-version={}", state_.status.version));
     bool is_given_up = false;
-    const Result<int> status =
-        run_invocation(command, [&] { return is_given_up = !command.is_hook && waits_in_vain(step.step, next); });
+    const Result<int> status = run_invocation(command, [&] {
+      lock_.keep();
+      return is_given_up = !command.is_hook && waits_in_vain(step.step, next);
+    });
     if (is_given_up) return {kExitUnknown, "nodes keep failing: " + step.step.reason, true};
     if (!status) return {kExitRefused, status.failure().sentence()};
     if (command.is_hook && command.may_fail) continue;

@@ -3,6 +3,7 @@
 #include "admin/converge/planner.h"
 #include "admin/converge/script.h"
 #include "cli/tool.h"
+#include "run_lock.h"
 
 namespace ndb::cli {
 
@@ -16,8 +17,8 @@ class Run {
   using Next = std::function<converge::NextStep(const converge::State&)>;
   using Read = Result<converge::State> (*)(Tool&);
 
-  Run(Tool& tool, const converge::Manner& manner, Read read, converge::State state)
-      : tool_(tool), manner_(manner), read_(read), state_(std::move(state)) {}
+  Run(Tool& tool, RunLock& lock, const converge::Manner& manner, Read read, converge::State state)
+      : tool_(tool), lock_(lock), manner_(manner), read_(read), state_(std::move(state)) {}
 
   // The exit status. It has reported a failure.
   int follow(const Next& next);
@@ -37,6 +38,7 @@ class Run {
   Failure read_again(const converge::Step& step, bool is_done);
 
   Tool& tool_;
+  RunLock& lock_;
   const converge::Manner& manner_;
   Read read_;
   converge::State state_;

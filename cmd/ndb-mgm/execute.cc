@@ -144,7 +144,7 @@ struct Execute final : Command {
       std::vector<NodeId> late;
       for (const NodeId id : nodes) {
         const NodeStatus* n = now->node(id);
-        if (n == nullptr || (stop && !n->linked())) continue;
+        if (n == nullptr || has_left(before, *now, id) || (stop && !n->linked())) continue;
         if (!n->connected && !n->ended.empty()) return tool.refuse(fmt::format("node {} has ended: {}", id, n->ended));
         const bool is_new = n->incarnation != before.node(id)->incarnation || n->state != "in_sync";
         if (stop || !n->connected || n->stopping || !is_new) late.push_back(id);

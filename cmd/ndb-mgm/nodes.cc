@@ -226,7 +226,8 @@ Result<Restarted> await_restart(Tool& tool, const NodeStatus& before, bool stock
     auto s = read_status(tool, kPatience);
     if (!s) return s.failure();
     const NodeStatus* n = s->node(before.id);
-    if (n == nullptr) return Failure{Error::no_such_node, fmt::format("node {} was removed", before.id)};
+    if (n == nullptr || n->type != before.type)
+      return Failure{Error::no_such_node, fmt::format("node {} was removed", before.id)};
     const bool management = !n->data();
     const bool again = stock || management || n->incarnation != before.incarnation;
     if (management && n->connected && !n->stopping) return Restarted{*n, true};
@@ -302,17 +303,28 @@ std::string other_state(const ClusterStatus& s, NodeId id, const std::string& st
   return there ? "" : n->state;
 }
 
+bool has_left(const ClusterStatus& before, const ClusterStatus& now, NodeId id) {
+  if (!now.stock && now.generation <= before.generation) return false;  // a restarted server may know no nodes yet
+  const NodeStatus *was = before.node(id), *is = now.node(id);
+  return was != nullptr && (is == nullptr || is->type != was->type);
+}
+
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
                          ClusterStatus* last, Time patience) {
   Progress progress("waiting", "nodes");
   os::Waiting waiting("for the nodes");
+  const ClusterStatus first = *last;
   while (true) {
     auto s = read_status(tool, patience);
     if (!s) return s.failure();
     *last = std::move(*s);
     std::vector<NodeId> missing;
     for (NodeId id : nodes) {
-      if (!other_state(*last, id, state).empty()) missing.push_back(id);
+      if (!has_left(first, *last, id)) {
+        if (!other_state(*last, id, state).empty()) missing.push_back(id);
+      } else if (state != "down" && state != "gone") {
+        return {Error::no_such_node, fmt::format("node {} has left the configuration", id)};
+      }
     }
     if (missing.empty()) return true;
     if (os::monotonic_now() >= deadline) return false;

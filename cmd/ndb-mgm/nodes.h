@@ -59,8 +59,11 @@ void print_order(const Tool& tool, const std::string& text, const std::vector<No
 std::string state_of_word(const std::string& word);
 // What keeps a node from counting as in this state, to follow "is": "down", "silent". Empty: it is in that state.
 std::string other_state(const ClusterStatus& status, NodeId id, const std::string& state);
+// Whether the configuration has lost the node since `before`. Another kind of node may have its id by now.
+bool has_left(const ClusterStatus& before, const ClusterStatus& now, NodeId id);
 // The state "gone" is "down", or without contact while no leader could record it.
-// Waits until all nodes are in the state; false when the deadline passed first. `last`: the status at the end.
+// Waits until all nodes are in the state; false when the deadline passed first. A node that leaves the configuration is
+// down, and fails any other wait with no_such_node. `last`: a status that has the nodes; afterwards, the newest one.
 Result<bool> await_state(Tool& tool, const std::vector<NodeId>& nodes, const std::string& state, Time deadline,
                          ClusterStatus* last, Time patience = kPatience);
 // Waits until no management server answers any more; false when the deadline passed first.

@@ -124,7 +124,7 @@ struct Stop final : NodeOrder {
     const bool server_stops = std::ranges::any_of(
         order_.nodes, [&](NodeId id) { return before.node(id) != nullptr && before.node(id)->type == "mgm"; });
     const Time patience = server_stops ? 3 * kSecond : kPatience;
-    const Result<bool> down = server_stays ? await_end(tool, data_stays ? "down" : "gone", deadline, patience)
+    const Result<bool> down = server_stays ? await_end(tool, before, data_stays ? "down" : "gone", deadline, patience)
                                            : await_no_server(tool, before, deadline);
     if (server_stops && down.error() == Error::unreachable) return kExitDone;
     if (!down) return tool.fail(down.failure());
@@ -134,10 +134,11 @@ struct Stop final : NodeOrder {
 
  private:
   // A node gives up its stop if its last peer fails meanwhile.
-  Result<bool> await_end(Tool& tool, const char* state, Time deadline, Time patience) const {
+  Result<bool> await_end(Tool& tool, const ClusterStatus& before, const char* state, Time deadline,
+                         Time patience) const {
     constexpr Time kBetweenLooks = 5 * kSecond;
     for (bool was_last = false;;) {
-      ClusterStatus now;
+      ClusterStatus now = before;
       Result<bool> down = await_state(tool, order_.nodes, state,
                                       std::min(deadline, os::monotonic_now() + kBetweenLooks), &now, patience);
       if (!down || *down || os::monotonic_now() >= deadline) return down;

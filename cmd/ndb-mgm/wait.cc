@@ -35,7 +35,8 @@ struct Wait final : Command {
     }
     if (!status->stock && status->generation == 0) return tool.refuse(status->leaderless(), kExitStillRunning);
     std::vector<NodeId> nodes;
-    if (ids.empty() || names_all(ids)) {
+    const bool awaits_all = ids.empty() || names_all(ids);
+    if (awaits_all) {
       for (const NodeStatus& n : status->nodes) {
         if (n.data() && !n.disabled) nodes.push_back(n.id);
       }
@@ -46,11 +47,16 @@ struct Wait final : Command {
     }
     if (nodes.empty()) return tool.refuse("there is no data node to wait for");
     const std::string wanted = state_of_word(state);
-    ClusterStatus last;
+    ClusterStatus last = *status;
+    const auto is_removed = [&](NodeId id) { return has_left(*status, last, id); };
     auto reached = await_state(tool, nodes, wanted, deadline, &last);
+    while (awaits_all && reached.error() == Error::no_such_node && std::erase_if(nodes, is_removed) != 0) {
+      if (!nodes.empty()) reached = await_state(tool, nodes, wanted, deadline, &last);
+    }
     if (!reached) return tool.fail(reached.failure());
     std::string late;
     for (NodeId id : nodes) {
+      if (is_removed(id)) continue;
       const NodeStatus* n = last.node(id);
       const std::string is = other_state(last, id, wanted);
       const std::string why = n == nullptr || n->ended.empty() ? "" : " (it ended: " + n->ended + ")";

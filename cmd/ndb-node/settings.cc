@@ -28,7 +28,7 @@ HostShare host_share_of(const config::Config& config, const config::Node& self) 
   HostShare share;
   for (const config::Node& n : config.nodes) {
     const bool other = n.kind == config::Kind::ndbd && n.id != self.id && !config::in_reserve(config, n);
-    if (!other || host.empty() || config::effective(config, n, "HostName") != host) continue;
+    if (!other || host.empty() || !same_name(config::effective(config, n, "HostName"), host)) continue;
     share.nodes++;
     if (n.id < self.id) share.place++;
   }

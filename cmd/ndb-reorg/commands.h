@@ -6,6 +6,7 @@
 
 #include "admin/job.h"
 #include "cli/options.h"
+#include "cli/pace.h"
 #include "cli/tool.h"
 #include "view/placement.h"
 
@@ -31,12 +32,6 @@ struct TableOptions {
   // The names, each with those of the hidden tables that hold its unique indexes.
   Result<std::vector<std::string>> tables(Tool& tool) const;
   static int refuse(Tool& tool, const Failure& failure);  // of tables(); the exit status
-};
-// --rate and --max-p99: how fast a job may work.
-struct PaceOptions {
-  std::string rate, max_p99;
-  void declare(Options& o);
-  Failure add_to(Tool::Keys* keys) const;  // those that are given
 };
 // The present job: the one that runs, else the next one; 0 = none.
 Result<std::uint64_t> present_job(Tool& tool);

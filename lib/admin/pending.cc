@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "admin/config.h"
 #include "config/diff.h"
+#include "config/spelling.h"
 
 namespace ndb::admin {
 
@@ -34,7 +35,8 @@ Failure add_kept(Client& tool, const ClusterStatus& s, std::map<NodeId, PendingR
     for (const std::string& kept : n.kept) {
       const std::size_t equal = std::min(kept.find('='), kept.size() - 1);
       const std::string name = kept.substr(0, equal);
-      if (configured == nullptr || config::effective(present->config, *configured, name) == kept.substr(equal + 1))
+      if (configured == nullptr) continue;
+      if (config::same_value(name, config::effective(present->config, *configured, name), kept.substr(equal + 1)))
         continue;
       std::string& why = (*pending)[n.id].why;
       why += (why.empty() ? "" : ", ") + name;

@@ -45,7 +45,10 @@ bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
   if (s.attempts != 0 || s.stage != Stage::plain || s.undo_from != 0 || (s.flags & ~wire::kWithSteps) != 0)
     return false;
   if (s.operations <= s.vouched || s.operations > s.vouched + wire::kDirectOperationsMax) return false;
-  if (s.vouched > kPostponedMax || !s.converted_reads.empty() || !context_.catalog->locks.empty()) return false;
+  if (s.vouched > kPostponedMax || !s.converted_reads.empty()) return false;
+  for (const auto& [id, lock] : context_.catalog->locks) {
+    if (!lock.is_named()) return false;
+  }
   const Bytes earlier = wire::first_operations(collected(h), s.vouched);
   const Bytes operations = collected(h).substr(earlier.size());
   const Route route = s.branches.route_of(operations, earlier, *context_.routing);

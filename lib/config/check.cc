@@ -268,7 +268,7 @@ class Checker {
       if ((!mgmd && n.kind != Kind::ndbd) || (!with_inactive && is_inactive(c_, n))) continue;
       const std::string port = effective(c_, n, mgmd ? "PortNumber" : "ServerPort");
       if (port.empty() || port == "0") continue;
-      const auto [it, fresh] = taken.emplace(std::pair(host(n), port), n.id);
+      const auto [it, fresh] = taken.emplace(std::pair(lowered(host(n)), port), n.id);
       if (fresh) continue;
       error(origin_.node(n.id), fmt::format("{} and node {} have the same host and port: {}", named(n), it->second,
                                             quoted(host(n) + ":" + port)));
@@ -280,7 +280,7 @@ class Checker {
     for (const Node& n : c_.nodes) {
       if (n.kind == Kind::api || in_reserve(c_, n) || is_inactive(c_, n)) continue;
       const auto domain = static_cast<std::uint32_t>(effective_number(c_, n, "LocationDomainId"));
-      servers.push_back({n.id, host(n), domain, n.kind == Kind::ndbd ? n.group : kNoGroup});
+      servers.push_back({n.id, lowered(host(n)), domain, n.kind == Kind::ndbd ? n.group : kNoGroup});
     }
     const meta::Layout layout(std::move(servers));
     for (const meta::SinglePoint& point : layout.single_points()) {

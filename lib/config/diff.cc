@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "config/memory.h"
 #include "config/raw.h"
+#include "config/spelling.h"
 
 namespace ndb::config {
 namespace {
@@ -183,7 +184,7 @@ class Differ {
       Change c;
       c.old_value = value_of(a, name);
       c.new_value = value_of(b, name);
-      if (c.old_value == c.new_value && a.count(name) == b.count(name)) continue;
+      if (same_value(name, c.old_value, c.new_value) && a.count(name) == b.count(name)) continue;
       const Parameter* p = find_parameter(kind, name);
       c.section = kind;
       c.nodes = ids;

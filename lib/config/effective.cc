@@ -203,7 +203,7 @@ bool is_inactive(const Config& c, const Node& n) { return effective(c, n, "NodeA
 bool is_placeholder_host(const Config& c, std::string_view host) {
   bool named = false;
   for (const Node& n : c.nodes) {
-    if (effective(c, n, "HostName") != host) continue;
+    if (!same_name(effective(c, n, "HostName"), host)) continue;
     if (!is_inactive(c, n)) return false;
     named = true;
   }

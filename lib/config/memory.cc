@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "config/raw.h"
 
 namespace ndb::config {
@@ -16,7 +17,7 @@ bool is_automatic(const Config& c, const Node& n) {
 
 bool is_on_host_of(const Config& c, const Node& self, const Node& n) {
   const std::string host = effective(c, self, "HostName"), other = effective(c, n, "HostName");
-  return n.kind == Kind::ndbd && (other == host || (loopback_host(other) && loopback_host(host)));
+  return n.kind == Kind::ndbd && (same_name(other, host) || (loopback_host(other) && loopback_host(host)));
 }
 
 // Nodes in reserve count, so that the others need not shrink when they are enabled.

@@ -68,7 +68,7 @@ def main() -> None:
         goal = Goal(tools, params["data_nodes"], params["replicas"])
         goal.remove(params["leaving"])
         if not params["shrink"]:
-            steps = goal.converge(goal.groups_after_growth(), ["create", "spread"])
+            steps = goal.converge(goal.groups_after_growth(), ["cancel", "create", "spread"])
         else:
             steps, earlier = goal.shrink(["remove", "drain"], bool(params["leaving"]))
     module.exit_json(changed=bool(steps), steps=steps, removed=nodes_in(steps, "remove") + earlier,

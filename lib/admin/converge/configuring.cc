@@ -114,19 +114,26 @@ Failure check_changes(const std::vector<config::Change>& changes, const config::
   return {};
 }
 
+std::string subject_of(const config::Change& change) {
+  if (change.parameter.empty()) {
+    return fmt::format("{} [{}]", change.kind == config::ChangeKind::added ? "a new" : "a removed",
+                       config::kind_name(change.section));
+  }
+  const config::Parameter* parameter = config::find_parameter(change.section, change.parameter);
+  const auto shown = [&](const std::string& value) -> std::string {
+    if (value.empty()) return "no value";
+    return parameter == nullptr ? value : config::show_value(*parameter, value);
+  };
+  return fmt::format("{} from {} to {}", change.parameter, shown(change.old_value), shown(change.new_value));
+}
+
 std::string difference_in_words(const std::vector<config::Change>& changes) {
   std::map<std::string, std::vector<NodeId>> subjects;
-  for (const config::Change& change : changes) {
-    std::string subject = change.parameter;
-    if (subject.empty()) {
-      subject = fmt::format("{} [{}]", change.kind == config::ChangeKind::added ? "a new" : "a removed",
-                            config::kind_name(change.section));
-    }
-    std::ranges::copy(change.nodes, std::back_inserter(subjects[subject]));
-  }
+  for (const config::Change& change : changes)
+    std::ranges::copy(change.nodes, std::back_inserter(subjects[subject_of(change)]));
   std::string words;
   for (const auto& [subject, nodes] : subjects) {
-    words += words.empty() ? "the configuration differs in " : ", ";
+    words += words.empty() ? "the configuration differs: " : ", ";
     words += nodes.empty() ? subject : fmt::format("{} ({})", subject, node_list(nodes));
   }
   return words;

@@ -174,7 +174,7 @@ class Seating {
 std::map<NodeId, Place> places_in(const ClusterStatus& status) {
   std::vector<meta::Layout::Server> servers;
   for (const NodeStatus& n : status.nodes) {
-    if (n.type != "api") servers.push_back({n.id, n.host, n.zone});
+    if (n.type != "api") servers.push_back({n.id, lowered(n.host), n.zone});
   }
   const meta::Layout layout(std::move(servers));
   std::map<std::string, NodeId> hosts;

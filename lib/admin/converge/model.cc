@@ -1,5 +1,7 @@
 #include "admin/converge/model.h"
 
+#include <utility>
+
 #include "admin/roles.h"
 #include "base/check.h"
 #include "base/text.h"
@@ -169,7 +171,12 @@ void take_step(State* state, const Step& step) {
       state->is_spread = true;
       break;
     case Action::wait:
-      state->status.job = 0;
+      state->moves.erase(std::exchange(state->status.job, 0));
+      break;
+    case Action::cancel:
+      state->moves.erase(step.job);
+      if (state->status.job == step.job) state->status.job = 0;
+      state->is_spread = false;
       break;
   }
   if (shares_and_workers(*state) != before) state->is_spread = false;

@@ -28,6 +28,7 @@ struct State {
   std::map<GroupId, std::uint64_t> workers{};  // over which its rows lie, if a restart has changed their number
   std::set<NodeId> unlisted{};                 // of `pending`: `rolling-restart --pending` does not know of them
   std::map<NodeId, config::Values> live{};     // from `ndb-config set --live`
+  std::map<std::uint64_t, std::vector<GroupId>> moves{};  // the jobs that move rows or are to, and what they drain
 };
 
 enum class Action : std::uint8_t {
@@ -43,10 +44,11 @@ enum class Action : std::uint8_t {
   spread,     // all tables
   retire,     // stop `nodes`, and apply `text`, which lacks them
   wait,       // for the running job
+  cancel,     // `job`, which drains `groups`
 };
-inline constexpr std::array<std::string_view, 12> kActionNames{"configure", "withdraw", "start",   "restart",
-                                                               "add",       "create",   "release", "remove",
-                                                               "drain",     "spread",   "retire",  "wait"};
+inline constexpr std::array<std::string_view, 13> kActionNames{"configure", "withdraw", "start",  "restart", "add",
+                                                               "create",    "release",  "remove", "drain",   "spread",
+                                                               "retire",    "wait",     "cancel"};
 
 struct Step {
   Action action = Action::wait;
@@ -56,6 +58,7 @@ struct Step {
   std::string text{};   // of a configuration
   NodeId replaces = 0;  // add: the node is a spare, and steps in for this one
   std::string parameter{};
+  std::uint64_t job = 0;
   friend bool operator==(const Step&, const Step&) = default;
 };
 

@@ -23,6 +23,7 @@ class Rules {
 
   NextStep next() {
     static constexpr std::pair<Action, MaybeStep (Rules::*)()> kInOrder[] = {
+        {Action::cancel, &Rules::cancel},
         {Action::configure, &Rules::configure},
         {Action::withdraw, &Rules::withdraw},
         {Action::start, &Rules::start_members},
@@ -70,6 +71,16 @@ class Rules {
             fmt::format("'{}' needs feature level {}; use 'ndb-mgm upgrade' first", command, level)};
   }
 
+  MaybeStep cancel() {
+    for (auto [job, drained] : state_.moves) {
+      std::erase_if(drained, [&](GroupId id) { return !goal_.groups.contains(id); });
+      if (drained.empty()) continue;
+      std::string reason = fmt::format("job {} drains node group {}, which the file keeps", job, drained.front());
+      return Step{.action = Action::cancel, .reason = std::move(reason), .groups = std::move(drained), .job = job};
+    }
+    return std::nullopt;
+  }
+
   bool is_unconfigured() const { return goal_.configure && status_.generation == goal_.generation; }
   MaybeStep configure() { return is_unconfigured() ? goal_.configure : std::nullopt; }
 
@@ -78,9 +89,10 @@ class Rules {
       const config::Node* section = goal_.file.config.find(id);
       if (section == nullptr || section->kind != config::Kind::ndbd) continue;
       for (const auto& [name, value] : values) {
-        if (config::effective(goal_.file.config, *section, name) == value) continue;
+        const std::string wanted = config::effective(goal_.file.config, *section, name);
+        if (wanted == value) continue;
         return Step{.action = Action::withdraw,
-                    .reason = fmt::format("node {} has the live value {}={}", id, name, value),
+                    .reason = fmt::format("node {} has the live value {}={}, not {}", id, name, value, wanted),
                     .parameter = name};
       }
     }
@@ -110,6 +122,29 @@ class Rules {
     return std::ranges::any_of(leaving_, [&](NodeId id) { return !status_.node(id)->data(); });
   }
 
+  // Groups or members are missing, or rows are to spread, and no member has to leave its group or to restart first.
+  bool only_grows() const {
+    if (status_.stock || needs_servers()) return false;
+    bool grows = !state_.is_spread || goal_.groups.size() > status_.groups.size();
+    for (const Group& g : status_.groups) {
+      if (!goal_.groups.contains(g.id) || !std::ranges::includes(goal_.groups.at(g.id), g.members)) return false;
+      if (!is_complete(g)) grows = true;
+    }
+    const auto restarts_first = [&](const auto& pending) {
+      const NodeStatus& n = *status_.node(pending.first);
+      return n.group && later_steps_need_restart(n);
+    };
+    return grows && std::ranges::none_of(state_.pending, restarts_first);
+  }
+
+  // Its host may be away for days, and growth does not need it.
+  bool starts_after_growth(const NodeStatus& n) const {
+    if (!n.group || n.linked() || n.restarting) return false;
+    const Group& g = *status_.group(*n.group);
+    if (is_among(g.entering, n.id) || !g.leaving.empty()) return false;
+    return status_.group_survives(n.id) && only_grows();
+  }
+
   template <class Chosen>
   MaybeStep start(Chosen is_chosen) {
     Step step{Action::start, "not serving yet:"};
@@ -123,15 +158,16 @@ class Rules {
     return step;
   }
   MaybeStep start_members() {
-    return start([&](const NodeStatus& n) { return n.group && !is_spare(n); });
+    return start([&](const NodeStatus& n) { return n.group && !is_spare(n) && !starts_after_growth(n); });
   }
   MaybeStep start_others() {
     return start([&](const NodeStatus& n) {
       if (!n.data()) return needs_servers();
+      if (starts_after_growth(n)) return false;
       return !is_spare(n) || n.incarnation == 0;
     });
   }
-  // Last, so that a management server or a spare that is down holds up nothing else.
+  // Last, so that a server or a spare that is down holds up nothing else.
   MaybeStep start_the_rest() {
     return start([](const NodeStatus&) { return true; });
   }

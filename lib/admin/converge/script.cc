@@ -30,6 +30,7 @@ class CommandList {
       : step_(step),
         status_(state.status),
         unlisted_(state.unlisted),
+        is_moving_(state.moves.contains(state.status.job)),
         manner_(manner),
         timeout_(fmt::format("--timeout={}", manner.timeout_s)) {}
 
@@ -64,19 +65,28 @@ class CommandList {
         break;
       case Action::drain:
         change({"ndb-reorg", "start", "--all", "--drain=" + groups, "--wait", timeout_});
+        append_pace();
         for (const GroupId group : step_.groups)
           change({"ndb-nodegroup", "drop", std::to_string(group), "--wait", timeout_});
         break;
       case Action::spread:
         change({"ndb-reorg", "start", "--all", "--wait", timeout_});
+        append_pace();
         break;
       case Action::retire:
         stop();
         apply();
         break;
       case Action::wait:
-        all_.push_back(
-            {.words = {"ndb-reorg", "wait", fmt::format("--job={}", status_.job), timeout_}, .may_fail = true});
+        if (is_moving_ && !manner_.pace.empty()) {
+          address_job("set", status_.job);
+          append_pace();
+        }
+        await_job(status_.job);
+        break;
+      case Action::cancel:
+        address_job("cancel", step_.job);
+        await_job(step_.job);
         break;
     }
     if (failure_) return failure_;
@@ -90,6 +100,18 @@ class CommandList {
     all_.push_back({.words = std::move(words), .takes_version = all_.empty() && !status_.stock});
   }
   void append(std::string word) { all_.back().words.push_back(std::move(word)); }
+  void append_pace() {
+    for (const std::string& word : manner_.pace) append(word);
+  }
+
+  // The job may have ended meanwhile, or be past its commit point.
+  void address_job(const char* verb, std::uint64_t job) {
+    all_.push_back({.words = {"ndb-reorg", verb, fmt::format("--job={}", job)}, .may_fail = true});
+  }
+  void await_job(std::uint64_t job) {
+    address_job("wait", job);
+    append(timeout_);
+  }
 
   void apply() {
     all_.push_back({{"ndb-config", "apply", "-", "--accept-warnings",
@@ -155,6 +177,7 @@ class CommandList {
   const Step& step_;
   const ClusterStatus& status_;
   const std::set<NodeId>& unlisted_;
+  const bool is_moving_;
   const Manner& manner_;
   const std::string timeout_;
   std::vector<Invocation> all_;

@@ -8,6 +8,7 @@ struct Manner {
   std::string start_hook, stop_hook;  // shell commands with {id} and {host}
   std::string message;                // for the history of the configuration
   std::uint64_t timeout_s = 0;        // of each command; 0 = none
+  std::vector<std::string> pace{};    // options of ndb-reorg
 };
 
 struct Invocation {

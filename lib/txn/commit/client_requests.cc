@@ -178,7 +178,10 @@ bool ClientRequests::allows_direct(const wire::DirectTarget& target, env::LinkId
   const meta::Catalog& catalog = *context_.catalog;
   const Clients::Client& client = *clients_.find(link);
   if (catalog.feature_level < meta::kLevelWithFewerHops || catalog.view != target.view) return false;
-  if (!catalog.locks.empty() || context_.step_overfull()) return false;
+  for (const auto& [id, lock] : catalog.locks) {
+    if (!lock.is_named()) return false;
+  }
+  if (context_.step_overfull()) return false;
   if (context_.replayed_view != Context::kAllReplayed) return false;
   return admit(client, link) == Error::ok && clients_.allows(client, env::Right::write, target.table);
 }

@@ -521,6 +521,54 @@ TEST_CASE("converge: a spare that was stopped starts last, and one that has fail
   CHECK(c.converge(file) == "configure; restart 1,2; start 3; ");
 }
 
+TEST_CASE("converge: a member that is away starts after growth, but before any other member leaves or restarts") {
+  Cluster c(sketch(2, 1, 4));
+  c.end(2, GENERATE(false, true));
+  CHECK(Cluster(c).converge(sketch(2, 1, 6)) == "configure; start 5,6; create 5,6 g2; spread; start 2; ");
+  CHECK(Cluster(c).converge(sketch(3, 1, 6)) == "configure; start 5,6; add 5 g0; add 6 g1; start 2; ");
+  CHECK(Cluster(c).converge(sketch(2, 1, 2)) == "start 2; drain g1; retire 3,4; ");
+  CHECK_THAT(Cluster(c).converge(sketch(2, 1, 6, "MaxNoOfExecutionThreads=4")),
+             Contains("configure; start 2; restart"));
+}
+
+TEST_CASE("converge: it cancels only the drain of a group that stays, and gives its pace to every move") {
+  State s = Cluster(sketch(2, 1, 4)).state();
+  s.status.job = 7;
+  s.moves = {{7, {1}}};
+  s.is_spread = false;
+  const auto script_for = [&](const Sketch& file) {
+    State now = s;
+    std::string script;
+    const auto plan = make_plan(file.text(), kMayShrink, s);
+    for (const Step& step : plan->steps) {
+      const auto commands =
+          commands_of(step, now, {.start_hook = {}, .stop_hook = {}, .message = {}, .pace = {"--rate=5"}});
+      for (const Invocation& command : *commands) {
+        if (command.words[0] == "ndb-reorg") script += shell_line(command.words).substr(9) + ";";
+      }
+      take_step(&now, step);
+    }
+    return script;
+  };
+  CHECK(script_for(sketch(2, 1, 4)) == " cancel --job=7; wait --job=7 --timeout=0; start --all --wait --rate=5;");
+  CHECK_THAT(
+      script_for(sketch(2, 1, 2)),
+      Catch::StartsWith(" set --job=7 --rate=5; wait --job=7 --timeout=0; start --all --drain=1 --wait --rate=5;"));
+}
+
+TEST_CASE("converge: a difference has its old and its new value, and a spelling is none") {
+  const State s = Cluster(sketch(2, 1, 2, "DataMemory=50M\nDataDir=/a/b")).state();
+  CHECK(make_plan(sketch(2, 1, 2, "DataMemory=1G\nDataDir=/a/b").text(), {}, s)->steps.at(0).reason ==
+        "the configuration differs: DataMemory from 50M to 1G (nodes 1, 2)");
+  const auto differs = [&](const std::string& path) {
+    std::string text = sketch(2, 1, 2, "DataMemory=50M\nDataDir=" + path).text();
+    text.replace(text.find("=h1"), 3, "=H1");
+    return !config::diff(s.config, config::parse_running(text).config).empty();
+  };
+  for (const char* path : {"/a/b/", "//a//b", "/a/./b/."}) CHECK_FALSE(differs(path));
+  for (const char* path : {"a/b", "/a/B", "/a/b/c", "/a/c/../b", "/a/b."}) CHECK(differs(path));
+}
+
 TEST_CASE("converge: it foresees the memory for new workers, a large key and merging groups") {
   State s = Cluster(sketch(2, 1, 2), 70 * kMiB).state();
   const std::string workers = sketch(2, 1, 2, "MaxNoOfExecutionThreads=4").text();
