@@ -113,9 +113,12 @@ void Participant::fail(std::uint32_t id, Error e) {
   wire::is_loss(e) ? abandon(id) : end(id);
 }
 
+// A coordinator that is declared dead decides nothing more, but its link may last for most of a period of precedence.
 bool Participant::knows(const TxnId& t) const {
   for (const std::uint32_t id : branches_) {
-    if (branches_[id].txn == t && branches_[id].state != BranchState::orphaned) return true;
+    const Branch& branch = branches_[id];
+    if (branch.txn != t || branch.state == BranchState::orphaned) continue;
+    if (branch.direct || branch.coordinator_node == 0 || context_.in_sync(branch.coordinator_node)) return true;
   }
   return false;
 }
