@@ -6,7 +6,7 @@
 #include "schema/mariadb_dialect.h"
 #include "meta/declared.h"
 #include "schema/key_order.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "read_ahead.h"
 
 namespace ndb::mariadb {

@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 #include "field_codec.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::mariadb {
 namespace {

@@ -6,7 +6,7 @@
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "schema_client.h"
 #include "sequence_lock.h"
 #include "sequence_state.h"

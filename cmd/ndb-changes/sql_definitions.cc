@@ -11,7 +11,7 @@
 #include "schema/database_statement.h"
 #include "schema/key_order.h"
 #include "schema/mariadb_dialect.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "sql_text.h"
 
 namespace ndb::changes {

@@ -8,7 +8,7 @@
 #include "meta/names.h"
 #include "meta/origin.h"
 #include "schema/mariadb_dialect.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "sql_definitions.h"
 #include "sql_text.h"
 #include "store/ascii.h"

@@ -4,7 +4,7 @@
 #include <numeric>
 
 #include "meta/names.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::binlog {
 namespace {

@@ -10,7 +10,7 @@
 #include "meta/names.h"
 #include "schema/database_statement.h"
 #include "schema/mariadb_dialect.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::binlog {
 namespace {

@@ -9,6 +9,7 @@
 #include "client/numbers.h"
 #include "meta/keys.h"
 #include "client/reads/snapshot.h"
+#include "meta/field_notes.h"
 #include "store/ascii.h"
 #include "store/charset.h"
 #include "store/domain.h"
@@ -236,6 +237,13 @@ Failure SideTable::check_text(const meta::Column& column, const Value& v) {
   return check.valid() ? Failure{} : store::invalid_text(column);
 }
 
+static bool is_negative_fraction(const meta::Column& column, const Value& value) {
+  if (column.type == meta::Type::decimal) return !value.bytes.empty() && (value.bytes.front() & '\x80') == 0;
+  if (column.type != meta::Type::float32 && column.type != meta::Type::float64) return false;
+  if (value.kind == Value::Kind::int64) return value.i < 0;
+  return value.kind == Value::Kind::float64 && value.d < 0;
+}
+
 Failure SideTable::encode(Values row, bool numbers, Writer& image, std::vector<std::uint64_t>* written, Bytes same) {
   if (!table_.has_filled_columns()) return encode_complete(row, numbers, image, written, same);
   FilledColumns filled(cluster_, table_);
@@ -250,6 +258,8 @@ Failure SideTable::encode_complete(Values row, bool numbers, Writer& image, std:
   for (std::size_t c = 0; c < std::min(row.size(), columns.size()); c++) {
     if (columns[c].type >= meta::Type::time && store::too_precise(columns[c], row[c]))
       return store::out_of_range(columns[c]);
+    if (!is_negative_fraction(columns[c], row[c])) continue;
+    if (Failure f = schema::check_may_be_negative(table_.definition(), columns[c])) return f;
   }
   if (table_.definition().side == 0 || row.size() != columns.size()) {
     const Error e = shape.encode(row, image);
@@ -298,6 +308,9 @@ Failure SideTable::encode_complete(Changes changes, Writer& patch, std::vector<s
     if (column >= table_.shape().columns()) return {Error::no_such_column, {}};
     const meta::Column& definition = table_.definition().columns[column];
     if (store::too_precise(definition, value)) return store::out_of_range(definition);
+    if (is_negative_fraction(definition, value)) {
+      if (Failure f = schema::check_may_be_negative(table_.definition(), definition)) return f;
+    }
     if (definition.auto_increment && table_.definition().side != 0 && !value.is_null()) {
       if (Failure f = note_number(value)) return f;
     }

@@ -4,7 +4,7 @@
 #include "meta/declared.h"
 #include "meta/names.h"
 #include "schema/digests.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::follow {
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "meta/declared.h"
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 
 namespace ndb::loading {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "load/records.h"
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 #include "store/row.h"
 
 namespace ndb::loading {

@@ -1,8 +1,8 @@
-// Values of those types of MariaDB that the cluster stores as wider ones (schema/field_notes.h).
+// Values of those types of MariaDB that the cluster stores as wider ones (meta/field_notes.h).
 #pragma once
 #include <optional>
 
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 #include "store/value.h"
 
 namespace ndb::loading {

@@ -8,7 +8,7 @@
 namespace ndb::meta {
 namespace {
 
-// An entry of Table::server_image has a head of this size, and then its text (schema/server_image.h).
+// An entry of Table::server_image has a head of this size, and then its text (meta/server_image.h).
 constexpr std::size_t kEntrySignatureBytes = 16, kEntryHeadBytes = 37;
 constexpr char kOrderSignature = 4;
 

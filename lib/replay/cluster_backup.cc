@@ -21,7 +21,7 @@
 #include "replay/long_value_parts.h"
 #include "replay/object_restorer.h"
 #include "replay/sequences.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "view/letters.h"
 
 namespace ndb::restore {

@@ -6,7 +6,7 @@
 #include <zlib.h>
 
 #include "meta/declared.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::restore {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 #include "base/bytes.h"
 #include "meta/table.h"
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 
 namespace ndb::restore {
 

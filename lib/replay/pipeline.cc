@@ -7,7 +7,7 @@
 #include "os/waiting.h"
 #include "replay/event_line.h"
 #include "replay/object_table.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::apply {
 

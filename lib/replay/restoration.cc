@@ -14,8 +14,8 @@
 #include "replay/object_table.h"
 #include "replay/tool_executor.h"
 #include "schema/digests.h"
-#include "schema/field_notes.h"
-#include "schema/server_image.h"
+#include "meta/field_notes.h"
+#include "meta/server_image.h"
 
 namespace ndb::restore {
 

@@ -1,6 +1,6 @@
 #include "replay/sequences.h"
 
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::restore {
 namespace {

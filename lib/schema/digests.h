@@ -1,6 +1,6 @@
 // Only MariaDB can compute the digests of a row (mariadb/digest.h), so rows from elsewhere must bring theirs.
 #pragma once
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::schema {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::schema {
 

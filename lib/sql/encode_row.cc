@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "client/filled_columns.h"
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 #include "sql/convert.h"
 #include "sql/exact.h"
 #include "store/text.h"
@@ -50,18 +50,6 @@ static Failure check_no_digits_are_lost(const WriteHead& head, const meta::Colum
     if (meant && meant->rounded(column.scale) == rounded->rounded(column.scale)) continue;
     return {Error::value_out_of_range,
             fmt::format("SQLite would round the constant {} for column '{}'; put it in quotes", text, column.name)};
-  }
-  return {};
-}
-
-static Failure check_signs(const VirtualTable& t, const std::vector<store::Value>& values) {
-  for (const int number : t.unsigned_fractions) {
-    const auto i = static_cast<std::size_t>(number);
-    const meta::Column& column = t.table.definition().columns[i];
-    std::string text;
-    if (!values[i].is_null()) store::value_to_text(column, values[i], &text);
-    if (text.starts_with('-') && text.find_first_of("123456789") != std::string::npos)
-      return {Error::value_out_of_range, "column '" + column.name + "' is UNSIGNED, and takes no negative number"};
   }
   return {};
 }
@@ -119,7 +107,6 @@ Failure encode_row(VirtualTable& t, const std::string* old_key, sqlite3_value** 
       return {Error::illegal_change, "RETURNING cannot show the value that column '" + definition[i].name +
                                          "' gets; use last_insert_rowid() or SELECT"};
   }
-  if (Failure f = check_signs(t, values)) return f;
   const Failure f = t.state->transaction.client().encode(t.table, values, insert, *image);
   return f || insert || !has_stamps(t.table) ? f : stamp_update(t, *old_key, image);
 }

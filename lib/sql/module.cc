@@ -6,7 +6,6 @@
 #include <new>
 
 #include "meta/declared.h"
-#include "schema/field_notes.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
 #include "sql/ddl/definition.h"
@@ -114,10 +113,6 @@ int connect(sqlite3* db, void* aux, int argc, const char* const* argv, sqlite3_v
   v->name = argv[2];
   v->table = state->declared[key] = *t;
   v->declared = declared_columns(t->definition());
-  for (const schema::FieldNote& note : schema::field_notes(t->definition())) {
-    const int column = t->column(note.name);
-    if (column >= 0 && note.has(schema::FieldNote::kUnsigned)) v->unsigned_fractions.push_back(column);
-  }
   v->writer.emplace(state->transaction, *t);
   state->connected.insert(v);
   *out = v;

@@ -17,7 +17,6 @@ struct VirtualTable : sqlite3_vtab {
   std::string schema, name;  // as SQLite knows it
   client::Table table;
   std::vector<std::uint16_t> declared;  // the table's number of each of SQLite's columns (meta/declared.h)
-  std::vector<int> unsigned_fractions;  // DECIMAL, FLOAT and DOUBLE columns that only MariaDB knows as UNSIGNED
   std::optional<handler::Table> writer;
   bool written = false;            // by the transaction that is open
   bool just_joined = false;        // that transaction, and has heard of no savepoint since

@@ -4,7 +4,7 @@
 #include "departures.h"
 #include "discovery.h"
 #include "os/files.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::mariadb {
 namespace {

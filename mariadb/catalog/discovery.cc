@@ -17,7 +17,7 @@
 #include "os/files.h"
 #include "renames.h"
 #include "replica_position.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "server_image.h"
 #include "statement.h"
 #include "local_objects.h"

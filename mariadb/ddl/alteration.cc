@@ -14,7 +14,7 @@
 #include "meta/word_table.h"
 #include "schema/instant.h"
 #include "schema/key_order.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "server_image.h"
 #include "store/row.h"
 

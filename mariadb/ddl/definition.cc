@@ -10,7 +10,7 @@
 #include "partitions.h"
 #include "schema/index_comment.h"
 #include "schema/key_order.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "sequence.h"
 #include "settings.h"
 #include "sql/ddl/table_options.h"

@@ -18,7 +18,7 @@
 #include "meta/names.h"
 #include "os/files.h"
 #include "renames.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "schema_client.h"
 #include "sequence.h"
 #include "server_image.h"

@@ -6,9 +6,9 @@
 #include "field_codec.h"
 #include "meta/declared.h"
 #include "os/files.h"
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 #include "schema/index_comment.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::mariadb {
 namespace {

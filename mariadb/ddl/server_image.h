@@ -1,4 +1,4 @@
-// MariaDB's own definition of a table, its .frm image, as the catalog keeps it (schema/server_image.h).
+// MariaDB's own definition of a table, its .frm image, as the catalog keeps it (meta/server_image.h).
 #pragma once
 #include "server.h"
 

@@ -1,7 +1,7 @@
 // CREATE TABLE, ALTER TABLE and JSON from any text. What is accepted must print as a statement that means the same.
 #include "base/utf8.h"
 #include "schema/index_comment.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "sql/ddl/alter.h"
 #include "sql/ddl/definition.h"
 #include "sql/ddl/disk_statements.h"

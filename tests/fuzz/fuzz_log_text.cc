@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "binlog/copies.h"
 #include "binlog/sql_text.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 using namespace ndb::binlog;
 

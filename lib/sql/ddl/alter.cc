@@ -5,7 +5,7 @@
 #include "meta/declared.h"
 #include "meta/origin.h"
 #include "schema/instant.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "sql/ddl/clauses.h"
 #include "sql/ddl/column_definition.h"
 #include "sql/ddl/table_options.h"

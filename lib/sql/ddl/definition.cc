@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "sql/ddl/clauses.h"
 #include "sql/ddl/column_definition.h"
 #include "sql/exact.h"

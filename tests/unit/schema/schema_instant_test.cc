@@ -7,7 +7,7 @@
 #include "meta/widening.h"
 #include "meta/word_table.h"
 #include "schema/instant.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 #include "store/text.h"
 #include "unit/meta/meta_story.h"
 

@@ -26,6 +26,7 @@ struct FieldNote {
 std::string encode_notes(const std::vector<FieldNote>& notes);  // empty if all are plain
 std::vector<FieldNote> decode_notes(Bytes encoded);             // none if they are malformed
 std::vector<FieldNote> field_notes(const meta::Table& t);       // none: all are plain, or 1.3 has defined it
+Failure check_may_be_negative(const meta::Table& t, const meta::Column& column);  // a DECIMAL, FLOAT or DOUBLE
 // For a row that leaves this column out.
 Failure check_default_is_known(const meta::Table& t, const meta::Column& column);
 

@@ -37,7 +37,7 @@ struct ImageEntry {
 void append(Writer& w, const ImageEntry& entry);
 void append_server_knowledge(Writer& w, std::string_view knowledge);
 void append_field_notes(Writer& w, Bytes notes);  // field_notes.h
-Bytes stored_field_notes(const meta::Table& t);
+Bytes stored_field_notes(const meta::Table& t);   // they hold only if there is a current_image_entry()
 
 using IndexComments = std::map<std::string, std::string>;  // by the name in lower case
 IndexComments index_comments(const meta::Table& t);        // perhaps also those of dropped indexes

@@ -1,9 +1,9 @@
-#include "schema/field_notes.h"
+#include "meta/field_notes.h"
 
 #include <algorithm>
 
 #include "base/text.h"
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 namespace ndb::schema {
 
@@ -28,7 +28,18 @@ std::vector<FieldNote> decode_notes(Bytes encoded) {
   return notes;
 }
 
-std::vector<FieldNote> field_notes(const meta::Table& t) { return decode_notes(stored_field_notes(t)); }
+std::vector<FieldNote> field_notes(const meta::Table& t) {
+  const Bytes stored = stored_field_notes(t);
+  return stored.empty() || !current_image_entry(t) ? std::vector<FieldNote>() : decode_notes(stored);
+}
+
+Failure check_may_be_negative(const meta::Table& t, const meta::Column& column) {
+  const auto forbids = [&](const FieldNote& note) {
+    return note.has(FieldNote::kUnsigned) && note.name == column.name;
+  };
+  if (std::ranges::none_of(decode_notes(stored_field_notes(t)), forbids) || !current_image_entry(t)) return {};
+  return {Error::value_out_of_range, "column '" + column.name + "' is UNSIGNED, and takes no negative number"};
+}
 
 Failure check_default_is_known(const meta::Table& t, const meta::Column& column) {
   if (column.default_value || column.now_by_default || column.auto_increment) return {};

@@ -1,4 +1,4 @@
-#include "schema/server_image.h"
+#include "meta/server_image.h"
 
 #include <algorithm>
 
@@ -44,8 +44,7 @@ void append_field_notes(Writer& w, Bytes notes) {
 }
 
 Bytes stored_field_notes(const meta::Table& t) {
-  const std::optional<ImageEntry> notes = entry_with(t.server_image, kNotesSignature);
-  return notes && current_image_entry(t) ? notes->packed : Bytes();
+  return entry_with(t.server_image, kNotesSignature).value_or(ImageEntry{}).packed;
 }
 
 IndexComments index_comments(const meta::Table& t) {
