@@ -3,6 +3,7 @@
 #include <set>
 
 #include "control/live.h"
+#include "meta/apply/apply_rules.h"
 
 namespace ndb::control {
 
@@ -34,7 +35,8 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
   for (const auto& [id, job] : c->jobs) {
     if (!job.alters()) steps_.erase(id);
     if (!job.alters() || job.rows_pending || (job.pace.paused && !past_commit_point(job.phase))) continue;
-    if (std::ranges::any_of(job.retired, [&](TableId t) { return c->job_of(t) != nullptr; })) continue;
+    const auto is_kept = [&](TableId t) { return static_cast<bool>(meta::rules::schema_lock(*c, c->table(t))); };
+    if (std::ranges::any_of(job.retired, is_kept)) continue;
     if (awaits_columns(*c->table(job.table))) continue;
     Step& s = steps_[id];
     const bool is_complete =

@@ -77,10 +77,10 @@ void Mover::set_catalog(Time now, std::shared_ptr<const meta::Catalog> catalog) 
   if (!same) {
     stop_tasks();
     job_ = job->id;
-    tables_ = job->tables;
     phase_ = t->distribution.phase;
     view_ = t->distribution.view;
   }
+  tables_ = job->tables;  // one that is dropped leaves them in the middle of a phase
   set_pace();
   start_tasks(now);  // also for fragments taken over in the middle of a phase
 }

@@ -1,5 +1,6 @@
 // The workload `skew`: customers of very different sizes own the rows of two partitioned tables, on node groups with
 // different memory. While clients keep rows in one of them (keeper.h), groups are made and drained beside faults.
+// In every second run, a further table with rows is dropped or truncated in the middle of its move.
 // Laws: no row is lost or doubled. After further rows, a last reorganisation does what its plan has said, evens out
 // the groups unless it names a key that is too large, and leaves nothing for a second one.
 #include <cmath>
@@ -79,6 +80,53 @@ void load_wave(ClusterRun& run, BallastLoader* loader) {
     run.world.fail("the ballast does not fit");
 }
 
+// Waits until a job has taken the table `scrap` to a drawn phase. No refusal may name that job.
+class Scrapper {
+ public:
+  Scrapper(ClusterRun& run, std::uint64_t seed) : run_(run), prng_(seed ^ 0x7363726170U) {}
+
+  void begin() {
+    constexpr std::size_t kScrapRows = 100;
+    if (!create_by_customer(run_, "scrap", &table_)) return;
+    std::vector<std::uint64_t> ids = draw_wave(prng_, 1);
+    ids.resize(kScrapRows);
+    loader_ = std::make_unique<BallastLoader>(table_, std::move(ids));
+    load_wave(run_, loader_.get());
+    phase_ = static_cast<meta::Phase>(prng_.between(1, static_cast<std::uint64_t>(meta::Phase::cleaning)));
+    look();
+  }
+  void end() { has_ended_ = true; }
+  bool busy() const { return is_busy_; }
+
+ private:
+  void look() {
+    if (has_ended_) return;
+    if (run_.cluster.newest()->table("scrap")->distribution.phase < phase_)
+      return run_.world.after(5 * kMillisecond, [this] { look(); });
+    sim::Order order;
+    order.command = "ndb drop table";
+    order.keys = {{"name", "scrap"}};
+    if (prng_.chance(0.5)) {
+      order.command = "ndb alter table";
+      order.bulk = R"({"change":"truncate"})";
+    }
+    order.done = [this](const text::Answer& answer) {
+      is_busy_ = false;
+      if (answer.value("result").find("being reorganised") != std::string::npos)
+        run_.world.fail("a table could not leave its job: " + answer.value("result"));
+    };
+    is_busy_ = true;
+    run_.cluster.op().order(std::move(order));
+  }
+
+  ClusterRun& run_;
+  Prng prng_;
+  TestTable table_;
+  std::unique_ptr<BallastLoader> loader_;
+  meta::Phase phase_ = meta::Phase::none;
+  bool has_ended_ = false, is_busy_ = false;
+};
+
 void check_prediction(ClusterRun& run, std::string_view what, std::uint64_t planned, std::uint64_t real,
                       std::uint64_t slack) {
   if (std::max(planned, real) - std::min(planned, real) > real / 10 + slack)
@@ -145,11 +193,13 @@ Verdict run_skew(std::uint64_t seed) {
   BallastLoader first(ballast, draw_wave(run.prng, 1)), second(ballast, draw_wave(run.prng, 1 + kWaveRows));
   Management management(run, seed % 3 == 0 ? Management::Kind::drain : Management::Kind::move, {"t", "ballast"});
   SteadyReader reader(rows, seed);
+  Scrapper scrapper(run, seed);
   std::vector<std::unique_ptr<Keeper>> keepers;
   if (run.cluster.start(kStartLimit) && create_by_customer(run, "t", &run.table) &&
       create_by_customer(run, "ballast", &ballast)) {
     draw_memories(run);
     load_wave(run, &first);
+    if (seed % 2 == 0) scrapper.begin();
     rows.durable = true;
     for (std::uint64_t i = 0; i < 2; i++) {
       keepers.push_back(std::make_unique<Keeper>(rows, run.prng.next(), 1 + i * 1000, run.prng.between(30, 200), 2,
@@ -160,8 +210,10 @@ Verdict run_skew(std::uint64_t seed) {
     management.begin();
     run.faults(draw_length(run.prng));
     management.end();
+    scrapper.end();
     run.calm([&] {
-      return !management.busy() && reader.is_idle() && run.cluster.newest()->next_job_to_run() == nullptr &&
+      return !management.busy() && !scrapper.busy() && reader.is_idle() &&
+             run.cluster.newest()->next_job_to_run() == nullptr &&
              std::ranges::all_of(keepers, [](const auto& k) { return k->is_idle(); });
     });
     load_wave(run, &second);

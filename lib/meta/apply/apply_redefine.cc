@@ -1,6 +1,7 @@
 // Another definition for a table: at once if no row is concerned, else as a job. docs/internals/TABLES.md explains its
 // phases.
 #include "base/probe.h"
+#include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/ascii.h"
 #include "meta/declared.h"
@@ -104,7 +105,7 @@ Failure drop_retired(Change& change, Job* job) {
   for (const TableId id : job->retired) {
     if (auto f = schema_lock(change.c, change.c.table(id))) return f;
   }
-  for (const TableId id : std::exchange(job->retired, {})) change.c.tables.erase(id);
+  for (const TableId id : std::exchange(job->retired, {})) erase_from_catalog(change, id);
   return {};
 }
 

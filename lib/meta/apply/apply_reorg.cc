@@ -7,6 +7,7 @@
 //                                                                         no table is left: done
 #include "base/probe.h"
 #include "base/text.h"
+#include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/destinations.h"
 #include "meta/weights.h"
@@ -297,6 +298,19 @@ void spread_after(Change& change, std::uint64_t job) {
   }
   x.destinations = Destinations(std::move(destinations));
   (void)start_moves(change, x);  // if it is refused, the table works where it is
+}
+
+void erase_from_catalog(Change& change, TableId id) {
+  Catalog& c = change.c;
+  c.tables.erase(id);
+  const Job* moving = c.job_of(id);
+  if (moving == nullptr) return;
+  NDB_PROBE("meta.table_leaves_lot");
+  Job& j = c.jobs.at(moving->id);
+  std::erase(j.tables, id);
+  j.total--;
+  // ContinueReorg follows even if no table is left, so that a truncated table still avoids the job's drained groups.
+  if (j.tables.empty()) j.phase = Phase::none;
 }
 
 void forget_old_jobs(Catalog& c) {

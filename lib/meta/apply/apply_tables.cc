@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/text.h"
+#include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
@@ -13,6 +14,7 @@
 namespace ndb::meta::rules {
 
 Failure schema_lock(const Catalog& c, const Table* table) {
+  if (table != nullptr && c.feature_level >= kLevelWithDropsFromLots) return {};
   const Job* j = table == nullptr ? c.running_job() : c.job_of(table->id);
   if (j == nullptr) return {};
   const bool can_end = !past_commit_point(j->phase) || !j->queue.empty();
@@ -265,8 +267,8 @@ CommandResult run(Change& change, const CreateTable& x) {
 
 void erase_table(Change& change, TableId id) {
   const Table t = *change.c.table(id);
-  change.c.tables.erase(id);
-  for (const TableId hidden : t.hidden()) change.c.tables.erase(hidden);
+  erase_from_catalog(change, id);
+  for (const TableId hidden : t.hidden()) erase_from_catalog(change, hidden);
   link_parents(change, t);
   leave_children(change, t);
   change.view();
