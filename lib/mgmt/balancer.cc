@@ -247,13 +247,11 @@ double fill_spread(const std::vector<Bin>& bins) {
 }
 
 // The spread alone would not tell a full bin from an empty one, nor see the bins between them.
-double balance_cost(const std::vector<Bin>& bins, double moved_bytes, double tolerance) {
+double imbalance_of(const std::vector<Bin>& bins, double tolerance) {
   const double mean = mean_fill(bins);
-  if (mean <= 0) return 0;
-  double bytes = 0, squares = 0, lowest = mean, highest = mean;
+  double squares = 0, lowest = mean, highest = mean;
   for (const Bin& bin : bins) {
     const double fill = bin.load / bin.capacity;
-    bytes += bin.load;
     squares += (fill - mean) * (fill - mean);
     lowest = std::min(lowest, fill);
     highest = std::max(highest, fill);
@@ -262,7 +260,15 @@ double balance_cost(const std::vector<Bin>& bins, double moved_bytes, double tol
   double imbalance = 0;
   for (const double measure : {highest - lowest, highest - mean, deviation})
     imbalance += std::max(measure - tolerance, 0.0);
-  return kPriceOfImbalance * imbalance / mean + moved_bytes / bytes;
+  return imbalance;
+}
+
+double balance_cost(const std::vector<Bin>& bins, double moved_bytes, double tolerance) {
+  const double mean = mean_fill(bins);
+  if (mean <= 0) return 0;
+  double bytes = 0;
+  for (const Bin& bin : bins) bytes += bin.load;
+  return kPriceOfImbalance * imbalance_of(bins, tolerance) / mean + moved_bytes / bytes;
 }
 
 std::vector<std::size_t> balance(const std::vector<BinItem>& items, const std::vector<Bin>& bins, double tolerance) {

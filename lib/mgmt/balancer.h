@@ -26,7 +26,10 @@ double mean_fill(const std::vector<Bin>& bins);
 double highest_fill(const std::vector<Bin>& bins);
 double fill_spread(const std::vector<Bin>& bins);  // between the fullest and the emptiest
 
-// What balance() minimises: the share of all bytes that move, plus a much higher price for a spread beyond `tolerance`.
+// By how much three figures exceed `tolerance`, together: the spread, the fullest bin's lead over the mean, and the
+// standard deviation of the fills.
+double imbalance_of(const std::vector<Bin>& bins, double tolerance);
+// What balance() minimises: the share of all bytes that move, plus a much higher price for the imbalance.
 double balance_cost(const std::vector<Bin>& bins, double moved_bytes, double tolerance);
 
 // The bin of each item. `bins` have the loads that cannot move. Of the small items, the earlier ones move first.

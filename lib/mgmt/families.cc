@@ -52,14 +52,52 @@ Family new_family(const meta::Catalog& c, const meta::StartReorg& x, const meta:
   return family;
 }
 
+double used_fragments_of(const TableSize& size) {
+  const auto has_rows = [](const TableSize::Fragment& fragment) { return fragment.amount.rows > 0; };
+  return static_cast<double>(std::ranges::count_if(size.fragments, has_rows));
+}
+
+// No move changes these, unlike the bytes of its indexes. So a job gives no table another kind.
+Amount bare_rows_of(const TableSize& size) {
+  Amount bare = size.total();
+  bare.bytes -= bare.rows * size.index_bytes_per_row + used_fragments_of(size) * size.base_bytes;
+  return bare;
+}
+
+bool is_large_table(const meta::Catalog& c, const meta::Table& t, const Amount& bare, const Amount& largest) {
+  const auto exceeds = [&](double share) {
+    return bare.bytes > largest.bytes * share || bare.disk_bytes > largest.disk_bytes * share;
+  };
+  if (exceeds(kSmallTableShare)) return true;
+  // One that has left the weights as a large table does not return to them for a few rows less.
+  return exceeds(kSmallTableShare / 2) &&
+         !meta::follows_weights(t.distribution.groups, t.distribution.map, meta::weights_for(c, t));
+}
+
+void add_sparse_base(const TableSize& size, Family* family) {
+  const auto is_unmeasured = [](const TableSize::Fragment& f) { return f.amount.rows > 0 && f.buckets.empty(); };
+  if (size.sparse_base_bytes == 0 || std::ranges::any_of(size.fragments, is_unmeasured)) return;
+  const double per_row = size.sparse_base_bytes * used_fragments_of(size) / size.total().rows;
+  std::vector<std::uint16_t> used;
+  for (const TableSize::Fragment& fragment : size.fragments) {
+    for (const auto& [bucket, amount] : fragment.buckets) {
+      used.push_back(bucket);
+      family->sparse_shares[bucket] += amount.rows * per_row;
+    }
+  }
+  family->sparse_bases[std::move(used)] += size.sparse_base_bytes;
+}
+
 void sum_buckets(const meta::Catalog& c, const Sizes& sizes, Family* family) {
   const meta::Distribution& d = c.table(family->tables.front())->distribution;
   family->buckets.resize(limits::kBuckets);
+  family->sparse_shares.resize(limits::kBuckets);
   std::vector<Amount> unmeasured(d.groups.size());
   for (const TableId id : family->tables) {
     const auto size = sizes.find(id);
     if (size == sizes.end()) continue;
     family->base_bytes += size->second.base_bytes;
+    add_sparse_base(size->second, family);
     for (std::size_t f = 0; f < unmeasured.size(); f++) {
       const TableSize::Fragment& fragment = size->second.fragments.at(f);
       if (fragment.buckets.empty()) unmeasured[f].add(size->second.movable(f));
@@ -73,21 +111,41 @@ void sum_buckets(const meta::Catalog& c, const Sizes& sizes, Family* family) {
 
 }  // namespace
 
+std::vector<double> Family::fragment_bytes(const std::vector<FragmentId>& with_map) const {
+  std::vector<double> bytes(groups.size());
+  std::vector<bool> is_used(groups.size());
+  for (std::size_t b = 0; b < with_map.size(); b++) {
+    if (buckets[b].bytes <= 0) continue;
+    bytes[with_map[b]] += buckets[b].bytes - sparse_shares[b];
+    is_used[with_map[b]] = true;
+  }
+  for (std::size_t f = 0; f < bytes.size(); f++) {
+    if (is_used[f]) bytes[f] += base_bytes;
+  }
+  for (const auto& [used, base] : sparse_bases) {
+    is_used.assign(groups.size(), false);
+    for (const std::uint16_t b : used) {
+      if (!is_used[with_map[b]]) bytes[with_map[b]] += base;
+      is_used[with_map[b]] = true;
+    }
+  }
+  return bytes;
+}
+
 std::vector<Family> families_of(const meta::Catalog& c, const meta::StartReorg& x, const std::vector<TableId>& tables,
                                 const std::set<TableId>& requested, const Sizes& sizes) {
   Amount largest;
   for (const auto& [id, size] : sizes) {
-    const Amount total = size.total();
-    if (total.rows == 0 || family_kind(c, *c.table(id), true) != Family::Kind::large) continue;
-    largest = {0, std::max(largest.bytes, total.bytes), std::max(largest.disk_bytes, total.disk_bytes)};
+    const Amount bare = bare_rows_of(size);
+    if (bare.rows == 0 || family_kind(c, *c.table(id), true) != Family::Kind::large) continue;
+    largest = {0, std::max(largest.bytes, bare.bytes), std::max(largest.disk_bytes, bare.disk_bytes)};
   }
   std::vector<Family> families;
   for (const TableId id : tables) {
     const meta::Table& t = *c.table(id);
     const auto size = sizes.find(id);
     const Amount total = size == sizes.end() ? Amount{} : size->second.total();
-    const bool is_large =
-        total.bytes > largest.bytes * kSmallTableShare || total.disk_bytes > largest.disk_bytes * kSmallTableShare;
+    const bool is_large = total.rows > 0 && is_large_table(c, t, bare_rows_of(size->second), largest);
     const Family::Kind kind = family_kind(c, t, is_large);
     const bool is_requested = requested.contains(id);
     auto family = std::ranges::find_if(

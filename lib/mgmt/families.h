@@ -22,6 +22,10 @@ struct Family {
   double base_bytes = 0;              // of DataMemory, which each fragment with rows takes beside its buckets
   meta::TablespaceId tablespace = 0;  // of one of its tables
   bool is_on_disk = true;             // all of them are
+  // Tables with few rows or keys: which buckets have rows, and what each fragment with one of these takes for them.
+  // `buckets` have this memory, too, in the shares that the present map gives them.
+  std::map<std::vector<std::uint16_t>, double> sparse_bases;
+  std::vector<double> sparse_shares;
 
   meta::BucketMap map;
   std::vector<GroupId> groups;  // of its fragments, with the new ones
@@ -29,6 +33,7 @@ struct Family {
   std::vector<FragmentId> next;
 
   bool changes_fragments() const { return usual != map; }
+  std::vector<double> fragment_bytes(const std::vector<FragmentId>& with_map) const;  // of DataMemory
 };
 
 // A table without a size counts as empty. `next` is `usual`.

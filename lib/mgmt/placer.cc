@@ -11,7 +11,13 @@ namespace ndb::mgmt {
 namespace {
 
 // Spreads of fills. The promise is five points; pages and indexes add a little to what is planned.
-constexpr double kSpreadAimed = 0.02, kSpreadTolerated = 0.04, kSpreadPromised = 0.05, kSpreadWorthAJob = 0.01;
+constexpr double kSpreadAimed = 0.02, kSpreadTolerated = 0.04, kSpreadPromised = 0.05;
+constexpr double kSpreadUncounted = 0.025;  // the tolerance of the imbalance by which plans are judged
+constexpr double kGainOfRound = 0.002;      // by which that must fall
+// Sizes measured after a job differ a little from those planned. So every threshold that starts a job is stricter, by
+// this margin, than the one at which the plan of the last job has stopped.
+constexpr double kMarginOfJob = 0.01;
+constexpr int kPlanRoundsMax = 8;
 constexpr double kSpreadOfMean = 0.08;  // aimed at in a nearly empty cluster
 constexpr double kNoiseBytes = 64 << 10;
 constexpr double kNearlyFull = 0.9;
@@ -26,20 +32,10 @@ double tolerance_for(const std::vector<Bin>& bins) {
   return std::min(std::max(mean_fill(bins) * kSpreadOfMean, noise), kSpreadAimed);
 }
 
-bool is_worth_a_job(const std::vector<Bin>& before, const std::vector<Bin>& after) {
-  if (fill_spread(before) <= kSpreadTolerated || highest_fill(after) > highest_fill(before)) return false;
-  // Of several equally full bins, one may be beyond help.
-  std::vector<double> old_fills, new_fills;
-  for (std::size_t b = 0; b < before.size(); b++) {
-    old_fills.push_back(before[b].load / before[b].capacity);
-    new_fills.push_back(after[b].load / after[b].capacity);
-  }
-  std::ranges::sort(old_fills, std::greater());
-  std::ranges::sort(new_fills, std::greater());
-  for (std::size_t b = 0; b < before.size() && new_fills[b] <= old_fills[b]; b++) {
-    if (new_fills[b] + kSpreadWorthAJob <= old_fills[b]) return true;
-  }
-  return fill_spread(after) + kSpreadWorthAJob <= fill_spread(before);
+// A point more in one bin adds about two to the imbalance.
+bool is_more_even(const std::vector<Bin>& before, const std::vector<Bin>& after, double margin) {
+  const double gain = imbalance_of(before, kSpreadUncounted) - imbalance_of(after, kSpreadUncounted);
+  return gain >= kGainOfRound + 2 * margin;
 }
 
 // Buckets without rows restore the numbers that `model` gives the fragments. A fragment without a bucket would be gone.
@@ -92,8 +88,6 @@ class PlacementPool {
   void add(Family* family, const Family* forerunner);
   void add_load(const Family& family) { add_load(family, family.next, &bins_); }  // which stays there
   void place();
-  void even_workers();
-  void rejoin_relatives();
   bool follows_weights(const Family& f) const { return meta::follows_weights(f.groups, f.next, weights_); }
   // The index is that among these families.
   std::optional<LargeBucket> large_bucket(const std::vector<Family>& families) const;
@@ -101,9 +95,11 @@ class PlacementPool {
  private:
   struct Member {
     Family* family;
+    FragmentMap home;  // where its buckets are, or will be after the rounds so far
     FragmentMap weighted;
     std::vector<std::size_t> bins;  // of its fragments; kNoBin = its group is drained
     std::vector<bool> stays;        // the same: it has buckets afterwards
+    bool has_fragments = false;     // at home, it has those that it needs
   };
   struct Layout {
     std::vector<FragmentMap> maps;  // of the members
@@ -114,18 +110,24 @@ class PlacementPool {
 
   double size_of(const Amount& amount) const { return is_on_disk_ ? amount.disk_bytes : amount.bytes; }
   std::size_t bin_of(GroupId group) const;
-  double base_of(const Family& family) const { return is_on_disk_ ? 0 : family.base_bytes; }
   void add_load(const Family& family, const FragmentMap& map, std::vector<Bin>* bins) const;
   bool is_free(const Family& family, std::size_t bucket, Freedom freedom) const;
   Layout layout_of(std::vector<FragmentMap> maps) const;
-  Layout attempt(Freedom freedom) const;
+  Layout layout_of(FragmentMap Member::*map) const;
+  Layout attempt(const Layout& weighted, Freedom freedom) const;
   void assign(const Member& m, const std::vector<std::size_t>& bins, const std::vector<std::size_t>& places,
               FragmentMap* map) const;
-  Layout choose();
-  void even_workers(const Member& m, std::size_t bin);
+  Layout even_groups(double margin);
+  void even_workers(const Member& m, std::size_t bin, double margin, FragmentMap* map) const;
+  Layout rejoin_relatives(Layout layout) const;
+  Layout completed(Layout layout, double margin) const;
+  bool is_harmless(const Layout& before, const Layout& after, double margin) const;
+  std::optional<Layout> improvement(double margin);
+  bool has_twins() const;
 
   const meta::Catalog& catalog_;
   const bool is_on_disk_;
+  const bool evens_workers_;
   std::vector<GroupId> groups_;
   std::vector<Bin> bins_;  // of these, without the members
   meta::Weights weights_;
@@ -134,7 +136,7 @@ class PlacementPool {
 };
 
 PlacementPool::PlacementPool(const meta::Catalog& c, const PlacementGoal& goal, const meta::Tablespace* space)
-    : catalog_(c), is_on_disk_(space != nullptr) {
+    : catalog_(c), is_on_disk_(space != nullptr), evens_workers_(goal.evens_workers) {
   std::uint64_t copies = 0;
   for (const auto& [group, bytes] : goal.copies) copies = std::max(copies, whole_number(bytes));
   for (const auto& [group, memory] : goal.memory) {
@@ -156,16 +158,20 @@ std::size_t PlacementPool::bin_of(GroupId group) const {
 
 void PlacementPool::add_load(const Family& family, const FragmentMap& map, std::vector<Bin>* bins) const {
   std::vector<double> loads(family.groups.size());
-  for (std::size_t b = 0; b < map.size(); b++) loads[map[b]] += size_of(family.buckets[b]);
+  if (is_on_disk_) {
+    for (std::size_t b = 0; b < map.size(); b++) loads[map[b]] += family.buckets[b].disk_bytes;
+  } else {
+    loads = family.fragment_bytes(map);
+  }
   for (std::size_t f = 0; f < loads.size(); f++) {
     const std::size_t bin = bin_of(family.groups[f]);
-    if (bin != kNoBin && loads[f] > 0) (*bins)[bin].load += loads[f] + base_of(family);
+    if (bin != kNoBin) (*bins)[bin].load += loads[f];
   }
 }
 
 // Tables that were not asked for count where their own turn will put them, so that the others do not make up for them.
 void PlacementPool::add(Family* family, const Family* forerunner) {
-  Member m{family, meta::weighted_map(family->groups, family->map, family->usual, weights_), {}, {}};
+  Member m{family, family->map, meta::weighted_map(family->groups, family->map, family->usual, weights_), {}, {}};
   if (forerunner != nullptr) m.weighted = forerunner->map;
   const bool rests_together = family->kind == Family::Kind::tied && !family->changes_fragments();
   const bool would_part = rests_together && family->total_requested.rows < family->total.rows;
@@ -174,6 +180,7 @@ void PlacementPool::add(Family* family, const Family* forerunner) {
     return add_load(*family);
   }
   for (const GroupId group : family->groups) m.bins.push_back(bin_of(group));
+  m.has_fragments = !family->changes_fragments();
   m.stays.resize(m.bins.size());
   for (const FragmentId f : m.weighted) m.stays[f] = true;
   members_.insert(family->kind == Family::Kind::tied ? members_.begin() : members_.end(), std::move(m));
@@ -193,11 +200,18 @@ PlacementPool::Layout PlacementPool::layout_of(std::vector<FragmentMap> maps) co
     const FragmentMap& map = layout.maps[i];
     add_load(family, map, &layout.bins);
     for (std::size_t b = 0; b < map.size(); b++) {
-      if (map[b] != family.map[b]) layout.moved += size_of(family.buckets[b]);
+      if (map[b] != members_[i].home[b]) layout.moved += size_of(family.buckets[b]);
     }
     if (!meta::follows_weights(family.groups, map, weights_)) layout.unweighted += family.tables.size();
   }
   return layout;
+}
+
+PlacementPool::Layout PlacementPool::layout_of(FragmentMap Member::*map) const {
+  std::vector<FragmentMap> maps;
+  maps.reserve(members_.size());
+  for (const Member& m : members_) maps.push_back(m.*map);
+  return layout_of(std::move(maps));
 }
 
 // Gives each bucket that has a place a fragment there: its own, or else the emptiest. `bins`: of the fragments.
@@ -212,7 +226,7 @@ void PlacementPool::assign(const Member& m, const std::vector<std::size_t>& bins
   std::vector<std::size_t> arriving;
   for (std::size_t b = 0; b < places.size(); b++) {
     if (places[b] != kNoBin) {
-      const FragmentId own = family.map[b];
+      const FragmentId own = m.home[b];
       if (!m.stays[own] || bins[own] != places[b]) {
         arriving.push_back(b);
         continue;
@@ -229,20 +243,15 @@ void PlacementPool::assign(const Member& m, const std::vector<std::size_t>& bins
   refill_fragments(family, m.weighted, map);
 }
 
-PlacementPool::Layout PlacementPool::attempt(Freedom freedom) const {
-  std::vector<Bin> bins = bins_;
+PlacementPool::Layout PlacementPool::attempt(const Layout& weighted, Freedom freedom) const {
+  std::vector<Bin> bins = weighted.bins;
   std::vector<BinItem> items;
   for (const Member& m : members_) {
-    for (std::size_t f = 0; f < m.stays.size(); f++) {
-      if (m.stays[f]) bins[m.bins[f]].load += base_of(*m.family);
-    }
     for (std::size_t b = 0; b < limits::kBuckets; b++) {
+      if (!is_free(*m.family, b, freedom)) continue;
       const double size = size_of(m.family->buckets[b]);
-      if (is_free(*m.family, b, freedom)) {
-        items.push_back({size, m.bins[m.family->map[b]]});
-      } else {
-        bins[m.bins[m.weighted[b]]].load += size;
-      }
+      items.push_back({size, m.bins[m.home[b]]});
+      bins[m.bins[m.weighted[b]]].load -= size;
     }
   }
   const std::vector<std::size_t> balanced = balance(items, bins, tolerance_);
@@ -258,54 +267,81 @@ PlacementPool::Layout PlacementPool::attempt(Freedom freedom) const {
   return layout_of(std::move(maps));
 }
 
-PlacementPool::Layout PlacementPool::choose() {
-  std::vector<FragmentMap> weighted;
-  weighted.reserve(members_.size());
-  for (const Member& m : members_) weighted.push_back(m.weighted);
-  Layout best = layout_of(std::move(weighted));
+PlacementPool::Layout PlacementPool::even_groups(double margin) {
+  const Layout weighted = layout_of(&Member::weighted);
+  Layout best = weighted;
   tolerance_ = tolerance_for(best.bins);
   if (fill_spread(best.bins) <= tolerance_) return best;
   double least = balance_cost(best.bins, best.moved, tolerance_);
   for (const Freedom freedom : {Freedom::heavy, Freedom::tied}) {
-    Layout layout = attempt(freedom);
+    Layout layout = attempt(weighted, freedom);
     const double cost =
         balance_cost(layout.bins, layout.moved, tolerance_) + kPriceOfFreedom * static_cast<int>(freedom);
     if (cost >= least) continue;
+    // For a small gain, the next plan might restore the weights.
+    const double gain = imbalance_of(best.bins, tolerance_) - imbalance_of(layout.bins, tolerance_);
+    if (layout.unweighted > best.unweighted && gain < tolerance_ / 2) continue;
     least = cost;
     best = std::move(layout);
   }
-  if (fill_spread(best.bins) <= kSpreadTolerated) return best;
-  Layout freest = attempt(Freedom::large);
-  if (fill_spread(freest.bins) + kSpreadAimed > fill_spread(best.bins)) return best;
-  if (fill_spread(freest.bins) <= kSpreadPromised || highest_fill(best.bins) > kNearlyFull) return freest;
-  return best;
+  if (fill_spread(best.bins) <= kSpreadTolerated + margin) return best;
+  Layout freest = attempt(weighted, Freedom::large);
+  if (fill_spread(freest.bins) + kSpreadAimed + margin > fill_spread(best.bins)) return best;
+  if (fill_spread(freest.bins) <= kSpreadPromised - margin) return freest;
+  return highest_fill(best.bins) > kNearlyFull + margin ? freest : best;
 }
 
+// Beyond the noise of a plan, it leaves the groups no less even.
+bool PlacementPool::is_harmless(const Layout& before, const Layout& after, double margin) const {
+  const double slack = margin > 0 ? tolerance_ / 16 : tolerance_ / 4;
+  return imbalance_of(after.bins, tolerance_) <= imbalance_of(before.bins, tolerance_) + slack;
+}
+
+// The steps that follow the choice of groups.
+PlacementPool::Layout PlacementPool::completed(Layout layout, double margin) const {
+  for (std::size_t i = 0; i < members_.size() && evens_workers_; i++) {
+    const Member& m = members_[i];
+    if (m.family->kind != Family::Kind::tied && layout.maps[i] == m.weighted) continue;
+    for (std::size_t bin = 0; bin < bins_.size(); bin++) even_workers(m, bin, margin, &layout.maps[i]);
+  }
+  return rejoin_relatives(layout_of(std::move(layout.maps)));
+}
+
+// One round. Nothing: the members are best left at home. REQUIRES: there, they have the fragments that they need.
+std::optional<PlacementPool::Layout> PlacementPool::improvement(double margin) {
+  const Layout now = layout_of(&Member::home);
+  Layout next = completed(even_groups(margin), margin);
+  if (is_more_even(now.bins, next.bins, margin)) return next;
+  if (next.unweighted < now.unweighted && is_harmless(now, next, margin)) return next;
+  next = completed(now, margin);
+  if (next.maps != now.maps) return next;
+  return std::nullopt;
+}
+
+// Tied families that have come to lie alike are one from then on, so another round must not part them.
+bool PlacementPool::has_twins() const {
+  std::set<FragmentMap> maps;
+  return std::ranges::any_of(
+      members_, [&](const Member& m) { return m.family->kind == Family::Kind::tied && !maps.insert(m.home).second; });
+}
+
+// Each further round is the plan that would follow the job, so that the job leaves nothing to a second one.
 void PlacementPool::place() {
-  Layout chosen = choose();
-  if (std::ranges::none_of(members_, [](const Member& m) { return m.family->changes_fragments(); })) {
-    std::vector<FragmentMap> maps;
-    maps.reserve(members_.size());
-    for (const Member& m : members_) maps.push_back(m.family->map);
-    const Layout now = layout_of(std::move(maps));
-    const bool is_harmless =
-        fill_spread(chosen.bins) <= std::max(fill_spread(now.bins) + tolerance_ / 4, tolerance_ / 2);
-    const bool restores_weights = is_harmless && chosen.unweighted < now.unweighted;
-    if (!restores_weights && !is_worth_a_job(now.bins, chosen.bins)) return;
-  }
-  for (std::size_t i = 0; i < members_.size(); i++) members_[i].family->next = std::move(chosen.maps[i]);
-}
-
-void PlacementPool::even_workers() {
-  for (const Member& m : members_) {
-    const Family& family = *m.family;
-    if (family.kind != Family::Kind::tied && family.next == m.weighted) continue;
-    for (std::size_t bin = 0; bin < bins_.size(); bin++) even_workers(m, bin);
+  const bool must_move = std::ranges::any_of(members_, [](const Member& m) { return !m.has_fragments; });
+  std::optional<Layout> next = must_move ? completed(even_groups(0), 0) : improvement(kMarginOfJob);
+  for (int round = 1; next; round++) {
+    for (std::size_t i = 0; i < members_.size(); i++) {
+      Member& m = members_[i];
+      m.home = m.family->next = std::move(next->maps[i]);
+      m.weighted = meta::weighted_map(m.family->groups, m.home, m.home, weights_);
+      m.has_fragments = true;
+    }
+    next = round == kPlanRoundsMax || has_twins() ? std::nullopt : improvement(0);
   }
 }
 
-void PlacementPool::even_workers(const Member& m, std::size_t bin) {
-  Family& family = *m.family;
+void PlacementPool::even_workers(const Member& m, std::size_t bin, double margin, FragmentMap* map) const {
+  const Family& family = *m.family;
   meta::Node node;
   node.workers =
       static_cast<std::uint8_t>(fragments_on(catalog_, *catalog_.group(groups_[bin]), meta::Balance::ra_by_ldm));
@@ -322,45 +358,50 @@ void PlacementPool::even_workers(const Member& m, std::size_t bin) {
   std::vector<BinItem> items;
   for (std::size_t b = 0; b < limits::kBuckets; b++) {
     const double size = size_of(family.buckets[b]);
-    if (size <= 0 || workers[family.next[b]] == kNoBin) continue;
-    before[workers[family.next[b]]].load += size;
+    if (size <= 0 || workers[(*map)[b]] == kNoBin) continue;
+    before[workers[(*map)[b]]].load += size;
     buckets.push_back(b);
-    items.push_back({size, workers[family.map[b]]});
+    items.push_back({size, workers[m.home[b]]});
   }
   const double tolerance = tolerance_for(before);
-  if (fill_spread(before) <= 2 * tolerance) return;
+  if (fill_spread(before) <= std::min(2 * tolerance, kSpreadUncounted)) return;
   const std::vector<std::size_t> balanced = balance(items, empty, tolerance);
   std::vector<std::size_t> places(limits::kBuckets, kNoBin);
   for (std::size_t i = 0; i < items.size(); i++) {
     after[balanced[i]].load += items[i].bytes;
     places[buckets[i]] = balanced[i];
   }
-  if (family.changes_fragments() || is_worth_a_job(before, after)) assign(m, workers, places, &family.next);
+  if (!m.has_fragments || is_more_even(before, after, margin)) assign(m, workers, places, map);
 }
 
 // Tables with even rows go on lying like their tied relatives, if that gives each fragment about its share of them.
-void PlacementPool::rejoin_relatives() {
-  for (const Member& tied : members_) {
-    const Family& leader = *tied.family;
-    if (leader.kind != Family::Kind::tied || leader.next == tied.weighted) continue;
-    const auto owned = meta::buckets_of_fragments(leader.next, leader.groups.size());
-    const auto quotas = meta::buckets_of_fragments(tied.weighted, leader.groups.size());
+// Many tables with the same few keys weigh as much as a large customer, so the groups must stay as even, too.
+PlacementPool::Layout PlacementPool::rejoin_relatives(Layout layout) const {
+  for (std::size_t t = 0; t < members_.size(); t++) {
+    const Member& tied = members_[t];
+    const std::vector<GroupId>& groups = tied.family->groups;
+    const FragmentMap& model = layout.maps[t];
+    if (tied.family->kind != Family::Kind::tied || model == tied.weighted) continue;
+    const auto owned = meta::buckets_of_fragments(model, groups.size());
+    const auto quotas = meta::buckets_of_fragments(tied.weighted, groups.size());
     std::uint32_t surplus = 0;
     for (std::size_t f = 0; f < owned.size(); f++) surplus += owned[f] - std::min(owned[f], quotas[f]);
-    if (surplus > kHeavyBucketsMax / 4 || !meta::follows_weights(leader.groups, leader.next, weights_)) continue;
-    for (const Member& m : members_) {
-      Family& family = *m.family;
-      if (family.kind == Family::Kind::tied || family.next != tied.weighted) continue;
-      if (family.map == leader.map && family.groups == leader.groups) family.next = leader.next;
+    if (surplus > kHeavyBucketsMax / 4 || !meta::follows_weights(groups, model, weights_)) continue;
+    std::vector<FragmentMap> maps = layout.maps;
+    for (std::size_t i = 0; i < members_.size(); i++) {
+      const Member& m = members_[i];
+      if (m.family->kind == Family::Kind::tied || maps[i] != tied.weighted) continue;
+      if (m.home == tied.home && m.family->groups == groups) maps[i] = model;
     }
+    if (maps == layout.maps) continue;
+    Layout joined = layout_of(std::move(maps));
+    if (is_harmless(layout, joined, 0)) layout = std::move(joined);
   }
+  return layout;
 }
 
 std::optional<LargeBucket> PlacementPool::large_bucket(const std::vector<Family>& families) const {
-  std::vector<FragmentMap> maps;
-  maps.reserve(members_.size());
-  for (const Member& m : members_) maps.push_back(m.family->next);
-  const std::vector<Bin> bins = layout_of(std::move(maps)).bins;
+  const std::vector<Bin> bins = layout_of(&Member::home).bins;
   const double spread = fill_spread(bins);
   if (spread <= std::min(kSpreadTolerated, 6 * tolerance_)) return {};
   const auto fullest = std::ranges::max_element(bins, {}, [](const Bin& bin) { return bin.load / bin.capacity; });
@@ -410,8 +451,6 @@ std::optional<std::vector<LargeBucket>> place_in_pools(const meta::Catalog& c, c
       }
     }
     pool.place();
-    if (goal.evens_workers) pool.even_workers();
-    pool.rejoin_relatives();
     for (const auto& [family, forerunner] : followers) {
       if (!pool.follows_weights(*family) && pool.follows_weights(*forerunner)) return std::nullopt;
     }

@@ -8,7 +8,9 @@
 //   all their buckets with rows
 //   those of large tables with even rows, too, if only that evens the groups out
 //
-// A cluster whose tables need no other fragments is left alone unless a plan clearly improves it.
+// If no table needs other fragments, a job starts only if its final placement lowers the imbalance of the groups by a
+// margin. At no cost to that, it may also restore the weights, or lower the imbalance of a group's workers. A plan
+// repeats these steps without the margin until they find nothing, so the next plan finds nothing either.
 #pragma once
 #include <vector>
 

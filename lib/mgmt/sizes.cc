@@ -28,11 +28,10 @@ const meta::BucketMap& map_for_reads(const meta::Distribution& d) {
   return past_commit_point(d.phase) ? d.next : d.map;
 }
 
-// `least`: the index bytes of its emptiest fragment with rows. `used`: the number of those fragments.
-double base_bytes_of(const meta::Distribution& d, double rows, std::uint64_t least, double used) {
+// `used`: the number of its fragments with rows.
+bool is_sparse(const meta::Distribution& d, double rows, double used) {
   const auto fragments = static_cast<double>(std::ssize(d.groups) - std::ranges::count(d.groups, kNoGroup));
-  if (2 * used <= fragments || rows < kRowsOfSettledFragment * fragments) return 0;
-  return static_cast<double>(std::min(least, kEmptyIndexBytes));
+  return 2 * used <= fragments || rows < kRowsOfSettledFragment * fragments;
 }
 
 // Takes a number and the character after it. Anything else ends the line.
@@ -152,7 +151,8 @@ TableSize size_from_replicas(const meta::Distribution& d, const Replicas& replic
     used_fragments++;
   }
   const double rows = size.total().rows;
-  size.base_bytes = base_bytes_of(d, rows, least_index, used_fragments);
+  const double base = rows == 0 ? 0 : static_cast<double>(std::min(least_index, kEmptyIndexBytes));
+  (is_sparse(d, rows, used_fragments) ? size.sparse_base_bytes : size.base_bytes) = base;
   size.index_bytes_per_row = std::max(index_bytes - used_fragments * size.base_bytes, 0.0) / std::max(rows, 1.0);
   for (TableSize::Fragment& fragment : size.fragments) {
     if (fragment.amount.rows == 0) continue;

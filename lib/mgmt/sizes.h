@@ -37,6 +37,8 @@ struct TableSize {
   double base_bytes = 0;
   bool is_complete = true;  // every fragment was reported
   bool has_census = false;  // it has rows, and their nodes can measure buckets
+  // The same as base_bytes, where that is 0. It is a part of index_bytes_per_row then.
+  double sparse_base_bytes = 0;
 
   Amount total() const;
   Amount movable(std::size_t fragment) const;  // without base_bytes

@@ -99,8 +99,9 @@ void SizeSurvey::queue_buckets() {
   for (const auto& [partitioned, bytes, id] : tables) {
     if (buckets >= kMeasuredBucketsMax) break;
     const TableSize& size = sizes_.at(id);
+    const std::size_t fragments_with_rows = std::min(size.fragments.size(), buckets_with_rows(size));
     buckets +=
-        std::min<std::size_t>(buckets_with_rows(size) + size.fragments.size() * kBucketsPerFragment, limits::kBuckets);
+        std::min<std::size_t>(buckets_with_rows(size) + fragments_with_rows * kBucketsPerFragment, limits::kBuckets);
     queue_.push_back(id);
   }
 }
