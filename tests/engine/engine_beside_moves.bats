@@ -14,11 +14,11 @@ teardown() {
   ndb-reorg wait || true
 }
 
-job_is() { ndb-reorg status --format=json | jq -e "$1"; }
+job_is() { ndb-reorg status --job="$JOB" --format=json | jq -e "$1"; }
 small_table() { on 1 "CREATE TABLE $1 (id INT PRIMARY KEY, v INT, UNIQUE (v)); INSERT INTO $1 VALUES (1, 1), (2, 2)"; }
 # By names, so that group 1 gets new tables again afterwards.
 drain_slowly() {
-  ndb-reorg start --drain=1 --rate=10 "${@/#/--table=}"
+  JOB=$(ndb-reorg start --drain=1 --rate=10 "${@/#/--table=}" --format=json | jq '.jobs[0].id')
   until_true job_is '.phase == "copying"'
 }
 # A statement that waited for the job would fail.

@@ -309,6 +309,7 @@ void erase_from_catalog(Change& change, TableId id) {
   Job& j = c.jobs.at(moving->id);
   std::erase(j.tables, id);
   j.total--;
+  if (j.total == 1 && !j.tables.empty()) j.table_name = c.table(j.tables.front())->name;  // messages name the only one
   // ContinueReorg follows even if no table is left, so that a truncated table still avoids the job's drained groups.
   if (j.tables.empty()) j.phase = Phase::none;
 }

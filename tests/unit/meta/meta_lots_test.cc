@@ -87,6 +87,17 @@ TEST_CASE("a job whose lot has lost all its tables ends with its next entry") {
   s.ok(DropGroup{1});
 }
 
+TEST_CASE("a job is named after the only table that it has left") {
+  Story s = lot_in_phase(Phase::copying);
+  s.ok(AbortReorg{1, Error::cancelled, "enough"});
+  finish_lot(s);
+  s.ok(s.create("other"));
+  s.ok(DropTable{"d.small"});
+  const std::uint64_t job = s.ok(s.reorganise({}, {1})).ids.at(0);
+  s.ok(DropTable{"big"});
+  CHECK(s.c.jobs.at(job).table_name == "other");
+}
+
 TEST_CASE("below feature level 13, a moving table stays") {
   Story s = lot_in_phase(Phase::copying, rules::kLevelWithDropsFromLots - 1);
   s.refused(Error::schema_busy, SealTable{"big"});
