@@ -1,4 +1,4 @@
-// Fragments that a job fills before any client reads them (docs/decisions/0077-bulk-moves.md).
+// Fragments that a job fills before any client reads them (docs/decisions/0076-bulk-moves.md).
 //
 // Until the job's phase `deciding`, their replicas keep no trees, and those of a reorganisation log few of the copied
 // rows. Then they build the trees and write a checkpoint. The job's commit point waits for that.

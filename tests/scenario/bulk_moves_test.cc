@@ -50,8 +50,8 @@ struct BulkMoves {
   ClusterRun run;
   PacedWriter writer{run};
 
-  BulkMoves(std::uint64_t seed, std::uint8_t workers)
-      : run(seed, {.spares = 2, .workers = workers, .data_memory_mib = 64, .redo_file_kib = 512}) {
+  BulkMoves(std::uint64_t seed, std::uint8_t workers, std::uint32_t file_kib = 512)
+      : run(seed, {.spares = 2, .workers = workers, .data_memory_mib = 64, .redo_file_kib = file_kib}) {
     run.orders_value = true;
     REQUIRE((run.cluster.start(kStartLimit) && run.create_table("t")));
     REQUIRE(run.table.find(*run.cluster.newest(), "t"));
@@ -109,6 +109,21 @@ TEST_CASE("bulk moves: rows that were copied without redo survive a loss of powe
   REQUIRE(s.run.cluster.await_health(60 * kSecond));
   s.await_job();
   CHECK(s.run.cluster.newest()->table("t")->distribution.groups.back() == 1);
+  s.check_rows();
+}
+
+TEST_CASE("bulk moves: a node that has lost the checkpoint of its copies does not restart the cluster without them") {
+  BulkMoves s(7, 1, 32768);  // its redo log is whole
+  s.start({});
+  s.await_job();
+  s.run.world.run_for(3 * kSecond);
+  for (const sim::ProcessId node : s.run.cluster.data()) s.run.world.kill(node, false);
+  sim::MemoryDisk& disk = s.run.cluster.redo_disk(3, 0);
+  for (const std::uint64_t id : disk.list().checkpoints) disk.damage_checkpoint(id, 20);
+  const std::uint64_t noticed = hits_of("txn.files_lack_copies");
+  for (const sim::ProcessId node : s.run.cluster.data()) s.run.world.start(node);
+  REQUIRE(s.run.cluster.await_health(90 * kSecond));
+  CHECK(hits_of("txn.files_lack_copies") > noticed);
   s.check_rows();
 }
 

@@ -39,6 +39,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
   void skip();  // REQUIRES: the disk has all redo, and is not full
   bool owed() const;
   bool takes_copies(const Replica& r, std::size_t bytes) { return !full_ && copies_.take(r, bytes, id_ + 1); }
+  void owe_copies(const FragmentRef& ref) { copies_.owe(ref, id_ + 1); }
   std::vector<TableId> unsaved_tables() const { return copies_.awaited_tables(); }
   void step();  // writes a piece when it is time for one
 

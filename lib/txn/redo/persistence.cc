@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "base/work.h"
+#include "meta/new_fragments.h"
 
 namespace ndb::txn {
 
@@ -50,6 +51,14 @@ void Persistence::log(const Replica& r, const Run& run, Bytes records) {
     return redo_->writes(r.ref, run.first, run.epoch, run.writes);
   Sequence sequence = run.first;
   store::each_record(records, [&](const RecordHead&, Bytes, Bytes record) { log(r, sequence++, run.epoch, record); });
+}
+
+void Persistence::log_copies(const Replica& r, RecordHead head, Bytes record) {
+  if (!logs()) return;
+  if (head.changes == 0 || !checkpoints_->takes_copies(r, record.size()))
+    return log(r, r.committed, head.epoch, record);
+  head.bytes = sizeof head;
+  log(r, r.committed, head.epoch, Bytes(reinterpret_cast<const char*>(&head), sizeof head));
 }
 
 void Persistence::log_created(Replica& r) {
@@ -244,12 +253,25 @@ void Persistence::end_recovery() {
   unlogged_.emplace();
 }
 
+// Before its job's commit point, a cluster that restarts copies the rows again. Afterwards, only a peer has them.
+void Persistence::note_lacking_copies(Replica& r) {
+  r.lacks_copies = false;
+  checkpoints_->owe_copies(r.ref);
+  const meta::Distribution& d = r.table.table->distribution;
+  if (meta::is_new_fragment(d, r.ref.fragment) && !meta::past_commit_point(d.phase)) return;
+  NDB_PROBE("txn.files_lack_copies");
+  if (std::exchange(restored_, 0) == 0) return;
+  context_.log(env::Severity::info, "no checkpoint here has the rows that were moved to table '" + r.table.table->name +
+                                        "', so this node needs those of another member of its group");
+}
+
 // True: all are logged.
 bool Persistence::log_new_replicas() {
   for (std::uint32_t n = 0; unlogged_ && n < context_.tables_at_once; n++) {
     Replica* r = replicas_.next(&*unlogged_);
     if (r == nullptr) unlogged_.reset();
     if (r != nullptr && !r->logged) log_created(*r);
+    if (r != nullptr && r->lacks_copies) note_lacking_copies(*r);
   }
   end_step();
   if (!unlogged_) flush(0);  // entries that the restart voided must stay void

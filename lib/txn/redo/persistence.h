@@ -41,11 +41,8 @@ class Persistence {
   void log(const Replica& r, Sequence sequence, Epoch epoch, Bytes record) {
     if (redo_) redo_->record(r.ref, sequence, epoch, record);
   }
-  void log(const Replica& r, const Run& run, Bytes records);  // the same writes in both forms
-  // True: these copied rows need no redo, because a checkpoint will save them before their job's commit point.
-  bool leaves_to_checkpoint(const Replica& r, std::size_t bytes) {
-    return logs() && checkpoints_->takes_copies(r, bytes);
-  }
+  void log(const Replica& r, const Run& run, Bytes records);         // the same writes in both forms
+  void log_copies(const Replica& r, RecordHead head, Bytes record);  // or only its head (unlogged_copies.h)
   void log_created(Replica& r);
   void log_dropped(const Replica& r);
   // Peers begin to fill a replica: its state is in their first batch.
@@ -113,6 +110,7 @@ class Persistence {
   bool value_log_keeps_up();
   void end_recovery();
   bool log_new_replicas();
+  void note_lacking_copies(Replica& r);
   bool has_target();
   void flush(Epoch completed, Round round = Round::of_leader);
   std::uint64_t oldest_in_ring() const { return std::max(redo_begin_, disk_->layout().oldest(disk_->position())); }

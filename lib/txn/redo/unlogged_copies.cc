@@ -21,7 +21,7 @@ bool UnloggedCopies::take(const Replica& r, std::size_t bytes, std::uint64_t nex
     return false;
   }
   NDB_PROBE("txn.copies_are_not_logged");
-  needs_[r.ref] = next_checkpoint;
+  owe(r.ref, next_checkpoint);
   return true;
 }
 

@@ -5,6 +5,7 @@
 //
 // Until then, a restart brings back only some of the copies, and each of those as it should be, because the changes of
 // transactions are logged. A node gets the rest from its peer, and a whole cluster copies again or rolls the job back.
+// The log keeps the heads of these records, so a recovery without that checkpoint knows that it lacks rows.
 #pragma once
 #include <map>
 #include <vector>
@@ -20,6 +21,7 @@ class UnloggedCopies {
 
   // True: these copied rows are left to the checkpoint with this id, or to a later one.
   bool take(const Replica& r, std::size_t bytes, std::uint64_t next_checkpoint);
+  void owe(const FragmentRef& ref, std::uint64_t next_checkpoint) { needs_[ref] = next_checkpoint; }
   void note_checkpoint() { logged_bytes_ = 0; }  // one begins
   void note_usable(std::uint64_t checkpoint);    // a restart would use this one
   void forget(const FragmentRef& ref) { needs_.erase(ref); }

@@ -280,8 +280,11 @@ bool Replication::commit_run(Replica& r, Sequence upto) {
   if (awaited) r.pending.pop_front();
   // A new primary may repeat its predecessor's commit record. Feeds expect a `prepare` for each one in the log.
   const bool repeated = head.kind == RecordKind::commit && r.prepared.find(head.txn()) == nullptr;
-  const bool is_spared = head.kind == RecordKind::rows && persistence_.leaves_to_checkpoint(r, body.size());
-  if (!repeated && !is_spared) persistence_.log(r, r.committed, head.epoch, records.substr(0, head.bytes));
+  if (head.kind == RecordKind::rows) {
+    persistence_.log_copies(r, head, records.substr(0, head.bytes));
+  } else if (!repeated) {
+    persistence_.log(r, r.committed, head.epoch, records.substr(0, head.bytes));
+  }
   work::add_bytes(2 * std::uint64_t{head.bytes});  // for the redo log: summed and copied
   listener_->committed(r, head, body, pending);
   r.buffer.release(r.buffer.begin() + head.bytes);
