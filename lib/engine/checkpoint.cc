@@ -169,6 +169,21 @@ void CheckpointWriter::scan_cold() {
   if (cursor_ == kScanEnd) end_fragment();
 }
 
+Bytes CheckpointWriter::copies(const FragmentRef& ref, Sequence sequence, Bytes changes) {
+  NDB_CHECK(total_.fragments > 0);
+  out_.clear();
+  const std::size_t at = begin_chunk(ChunkKind::copies);
+  out_.u32(ref.table);
+  out_.u32(ref.fragment);
+  for (ChangeView c; next_change(changes, &c);) {
+    out_.u64(sequence);
+    out_.bytes16(c.image);
+  }
+  end_chunk(at);
+  bytes_ += out_.size();
+  return out_.view();
+}
+
 void CheckpointWriter::end_fragment() {
   const std::size_t at = begin_chunk(ChunkKind::fragment_end);
   out_.u64(fragment_rows_);
@@ -247,7 +262,7 @@ bool CheckpointReader::read_chunk(ChunkKind* kind, Bytes* body) {
     fail("a wrong checksum");
     return false;
   }
-  if (number != chunks_ || k < 1 || k > static_cast<std::uint32_t>(ChunkKind::cold)) {
+  if (number != chunks_ || k < 1 || k > static_cast<std::uint32_t>(ChunkKind::copies)) {
     fail("a chunk in the wrong place");
     return false;
   }
@@ -322,7 +337,9 @@ CheckpointReader::Item CheckpointReader::next() {
   if (!read_chunk(&kind, &body)) return Item::failed;
   Reader r(body);
   Item item = Item::failed;
-  if (inside_) {
+  if (kind == ChunkKind::copies) {
+    item = next_copies(r, body);
+  } else if (inside_) {
     item = next_in_fragment(kind, r, body);
   } else if (kind == ChunkKind::fragment) {
     fragment_.ref.table = r.u32();
@@ -366,6 +383,7 @@ CheckpointReader::Item CheckpointReader::next_in_fragment(ChunkKind kind, Reader
     if (r.bad()) return Item::failed;
     fragment_rows_ += rows;
     fragment_sum_ += sum;
+    rows_of_ = fragment_.ref;
     rest_ = body;
     return Item::rows;
   }
@@ -375,6 +393,21 @@ CheckpointReader::Item CheckpointReader::next_in_fragment(ChunkKind kind, Reader
   counted_.rows += rows;
   inside_ = false;
   return Item::fragment_end;
+}
+
+CheckpointReader::Item CheckpointReader::next_copies(Reader& r, Bytes body) {
+  rows_of_.table = r.u32();
+  rows_of_.fragment = r.u16();
+  r.u16();
+  const std::size_t rows_bytes = r.left();
+  while (!r.done() && !r.bad()) {
+    r.u64();
+    r.bytes16();
+  }
+  if (r.bad() || counted_.fragments == 0) return Item::failed;
+  cold_ = false;
+  rest_ = body.substr(body.size() - rows_bytes);
+  return Item::rows;
 }
 
 bool CheckpointReader::row(Sequence* sequence, Bytes* image) {

@@ -7,6 +7,8 @@
 //   records the rest of a large state, as records (record.h)
 //   rows    for each row: u64 sequence · u16 bytes · image
 //   cold    in place of `rows`, for a fragment with remnants: the same, with an entry of ColdRows::save() for the image
+//   copies  u32 table · u16 fragment · u16 0, then as `rows`: rows that have come to a fragment since its `fragment`
+//           chunk, and that the redo log lacks. It may stand anywhere behind that chunk
 //
 // Two guarantees make it usable. 1. A fragment's state reflects every log entry before its `redo_position`, and its
 // rows reflect at least those. So recovery replays only later entries of this fragment. Replaying an entry that a row
@@ -33,7 +35,8 @@ enum class ChunkKind : std::uint8_t {
   fragment_end = 4,
   end = 5,
   records = 6,
-  cold = 7
+  cold = 7,
+  copies = 8
 };
 
 struct CheckpointHead {
@@ -74,6 +77,8 @@ class CheckpointWriter {
   Bytes step(std::size_t bytes_max);
   // The fragment is dropped or emptied: the writer does not read it any more. (A later log entry records that.)
   void forget(const FragmentRef& ref);
+  // The next part of the file, likewise: rows that a fragment has got since the writer began it, as changes.
+  Bytes copies(const FragmentRef& ref, Sequence sequence, Bytes changes);
   bool scanned() const { return scanned_; }
   // The end of the file, once scanned(). newest: at least the epoch of every record that took effect so far.
   Bytes end(Epoch newest);
@@ -126,6 +131,7 @@ class CheckpointReader {
   Bytes state() const { return state_; }  // after Item::fragment or records, until next()
   // After Item::rows, until next(): the rows one by one; false = no more.
   bool row(Sequence* sequence, Bytes* image);
+  const FragmentRef& rows_of() const { return rows_of_; }
   bool cold() const { return cold_; }  // they are entries of ColdRows::save()
   const Failure& failure() const { return failure_; }
 
@@ -136,12 +142,14 @@ class CheckpointReader {
   bool parse_head(Bytes body);
   bool parse_end(Bytes body, CheckpointEnd* e);
   Item next_in_fragment(ChunkKind kind, Reader& r, Bytes body);
+  Item next_copies(Reader& r, Bytes body);
 
   DiskReader& disk_;
   const std::uint64_t id_;
   CheckpointHead head_;
   CheckpointEnd end_, counted_;
   CheckpointFragment fragment_;
+  FragmentRef rows_of_;
   Bytes state_, rest_;
   std::uint64_t size_ = 0, offset_ = 0;
   std::uint32_t chunks_ = 0;

@@ -57,7 +57,8 @@ std::string dump_checkpoint(DiskReader& disk, std::uint64_t id, bool rows) {
             lines += fmt::format("    row sequence {} bytes {}\n", sequence, image.size());
           }
         }
-        out += fmt::format("  rows {}\n{}", n, lines);
+        const bool is_of_another = reader.rows_of() != reader.fragment().ref;
+        out += fmt::format("  rows {}{}\n{}", n, is_of_another ? " of " + name(reader.rows_of()) : "", lines);
         break;
       }
       case CheckpointReader::Item::fragment_end:

@@ -252,7 +252,7 @@ Recovery::State Recovery::load(std::size_t bytes_max) {
       while (!f && !step_full() && (in_rows_ = checkpoint_->row(&sequence, &image))) {
         const bool cold = checkpoint_->cold();
         report_.rows += !cold || ColdRows::is_row(image);
-        f = cold ? sink_.cold_entry(ref, sequence, image) : sink_.row(ref, sequence, image);
+        f = cold ? sink_.cold_entry(ref, sequence, image) : sink_.row(checkpoint_->rows_of(), sequence, image);
       }
       if (f) return fail(std::move(f));
       continue;

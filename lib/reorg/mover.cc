@@ -11,7 +11,7 @@ namespace ndb::reorg {
 
 namespace {
 constexpr std::uint64_t kPumpUnits = 4096;      // of work in a step
-constexpr Time kRetryFull = 20 * kMillisecond;  // a checkpoint has to make room first
+constexpr Time kRetryFull = 10 * kMillisecond;  // a disk or a checkpoint has to make room first
 constexpr std::size_t kCopyBeside = 256;        // rows examined at once beside many clients; only some of them move
 constexpr std::size_t kBatchesBeside = 1;       // ranges of all fragments here, in flight beside many clients
 constexpr std::size_t kBatchesInIdleTime = 2;   // the same beside few

@@ -21,7 +21,7 @@ struct DroppedHashes {
   std::uint32_t first, last;  // of the hash index: it removes only the rows between these two
 };
 inline bool drops_buckets(const RecordHead& head) { return head.kind == RecordKind::drop && head.changes == 0; }
-// In the redo log, a `rows` record without its changes says that they were left to a checkpoint.
+// In the redo log, a `rows` record without its changes says that they were left to the checkpoint `number`.
 inline bool lacks_copies(const RecordHead& head) {
   return head.kind == RecordKind::rows && head.changes != 0 && head.bytes == sizeof head;
 }

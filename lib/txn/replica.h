@@ -197,9 +197,9 @@ struct Replica {
   std::uint32_t fill_since = 0;  // rows have not changed since this request: its answer fits
   int fill_outrun = 0;           // answers that did not
 
-  store::Pins move_pins;      // of the batch that a reorganisation waits for
-  bool logged = false;        // the redo log records that this replica exists
-  bool lacks_copies = false;  // recovery has met copies that were not logged
+  store::Pins move_pins;        // of the batch that a reorganisation waits for
+  bool logged = false;          // the redo log records that this replica exists
+  std::uint64_t copies_in = 0;  // recovery: the last checkpoint to which the log has left copied rows
 
   // ---- backups (ChangeRecorder)
   std::uint32_t backup_number = 0;  // of the backup that the next line is about

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint64_t kShrinkingShare = 16;          // of DataMemory: when so much was freed, a checkpoint is due
 constexpr std::size_t kCheckpointPiece = 64u << 10;    // of rows, in one step: up to 1 ms if they are small and cold
 constexpr Time kCheckpointPause = 250 * kMicrosecond;  // between pieces, for other work
+constexpr Time kWaitingPause = kMillisecond;           // for the disk, or for copies
 constexpr std::size_t kPiecesAlone = 4;                // in one step without clients
 constexpr Time kFreeingPause = 500 * kMillisecond;     // after which a wave of removals counts as ended
 constexpr std::size_t kCheckpointBacklog = 4u << 20;
@@ -91,7 +92,7 @@ void Checkpoints::remove_superseded() {
 bool Checkpoints::due(bool allowed, bool fetching) const {
   if (writer_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   if (owed() && !fetching) return true;
-  if (!fetching && copies_.await_later_than(finished_.empty() ? 0 : finished_.back().id)) return true;
+  if (!fetching && copies_.want_checkpoint(finished_.empty() ? 0 : finished_.back().id)) return true;
   // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
   const bool has_shrunk = memory_freed_ > replicas_.claim().share() / kShrinkingShare;
   if (allowed && has_shrunk && context_.now >= freeing_until_) return true;
@@ -113,7 +114,7 @@ void Checkpoints::begin(Epoch flushed) {
   serial_ = replicas_.value_log().begin_checkpoint();
   h.from = redo_.place();
   h.complete = flushed;
-  copies_.note_checkpoint();
+  copies_.note_begin();
   memory_peak_ = 0;
   freed_before_ = std::exchange(memory_freed_, 0);
   redo_at_last_ = redo_.position();
@@ -152,6 +153,7 @@ store::Fragment* Checkpoints::next(store::CheckpointFragment* f, Writer& state) 
   Replica* r = replicas_.next(&cursor_);
   if (r == nullptr) return nullptr;
   *f = {r->ref, r->committed, redo_.position()};
+  copies_.note_fragment(*r);
   state_ = encode_state(*r, context_, state);
   return &r->rows;
 }
@@ -165,17 +167,38 @@ void Checkpoints::step() {
   if (!writer_ || context_.now < next_piece_) return;
   next_piece_ = context_.now + kCheckpointPause;
   if (disk_.out_of_room()) return finish();  // the disk will answer that it is not complete
-  if (disk_.checkpoint_backlog() < kCheckpointBacklog) {
-    const Bytes piece = writer_->step(kCheckpointPiece * (clients_.are_active() ? 1 : kPiecesAlone));
-    if (!piece.empty()) disk_.write_checkpoint(id_, piece);
-    context_.counters.checkpoint_bytes += piece.size();
-  } else {
+  if (!writer_->scanned() && disk_.checkpoint_backlog() >= kCheckpointBacklog) {
     context_.counters.checkpoint_waits++;
-    next_piece_ += 3 * kCheckpointPause;
+    next_piece_ = context_.now + kWaitingPause;
+  } else if (!writer_->scanned()) {
+    write(writer_->step(kCheckpointPiece * (clients_.are_active() ? 1 : kPiecesAlone)));
   }
   if (!writer_->scanned()) return;
+  if (stays_open()) {
+    next_piece_ = context_.now + kWaitingPause;
+    return;
+  }
   disk_.write_checkpoint(id_, writer_->end(context_.epoch));
   finish();
+}
+
+// For further copies, unless something waits for what it frees.
+bool Checkpoints::stays_open() const {
+  if (!copies_.expect_more() || owed() || redo_room() < marks_.roomy) return false;
+  return !replicas_.value_log().in_use() || !replicas_.value_log().wants_checkpoint();
+}
+
+void Checkpoints::write(Bytes piece) {
+  if (!piece.empty()) disk_.write_checkpoint(id_, piece);
+  context_.counters.checkpoint_bytes += piece.size();
+}
+
+// The scan comes first, or the copies would leave it no room in the disk's backlog.
+std::uint64_t Checkpoints::take_copies(const Replica& r, Bytes changes) {
+  const bool starves_scan = writer_ && !writer_->scanned() && disk_.checkpoint_backlog() >= kCheckpointBacklog / 2;
+  if (full_ || starves_scan || !copies_.take(r, changes.size(), id_)) return 0;
+  write(writer_->copies(r.ref, r.committed, changes));
+  return id_;
 }
 
 void Checkpoints::forget(const FragmentRef& ref) {
@@ -188,6 +211,7 @@ void Checkpoints::finish() {
   disk_.finish_checkpoint(id_, finish_tag_);
   finished_.push_back({id_, writer_->head().from.position, context_.epoch, false, serial_});
   writer_.reset();
+  copies_.note_end();
   state_ = {};
 }
 

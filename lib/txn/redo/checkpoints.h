@@ -38,7 +38,9 @@ class Checkpoints : private store::CheckpointWriter::Source {
   void begin(Epoch flushed);
   void skip();  // REQUIRES: the disk has all redo, and is not full
   bool owed() const;
-  bool takes_copies(const Replica& r, std::size_t bytes) { return !full_ && copies_.take(r, bytes, id_ + 1); }
+  // Returns the id of the checkpoint that has taken these copied rows; 0 = none has, so they need redo.
+  std::uint64_t take_copies(const Replica& r, Bytes changes);
+  void stop_taking_copies(const FragmentRef& ref) { copies_.stop_taking(ref); }
   void owe_copies(const FragmentRef& ref) { copies_.owe(ref, id_ + 1); }
   std::vector<TableId> unsaved_tables() const { return copies_.awaited_tables(); }
   void step();  // writes a piece when it is time for one
@@ -59,6 +61,8 @@ class Checkpoints : private store::CheckpointWriter::Source {
  private:
   store::Fragment* next(store::CheckpointFragment* f, Writer& state) override;
   bool more_state(Writer& records) override;
+  bool stays_open() const;
+  void write(Bytes piece);
   void finish();
   void give_up();
   void remove_superseded();

@@ -55,8 +55,8 @@ void Persistence::log(const Replica& r, const Run& run, Bytes records) {
 
 void Persistence::log_copies(const Replica& r, RecordHead head, Bytes record) {
   if (!logs()) return;
-  if (head.changes == 0 || !checkpoints_->takes_copies(r, record.size()))
-    return log(r, r.committed, head.epoch, record);
+  head.number = head.changes == 0 ? 0 : checkpoints_->take_copies(r, record.substr(sizeof head));
+  if (head.number == 0) return log(r, r.committed, head.epoch, record);
   head.bytes = sizeof head;
   log(r, r.committed, head.epoch, Bytes(reinterpret_cast<const char*>(&head), sizeof head));
 }
@@ -77,6 +77,7 @@ void Persistence::log_dropped(const Replica& r) {
 void Persistence::log_state(const Replica& r, Bytes state) {
   if (!logs()) return;
   redo_->state(r.ref, context_.epoch, state);
+  checkpoints_->stop_taking_copies(r.ref);
   covers_after_ = std::max(covers_after_, context_.epoch);
 }
 
@@ -238,6 +239,7 @@ void Persistence::end_recovery() {
   const std::unique_ptr<store::Recovery> recovery = std::move(recovery_);
   const store::Recovery::Report& r = recovery->report();
   restored_ = target_.restored_by(r);
+  recovered_checkpoint_ = r.checkpoint;
   context_.log(env::Severity::info,
                fmt::format("recovered epoch {}: {} rows of checkpoint {}, {} records of the redo log", r.epoch, r.rows,
                            r.checkpoint, r.applied));
@@ -255,7 +257,6 @@ void Persistence::end_recovery() {
 
 // Before its job's commit point, a cluster that restarts copies the rows again. Afterwards, only a peer has them.
 void Persistence::note_lacking_copies(Replica& r) {
-  r.lacks_copies = false;
   checkpoints_->owe_copies(r.ref);
   const meta::Distribution& d = r.table.table->distribution;
   if (meta::is_new_fragment(d, r.ref.fragment) && !meta::past_commit_point(d.phase)) return;
@@ -271,7 +272,7 @@ bool Persistence::log_new_replicas() {
     Replica* r = replicas_.next(&*unlogged_);
     if (r == nullptr) unlogged_.reset();
     if (r != nullptr && !r->logged) log_created(*r);
-    if (r != nullptr && r->lacks_copies) note_lacking_copies(*r);
+    if (r != nullptr && std::exchange(r->copies_in, 0) > recovered_checkpoint_) note_lacking_copies(*r);
   }
   end_step();
   if (!unlogged_) flush(0);  // entries that the restart voided must stay void

@@ -139,6 +139,7 @@ class Persistence {
   Time flushed_at_ = 0;
   Epoch flushed_epoch_ = 0, flushed_for_peers_ = 0;
   Epoch restored_ = 0;
+  std::uint64_t recovered_checkpoint_ = 0;
   Epoch filled_ = 0;
   Epoch exact_from_ = 0;    // the first epoch that has ended in the log since the fill
   Epoch covers_after_ = 0;  // see store::EpochMark

@@ -119,7 +119,8 @@ RedoSpace::Change RedoSpace::watch() {
   tight_ = free < (was_tight ? marks.ample : marks.tight) ||
            persistence_.ring_room() < (was_tight ? marks.roomy : marks.moving);
   const bool was_paused = paused_;
-  paused_ = !persistence_.room_to_move() || persistence_.disk().backlog() > kBacklogMax / (was_paused ? 2 : 1);
+  const std::size_t backlog = std::max(persistence_.disk().backlog(), persistence_.disk().checkpoint_backlog() / 2);
+  paused_ = !persistence_.room_to_move() || backlog > kBacklogMax / (was_paused ? 2 : 1);
   if (low_ != was_low) NDB_PROBE("txn.redo_low");
   if (low_ && !was_low && (told_ == 0 || context_.now - told_ > kWarnAgain)) {
     told_ = context_.now;

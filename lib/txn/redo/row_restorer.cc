@@ -20,7 +20,7 @@ void RowRestorer::empty(Replica& r, bool logged) {
   r.decided.clear();
   r.outcomes.clear();
   r.logged = logged;
-  r.lacks_copies = false;
+  r.copies_in = 0;
 }
 
 void RowRestorer::reset() {
@@ -94,7 +94,7 @@ Failure RowRestorer::apply(const FragmentRef& ref, Sequence sequence, Epoch, Byt
   if (!next_record(record, &head, &body)) return {Error::bad_message, "a record of the redo log is damaged"};
   // Of a fragment that was dropped before the checkpoint reached it, and whose number is in use again.
   if (head.pieced != 0 && !r->logged && !r->pieces.complete(head, body)) return {};
-  if (lacks_copies(head)) r->lacks_copies = true;
+  if (lacks_copies(head)) r->copies_in = head.number;
   unfinished_ = !effects_.show(*r, sequence, head, body, {}, Slice(context_));
   if (!unfinished_) effects_.committed(*r, head, body, {});
   return context_.out_of_memory ? too_little_memory() : Failure{};
