@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "admin/status.h"
 #include "base/text.h"
 #include "os/files.h"
 #include "text/json.h"
+#include "view/placement.h"
 
 namespace ndb::admin {
 
@@ -82,14 +84,26 @@ Result<Job> await_placement(Client& tool, ReorgStart start, const std::function<
   return result;
 }
 
+static bool is_long_job_of_others(const Job& job, const std::string& table) {
+  if (!job.running() || job.kind != "reorganise") return false;
+  return job.paused || !job.drain.empty() || (job.tables > 1 && job.table != table);
+}
+
 Result<Version> reorganise_table(Client& tool, const std::string& table, const std::function<bool()>& interrupted) {
   text::Json names;
   const std::string bulk = names.object().name("tables").array().value(table).end_array().end_object().text();
-  const auto request = [&] { return tool.change("ndb start reorg", {}, {}, bulk); };
+  const auto status = read_status(tool);
+  if (!status) return status.failure();
+  const auto earlier = read_jobs(tool);
+  if (!earlier) return earlier.failure();
+  const auto request = [&] {
+    return tool.change("ndb start reorg", {{"drain", view::drained_groups(*status)}}, {}, bulk);
+  };
   const auto answer = request();
   if (!answer) return answer.failure();
   const ReorgStart start = ReorgStart::of(*answer);
   if (start.job == 0 && !start.changed) return Version{0};
+  if (std::ranges::any_of(*earlier, [&](const Job& j) { return is_long_job_of_others(j, table); })) return Version{0};
   const auto job = await_placement(tool, start, request, 0, interrupted);
   if (!job) return job.failure();
   if (job->running())

@@ -63,3 +63,13 @@ end_job() {
   ndb-reorg wait --timeout=60
   gives 2 'SELECT * FROM big' 1
 }
+
+@test "FORCE does not wait for a drain, and does not undo it" {
+  small_table t
+  JOB=$(ndb-reorg start --all --drain=1 --rate=10 --format=json | jq '.jobs[0].id')
+  until_true job_is '.phase == "copying"'
+  promptly 'ALTER TABLE t FORCE'
+  end_job
+  promptly 'ALTER TABLE t FORCE'
+  ndb-nodegroup drop 1 --dry-run
+}
