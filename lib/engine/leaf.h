@@ -68,7 +68,8 @@ class Leaf {
   };
 
   static constexpr std::size_t kBytes = 2048;  // of a full one
-  static constexpr std::size_t kHeaderBytes = 8, kPrefixMax = 512;
+  static constexpr std::size_t kHeaderBytes = 8;
+  static constexpr std::size_t kPrefixMax = 64;  // 3 % of a full leaf
   static constexpr std::size_t bytes_for(unsigned entries, std::size_t prefix_bytes) {
     return kHeaderBytes + entries * sizeof(Entry) + prefix_bytes;
   }

@@ -331,15 +331,63 @@ void Tree::correct_stale(Leaf& in) {
   rows_ -= count - kept;
 }
 
-bool Tree::compact_some(const Compaction& compaction, std::string* key) {
-  if (rows_ == 0) return false;
-  work::add(2);
+// The leaf of this key. The key becomes that of the next leaf, or empty behind the last one.
+Tree::Path Tree::take_next_leaf(std::string* key) const {
   key->push_back('\0');  // behind a separator that equals it, but before the longer ones that begin with it
-  Path path = path_to({*key, false});
+  const Path path = path_to({*key, false});
   key->clear();
   for (const auto& [node, at] : std::span(path.steps).first(path.depth)) {
     if (at < last_child(*node)) *key = node->separator(at + 1);
   }
+  return path;
+}
+
+// False: it is full, or there is no memory.
+bool Tree::fill_from_next(InnerNode& parent, unsigned left) {
+  RowRef& ref = parent.child(left).leaf;
+  const RowRef next = parent.child(left + 1).leaf;
+  const Leaf &a = leaf(ref), &b = leaf(next);
+  const Bytes prefix = a.prefix().substr(0, common_bytes(a.prefix(), b.prefix()));
+  if (a.count() >= Leaf::most(a.prefix().size())) return false;
+  const unsigned taken = std::min(Leaf::most(a.prefix().size()) - a.count(), b.count());
+  const RowRef filled = new_leaf(a.count() + taken, prefix);
+  if (filled == 0) return false;
+  const RowRef rest = taken == b.count() ? 0 : new_leaf(b.count() - taken, b.prefix());
+  if (rest == 0 && taken < b.count()) {
+    free_leaf(filled);
+    return false;
+  }
+  leaf(filled).append(a, {0, a.count()});
+  leaf(filled).append(b, {0, taken});
+  free_leaf(std::exchange(ref, filled));
+  if (leaf(ref).ties() > leaf(ref).count() / 8) lengthen_prefix(&ref);
+  parent.erase(left + 1);
+  if (rest != 0) {
+    leaf(rest).append(b, {taken, b.count()});
+    parent.insert(left + 1, separator_before(b, taken), {rest});
+  }
+  free_leaf(next);
+  return true;
+}
+
+bool Tree::pack_some(std::string* key) {
+  if (rows_ == 0) return false;
+  work::add(kNodeUnits);
+  std::string next = *key;
+  const Path path = take_next_leaf(&next);
+  if (path.depth > 0 && path.last().at < last_child(*path.last().node) &&
+      fill_from_next(*path.last().node, path.last().at)) {
+    lower_root();
+    return true;
+  }
+  *key = std::move(next);
+  return !key->empty();
+}
+
+bool Tree::compact_some(const Compaction& compaction, std::string* key) {
+  if (rows_ == 0) return false;
+  work::add(2);
+  Path path = take_next_leaf(key);
   Leaf& in = leaf(*path.leaf);
   if (may_be_stale_) correct_stale(in);
   const unsigned entries = fitting(in.count(), in.prefix());

@@ -39,7 +39,7 @@ class Tree {
  public:
   static constexpr std::uint64_t kEntryUnits = 6;  // of work (base/work.h), to insert, replace or erase an entry
   static constexpr std::size_t kNodeBytes = Leaf::kBytes;
-  static constexpr std::uint64_t kRowBytes = 13;  // on average
+  static constexpr std::uint64_t kRowBytes = sizeof(Leaf::Entry);  // in full leaves
 
   Tree(Slab& slab, std::shared_ptr<const SortOrder> order) : slab_(slab), order_(std::move(order)) {}
   ~Tree();  // of a large one, call drop_some() before
@@ -70,6 +70,8 @@ class Tree {
   // if it is sparse, gives it a slot that fits, and moves it out of a page that drains. Advances the key. False: that
   // was the last one.
   bool compact_some(const Compaction& compaction, std::string* key);
+  // In the same way, fills the leaf up with entries of the next one.
+  bool pack_some(std::string* key);
   // So sparse that compact_some() will free much.
   bool sparse() const noexcept { return bytes_ > rows_ * sizeof(Entry) * 3 / 2 + limits::kPageBytes; }
 
@@ -120,6 +122,8 @@ class Tree {
   void link_behind(Path& path, std::string separator, RowRef ref);
   void unlink(Path& path);
   bool join(InnerNode& parent, unsigned left);
+  bool fill_from_next(InnerNode& parent, unsigned left);
+  Path take_next_leaf(std::string* key) const;
   bool join_neighbour(const Path& path);
   void lower_root();
   void correct_stale(Leaf& in);

@@ -20,7 +20,7 @@ void TreeBuilder::collect(const std::vector<RowRef>& rows, std::uint64_t next) {
     const Bytes key = tree_.key_of(row, buffer);
     bytes += key.size();
     if (run_.add(key, row)) continue;
-    side_list_[row] = true;
+    side_list_[row] = has_overflowed_ = true;
     stage_ = Stage::sorting;
   }
   work::add(bytes / 32);
@@ -40,12 +40,17 @@ TreeBuilder::State TreeBuilder::work(std::uint64_t until_units) {
     if (work::meter.units >= until_units) return State::working;
     if (!(appends_ ? append_leaf() : insert_next())) return State::no_memory;
   }
-  stage_ = Stage::catching_up;
+  stage_ = std::max(stage_, Stage::catching_up);
   while (!side_list_.empty()) {
     if (work::meter.units >= until_units) return State::working;
     if (!catch_up()) return State::no_memory;
   }
-  return State::done;
+  if (cursor_ != kScanEnd || (appends_ && !has_overflowed_)) return State::done;
+  stage_ = Stage::packing;
+  while (work::meter.units < until_units) {
+    if (!tree_.pack_some(&packed_)) return State::done;
+  }
+  return State::working;
 }
 
 bool TreeBuilder::append_leaf() {

@@ -4,6 +4,7 @@
 //   sorting       sorted_run.h
 //   merging       the first run makes whole leaves; a later one is inserted in its order
 //   catching up   the rows of the side list are inserted one by one
+//   packing       after the last of several runs, the leaves are filled, as one run would have left them
 //
 // Writers change the tree itself up to the last key that was merged. Beyond it, they note their rows in the side list,
 // which makes the run's entries for those slots void. Rows that the run has no room for go there, too.
@@ -36,9 +37,9 @@ class TreeBuilder {
   void erase(Bytes key, RowRef row);
 
  private:
-  enum class Stage : std::uint8_t { collecting, sorting, merging, catching_up };
+  enum class Stage : std::uint8_t { collecting, sorting, merging, catching_up, packing };
 
-  bool has_merged(Bytes key) const { return stage_ == Stage::catching_up || key <= merged_; }
+  bool has_merged(Bytes key) const { return stage_ >= Stage::catching_up || key <= merged_; }
   bool is_void(RowRef row) const { return !side_list_.empty() && side_list_.contains(row); }
   bool append_leaf();
   bool insert_next();
@@ -48,9 +49,10 @@ class TreeBuilder {
   SortedRun run_;
   std::uint64_t cursor_;
   Stage stage_ = Stage::collecting;
-  bool appends_ = false;
+  bool appends_ = false, has_overflowed_ = false;
   std::size_t next_ = 0;              // in the run
   std::string merged_;                // the key before it
+  std::string packed_;                // likewise
   std::map<RowRef, bool> side_list_;  // true: the slot has a row that is yet to be inserted
   std::vector<KeyedRow> batch_;
 };

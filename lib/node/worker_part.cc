@@ -303,7 +303,7 @@ PeerStatus WorkerPart::peer_status() const {
   s->own_links = own_links_;
   s->peer_links = routes_.direct();
   s->awaited = worker_.awaited();
-  s->indexing = worker_.indexing();
+  if (!s->indexing.empty() || worker_.is_indexing()) s->indexing = worker_.indexing();
 }
 
 void WorkerPart::tell_details(Details* d) {

@@ -66,6 +66,7 @@ bool Worker::recover_some() {
 
 std::vector<TableId> Worker::indexing() const {
   std::vector<TableId> tables = index_builder_.unfinished();
+  if (!persistence_.has_unsaved_tables()) return tables;
   for (const TableId table : persistence_.unsaved_tables()) tables.push_back(meta::unready_copies_of(table));
   return tables;
 }
@@ -361,7 +362,7 @@ bool Worker::has_only_replayable() const {
 
 Epoch Worker::durable_wanted() const {
   const bool frees_redo = space_.tight() || !persistence_.room_to_move() || persistence_.owes_checkpoint() ||
-                          replicas_.value_log().wants_checkpoint() || !persistence_.unsaved_tables().empty();
+                          replicas_.value_log().wants_checkpoint() || persistence_.has_unsaved_tables();
   return std::max(clients_.durable_wanted(), frees_redo ? persistence_.checkpoint_epoch() : 0);
 }
 

@@ -130,7 +130,7 @@ class Worker {
   bool has_room_for_planned() const { return space_.has_room_for_planned(); }
   bool roles_settled() const { return context_.roles_settled; }
   bool filled() const {
-    const bool is_saved = !persistence_.owes_checkpoint() && persistence_.unsaved_tables().empty();
+    const bool is_saved = !persistence_.owes_checkpoint() && !persistence_.has_unsaved_tables();
     return has_all_rows() && is_saved && !index_builder_.is_busy() && !replicas_.value_log().places().creating();
   }
   bool recovered() const { return persistence_.recovered() && !index_builder_.builds_recovered(); }
@@ -154,6 +154,7 @@ class Worker {
   Surveyor& surveyor() { return surveyor_; }
   BackupWriter& backup() { return backup_; }
   const BackupWriter& backup() const { return backup_; }
+  bool is_indexing() const { return !index_builder_.is_idle() || persistence_.has_unsaved_tables(); }
   std::vector<TableId> indexing() const;  // as in wire::Heartbeat
   const FileServer& files() const { return files_; }
   RowMoves& moves() { return moves_; }

@@ -35,6 +35,7 @@ class IndexBuilder {
   void step();  // does nothing before wake()
   Time wake() const { return std::min(next_piece_, next_expiry_); }
   std::vector<TableId> unfinished() const;  // as in wire::Heartbeat, but in any order
+  bool is_idle() const { return building_.empty(); }
   // A starting node waits for these two. Neither counts indexes that cannot be built now.
   bool is_busy() const { return !building_.empty() && !is_blocked_; }
   bool builds_recovered() const { return builds_recovered_; }

@@ -77,7 +77,7 @@ void Checkpoints::remove_superseded() {
   }
   std::size_t i = finished_.size();
   while (i > 0 && !(finished_[i - 1].on_disk && finished_[i - 1].newest <= context_.catalog->durable_epoch)) i--;
-  if (i != 0) copies_.note_usable(finished_[i - 1].id);
+  if (has_copies() && i != 0) copies_.note_usable(finished_[i - 1].id);
   if (i == 0 || (i == 1 && kept_ == finished_[0].from)) return;  // none is usable, or this is done
   NDB_PROBE("txn.trim_behind_checkpoint");
   const Finished& usable = finished_[i - 1];
@@ -92,7 +92,7 @@ void Checkpoints::remove_superseded() {
 bool Checkpoints::due(bool allowed, bool fetching) const {
   if (writer_ || finish_tag_ != 0 || finished_.size() > 1 || (full_ && context_.now < next_try_)) return false;
   if (owed() && !fetching) return true;
-  if (!fetching && copies_.want_checkpoint(finished_.empty() ? 0 : finished_.back().id)) return true;
+  if (has_copies() && !fetching && copies_.want_checkpoint(finished_.empty() ? 0 : finished_.back().id)) return true;
   // Recovery loads rows in another order than they came in, so replaying their deletion would not free those pages.
   const bool has_shrunk = memory_freed_ > replicas_.claim().share() / kShrinkingShare;
   if (allowed && has_shrunk && context_.now >= freeing_until_) return true;

@@ -41,6 +41,7 @@ class Checkpoints : private store::CheckpointWriter::Source {
   // Returns the id of the checkpoint that has taken these copied rows; 0 = none has, so they need redo.
   std::uint64_t take_copies(const Replica& r, Bytes changes);
   void stop_taking_copies(const FragmentRef& ref) { copies_.stop_taking(ref); }
+  bool has_copies() const { return !copies_.is_idle(); }
   void owe_copies(const FragmentRef& ref) { copies_.owe(ref, id_ + 1); }
   std::vector<TableId> unsaved_tables() const { return copies_.awaited_tables(); }
   void step();  // writes a piece when it is time for one

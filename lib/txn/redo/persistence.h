@@ -98,9 +98,8 @@ class Persistence {
   void checkpoint_step(bool allowed);
   bool owes_checkpoint() const { return checkpoints_ && checkpoints_->owed(); }  // until then its files are useless
   // Tables whose jobs wait for a checkpoint of their copied rows.
-  std::vector<TableId> unsaved_tables() const {
-    return checkpoints_ ? checkpoints_->unsaved_tables() : std::vector<TableId>();
-  }
+  bool has_unsaved_tables() const { return checkpoints_ && checkpoints_->has_copies() && !unsaved_tables().empty(); }
+  std::vector<TableId> unsaved_tables() const { return checkpoints_->unsaved_tables(); }  // REQUIRES: logs()
   // The epoch that must be durable before a checkpoint frees redo; 0 = none.
   Epoch checkpoint_epoch() const { return checkpoints_ ? checkpoints_->wanted_epoch() : 0; }
   Time wake() const { return checkpoints_ ? checkpoints_->wake() : kNever; }

@@ -109,6 +109,11 @@ void RedoSpace::node_down(NodeId node) {
   for (std::size_t w = 0; w < limits::kWorkersMax; w++) set_share(node, static_cast<WorkerId>(w), kAnyShare);
 }
 
+bool RedoSpace::disk_lags() const {
+  const store::Disk& disk = persistence_.disk();
+  return std::max(disk.backlog(), disk.checkpoint_backlog() / 2) > kBacklogMax / (paused_ ? 2 : 1);
+}
+
 RedoSpace::Change RedoSpace::watch() {
   if (!persistence_.logs()) return {};
   const RedoMarks& marks = persistence_.marks();
@@ -116,11 +121,10 @@ RedoSpace::Change RedoSpace::watch() {
   const bool was_low = low_;
   const bool was_tight = tight_;
   low_ = free < (was_low ? marks.ample : marks.low);
-  tight_ = free < (was_tight ? marks.ample : marks.tight) ||
-           persistence_.ring_room() < (was_tight ? marks.roomy : marks.moving);
+  const std::uint64_t in_ring = persistence_.ring_room();
+  tight_ = free < (was_tight ? marks.ample : marks.tight) || in_ring < (was_tight ? marks.roomy : marks.moving);
   const bool was_paused = paused_;
-  const std::size_t backlog = std::max(persistence_.disk().backlog(), persistence_.disk().checkpoint_backlog() / 2);
-  paused_ = !persistence_.room_to_move() || backlog > kBacklogMax / (was_paused ? 2 : 1);
+  paused_ = in_ring < marks.moving || disk_lags();
   if (low_ != was_low) NDB_PROBE("txn.redo_low");
   if (low_ && !was_low && (told_ == 0 || context_.now - told_ > kWarnAgain)) {
     told_ = context_.now;

@@ -66,6 +66,7 @@ class RedoSpace {
  private:
   std::uint64_t share() const;
   std::uint64_t room() const;
+  bool disk_lags() const;
   static std::size_t place(NodeId n, WorkerId w) {
     return std::size_t{n} * limits::kWorkersMax + w % limits::kWorkersMax;
   }

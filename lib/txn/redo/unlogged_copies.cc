@@ -41,7 +41,7 @@ bool UnloggedCopies::expect_more() const {
 }
 
 void UnloggedCopies::note_usable(std::uint64_t checkpoint) {
-  if (!needs_.empty()) std::erase_if(needs_, [&](const auto& need) { return need.second <= checkpoint; });
+  std::erase_if(needs_, [&](const auto& need) { return need.second <= checkpoint; });
 }
 
 void UnloggedCopies::forget(const FragmentRef& ref) {

@@ -32,6 +32,7 @@ class UnloggedCopies {
   // ---- what a restart needs
   void owe(const FragmentRef& ref, std::uint64_t checkpoint) { needs_[ref] = checkpoint; }  // that one, or a later one
   void note_usable(std::uint64_t checkpoint);
+  bool is_idle() const { return needs_.empty() && logged_bytes_ == 0; }  // the usual case, which needs no question
   void forget(const FragmentRef& ref);
   bool want_checkpoint(std::uint64_t last) const;
   std::vector<TableId> awaited_tables() const;  // whose jobs wait for one

@@ -143,9 +143,10 @@ TEST_CASE("an index is built beside writers and compaction, with any memory for 
     if (writes != 0 && !rows.compact(&place, true)) place = {};
   }
   rows.check();
-  if (run_bytes != SIZE_MAX || writes != 0) return;
-  CHECK(rows.tree(0).rows_read() + rows.tree(1).rows_read() == 0);
-  CHECK(rows.tree(0).bytes() < 8000 * Tree::kRowBytes);
+  if (writes != 0) return;
+  CHECK(rows.tree(0).bytes() < 8000 * Tree::kRowBytes * 103 / 100);  // or a full node could not restart
+  CHECK(rows.tree(1).bytes() < 8000 * Tree::kRowBytes * 107 / 100);
+  if (run_bytes == SIZE_MAX) CHECK(rows.tree(0).rows_read() + rows.tree(1).rows_read() == 0);
 }
 
 TEST_CASE("a fragment that is being filled reserves the memory of its indexes, and builds them afterwards") {
