@@ -114,7 +114,8 @@ def indexed_table(programs: str, rows: int) -> harness.Figures:
 def seconds_to_grow(programs: str, definition: str, path: str) -> float:
     nodes = {1: None, 2: None, 3: cluster.NO_GROUP, 4: cluster.NO_GROUP}
     with tempfile.TemporaryDirectory() as directory:
-        c = cluster.Cluster(programs, directory, nodes, ["NoOfReplicas=2", f"DataMemory={3 * os.path.getsize(path) // 2**20 + 64}M"])
+        memory_mb = 3 * os.path.getsize(path) // 2**20 + 64
+        c = cluster.Cluster(programs, directory, nodes, ["NoOfReplicas=2", f"DataMemory={memory_mb}M"])
         try:
             c.start()
             c.tool("ndb-sql", "-e", f"CREATE TABLE t {definition}")
@@ -153,7 +154,7 @@ def main() -> None:
     with tempfile.NamedTemporaryFile(suffix=".tsv") as file:
         harness.write_rows(file.name, rows)
         figures = plain_table(programs, file.name, rows) | indexed_table(programs, rows // 2)
-        stock, mysqld = os.environ.get("NDB_STOCK"), os.environ.get("NDB_STOCK_MYSQLD")
+        stock, mysqld = os.environ.get("NDB_STOCK", ""), os.environ.get("NDB_STOCK_MYSQLD", "")
         if stock and mysqld:
             figures |= compare("sysbench", "ndb", lambda: seconds_to_grow(programs, SYSBENCH, file.name),
                                lambda: growth_peers.ndb_seconds(stock, mysqld, SYSBENCH, file.name))

@@ -89,7 +89,8 @@ def valkey_seconds(path: str) -> float:
         begin = time.monotonic()
         valkey(ports[0], "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOTS // 2, SLOTS - 1, "NODE", taker)
         await_condition("the migration", lambda: "success" in valkey(ports[0], "CLUSTER", "GETSLOTMIGRATIONS"))
-        return time.monotonic() - begin
+        seconds = time.monotonic() - begin
+    return seconds
 
 
 def ndb_seconds(programs: str, mysqld: str, definition: str, path: str) -> float:

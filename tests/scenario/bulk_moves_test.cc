@@ -64,7 +64,8 @@ struct BulkMoves {
   }
   void start(std::vector<std::pair<std::string, std::string>> keys) {
     keys.emplace_back("table", "t");
-    REQUIRE(run.ask("ndb start reorg", std::move(keys)).ok());
+    const text::Answer answer = run.ask("ndb start reorg", std::move(keys));
+    REQUIRE(answer.ok());
   }
   meta::Phase phase() const { return run.cluster.newest()->table("t")->distribution.phase; }
   void await_job() {

@@ -131,7 +131,7 @@ void DrawnCluster::measure(TableId table, const Content& content) {
   }
   Replicas replicas;
   std::string census;
-  for (FragmentId f = 0; f < d.groups.size(); f++) {
+  for (FragmentId f = 0; f < static_cast<FragmentId>(d.groups.size()); f++) {
     Replica& r = replicas[{f, 1}];
     r.role = "primary";
     r.rows = rows[f];
