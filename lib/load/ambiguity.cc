@@ -43,11 +43,12 @@ bool begins_with_year(Bytes text) {
   return number.size() == 4 && (number.starts_with("19") || number.starts_with("20"));
 }
 
-// "2nd name" and "5 km", but not "3.5" or "9f86d081".
+// "2nd name" and "5 km", but not "3.5", "1,x" or "9f86d081".
 bool is_number_and_words(Bytes text) {
   const auto is_letter = [](char c) { return static_cast<unsigned char>(c) >= 0x80 || std::isalpha(c) != 0; };
   const auto letter = std::ranges::find_if(text, is_letter);
-  return letter != text.end() && Bytes(letter, text.end()).find_first_of(kNumerals) == Bytes::npos;
+  if (letter == text.end() || Bytes(text.begin(), letter).ends_with(',')) return false;
+  return Bytes(letter, text.end()).find_first_of(kNumerals) == Bytes::npos;
 }
 
 bool is_numbered_text(Bytes text) { return begins_with_digit(text) && is_number_and_words(text); }
