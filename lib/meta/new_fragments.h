@@ -1,7 +1,8 @@
 // Fragments that a job fills before any client reads them (docs/decisions/0076-bulk-moves.md).
 //
 // Until the job's phase `deciding`, their replicas keep no trees, and those of a reorganisation write most copied
-// rows to an open checkpoint. Then they build the trees and finish the checkpoint. The job's commit point waits for that.
+// rows to an open checkpoint. Then they build the trees and finish the checkpoint. The job's commit point waits for
+// that.
 #pragma once
 #include "meta/catalog.h"
 

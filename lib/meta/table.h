@@ -331,7 +331,7 @@ struct Table {
   std::string comment{};
   std::uint64_t first_number = 0;         // AUTO_INCREMENT hands out none below it
   Collation collation = Collation::none;  // for text columns that are added without one
-  std::string server_image{};             // MariaDB's own definition (schema/server_image.h)
+  std::string server_image{};             // MariaDB's own definition (meta/server_image.h)
   std::string server_rule{};              // what only MariaDB can test or compute: then no other front end writes rows
   // Its name within its database, if `name` is not "database.table": ndb-restore keeps the names that it gave to the
   // tables of native backups when there were no databases (meta/names.h).
