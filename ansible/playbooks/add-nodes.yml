@@ -1,6 +1,9 @@
 # Grows a running cluster by the data nodes that the inventory has and the cluster does not: configures and starts them, adds
 # them to the node groups that have fewer than ndb_replicas members, makes node groups of the others across zones and hosts, and
 # spreads all tables. It also replaces a lost host: give the ids of its nodes to another host in the inventory.
+- name: Check the hosts
+  ansible.builtin.import_playbook: preflight.yml
+
 - name: Grow the cluster
   hosts: ndb
   become: true
@@ -31,3 +34,7 @@
             replicas: "{{ hostvars[inventory_hostname].ndb_replicas | default(omit) }}"  # not the role's default
             data_nodes: "{{ ndb_data_nodes }}"
             leaving: "{{ ndb_remove_ids }}"
+
+    - ansible.builtin.import_role:
+        name: ndb.cluster.server
+        tasks_from: repair.yml

@@ -7,17 +7,22 @@
   roles:
     - ndb.cluster.settings
   tasks:
+    - ansible.builtin.import_role:
+        name: ndb.cluster.settings
+        tasks_from: mark.yml
+
     - name: Prepare the host that uploads
       ansible.builtin.include_role:
         name: ndb.cluster.server
-        tasks_from: archiver.yml
+        tasks_from: "{{ item }}"
+      loop: [certificates.yml, archiver.yml]
       when: ndb_backup_remote is defined
 
     - name: Make sure that a recent backup exists
       ndb.cluster.backup:
         connectstring: "{{ ndb_connectstring }}"
         max_age: "{{ 0 if hostvars[ndb_backup_host].ndb_archiver_unit | default({}) is changed else ndb_backup_max_age }}"
-        keep: "{{ ndb_backup_keep | default(omit) }}"
+        keep: "{{ ndb_backup_keep | int or omit }}"
         to: "{{ ndb_backup_dir | default(omit) }}"
         remote: "{{ ndb_backup_remote | default(omit) }}"
         spool: "{{ ndb_archive_dir if ndb_backup_remote is defined else omit }}"
@@ -29,17 +34,11 @@
       register: ndb_backup
 
     - name: Tell the cluster what to expect
-      ansible.builtin.command:
-        argv: "{{ ['ndb-mgm', 'backup', 'expect', '--max-age=' ~ ndb_backup_expected_age, '--format=json',
-                   '--connectstring=' ~ ndb_connectstring]
-                  + (['--to=' ~ ndb_backup_dir] if ndb_backup_dir is defined else [])
-                  + (['--keep=' ~ ndb_backup_keep] if ndb_backup_keep is defined else [])
-                  + (['--remote=' ~ ndb_backup_remote, '--archive=' ~ ndb_backup_remote] if ndb_backup_remote is defined else []) }}"
-      register: ndb_expectation
-      changed_when: (ndb_expectation.stdout | from_json).changed | default(false)
+      ansible.builtin.import_role:
+        name: ndb.cluster.server
+        tasks_from: expect.yml
       run_once: true
       delegate_to: "{{ ndb_backup_host }}"
-      when: ndb_backup_expected_age is defined
 
     - name: Keep a whole copy of it
       ansible.builtin.command:

@@ -17,7 +17,7 @@ teardown_file() { [ -z "${DIR:-}" ] || stop_cluster; }
 
 @test "playbooks have no errors, and everything is documented" {
   cd "$DIR/collections/ansible_collections/ndb/cluster" || return 1
-  ansible-playbook -i examples/hosts.yml --syntax-check playbooks/*-*.yml playbooks/{backup,certificates,deploy,reboot,upgrade}.yml
+  ansible-playbook -i examples/hosts.yml --syntax-check playbooks/*-*.yml playbooks/{backup,certificates,deploy,preflight,reboot,upgrade}.yml
   for module in plugins/modules/*.py; do modules+=("ndb.cluster.$(basename "$module" .py)"); done
   ansible-doc --json "${modules[@]}" | json '[1 / len(m["doc"]["options"]) for m in j.values()]'
 }

@@ -31,8 +31,9 @@ inventory() {
     ndb_address: 127.0.0.1, ndb_connectstring: "%s", ndb_ca_dir: %s/ca, ndb_ca_host: h1, ndb_user: root}\n' "$NDB_CONNECTSTRING" "$HERE"
   printf 'ndb:\n  hosts:\n'
   for host; do
-    printf '    %s: {%s, ndb_tls_dir: %s/tls, ndb_operator_tls_dir: %s/root, ndb_environment_file: %s/default}\n' \
-      "${host%=*}" "${host#*=}" "$HERE/${host%=*}"{,,}
+    printf '    %s: {%s, ndb_tls_dir: %s/tls, ndb_operator_tls_dir: %s/root, ndb_environment_file: %s/default,
+      ndb_backup_tls_dir: %s/backup, ndb_mark_file: %s/mark}\n' \
+      "${host%=*}" "${host#*=}" "$HERE/${host%=*}"{,,,,}
   done
 }
 certificates() { ansible-playbook -i hosts.yml ndb.cluster.certificates "$@"; }
@@ -56,6 +57,25 @@ module() { ansible localhost -m "ndb.cluster.$1" -a "$2" "${@:3}"; }
     -e 'ndb_backup_remote=store:bucket ndb_archiver_tls_dir=/tls ndb_archive_dir=/spool' \
     -e "$(jq -n --arg secret "$secret" '{ndb_backup_passphrase: $secret}')"
   [ "$(bash -c '. ./env && echo "$NDB_ARCHIVER_OPTIONS $NDB_BACKUP_PASSPHRASE"')" = "--remote=store:bucket --encrypt $secret" ]
+}
+
+# bats test_tags=long
+@test "the authority's key stays where it is, until ndb_renewing_hosts says otherwise" {
+  local key=h1/tls/node-10/NDB-Cluster-private-key
+  with_authority
+  certificates
+  [[ ! -e $key && ! -e h1/backup ]]
+  certificates -e ndb_renewing_hosts=h10
+  [ ! -e $key ]
+  certificates -e '{"ndb_renewing_hosts": ["h1"]}'
+  cmp ca/NDB-Cluster-private-key $key
+  grep -x "NDB_CERT_DIRECTORIES=$HERE/h2/root:$HERE/h2/tls/node-1" h2/default
+  [[ $(certificates) == *changed=0*changed=0* ]]
+  certificates -e '{"ndb_renewing_hosts": []}'
+  [ ! -e $key ]
+  touch h2/mark
+  certificates --limit h1
+  [[ ! -e $key && -e h1/backup/ndb-api-cert ]]
 }
 
 # bats test_tags=long

@@ -1,17 +1,19 @@
 #!/usr/bin/env bats
-# The blocks of docs/DEPLOY.md on three hosts in namespaces, under WordPress. Needs root, and the packages of scripts/package.
+# The blocks of docs/DEPLOY.md on three hosts in namespaces, under WordPress.
+# Needs root, and the packages of scripts/package, or those in the directory NDB_PACKAGES.
 load ../cli/cluster
 load ../cli/pages
 load ../engine/engine_applications
 
 ROOT=$BATS_TEST_DIRNAME/../..
+PACKAGES=${NDB_PACKAGES:-$ROOT/build/packages}
 hosts() { "$ROOT/examples/hosts.sh" "$@" 3>&-; }
-# at HOST COMMANDS: as in one long session, which keeps its functions and its connect string.
+# at HOST COMMANDS: as in one long session, which keeps its functions.
 at() {
-  hosts run "$1" env -i HOME=/root PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive timeout 900 bash -ec "
+  hosts run "$1" env -i HOME=/root PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive timeout 1800 bash -ec "
     cd /srv; touch session; . ./session
     $2
-    { declare -f; declare -p NDB_CONNECTSTRING 2>/dev/null || true; } >session"
+    declare -f >session"
 }
 # follow NUMBER [ASSIGNMENT]
 follow() {
@@ -25,10 +27,10 @@ setup_file() {
   export NDB_HOSTS=$BATS_FILE_TMPDIR/hosts
   needs ansible-core dpkg-dev iproute2 nftables openssh-server systemd
   hosts up 3
-  version=$(dpkg-deb --field "$ROOT"/build/packages/mariadb-plugin-ndb_*.deb Depends | grep -oP 'core \(= \K[^)]+')
+  version=$(dpkg-deb --field "$PACKAGES"/mariadb-plugin-ndb_*.deb Depends | grep -oP 'core \(= \K[^)]+')
   for host in h1 h2; do hosts offer $host mariadb-{server,client}{,-core}="$version"; done
   hosts offer h3 haproxy socat php-cli php-mysql
-  for host in h1 h2 h3; do (cd "$ROOT/build/packages" && tar -c ./*.deb) | at $host 'tar -x'; done
+  (cd "$PACKAGES" && tar -c ./*.deb) | at h1 'tar -x'
   at h1 'umask 077; cat >~/.ssh/id_ed25519; ssh-keyscan h1 h2 h3 >~/.ssh/known_hosts' <"$NDB_HOSTS/key"
 }
 teardown_file() { hosts down; }
@@ -82,27 +84,28 @@ END
 }
 
 @test "planned work fails no request, and a silent host loses no acknowledged write" {
-  [ "$(grep -c '^```sh' "$ROOT/docs/DEPLOY.md")" = 10 ]
-  for block in 1 2 3 4 5; do follow $block; done
+  [ "$(grep -c '^```sh' "$ROOT/docs/DEPLOY.md")" = 8 ]
+  for block in 1 2 3; do follow $block; done
   start_wordpress
   nothing_fails
   at h2 'mariadb app -e "SHOW CREATE TABLE wp_posts"' | grep -i ENGINE=ndb >/dev/null
   spike
   nothing_fails
-  follow 6
+  at h1 'sed -i "s/ids: \[2/&, 4/; s/ids: \[3/&, 5/" hosts.yml'
+  follow 4
   nothing_fails
   at h2 'mariadb app -e "ALTER TABLE wp_posts ADD rating INT, ADD KEY (post_modified);
                          ALTER TABLE wp_posts MODIFY menu_order BIGINT NOT NULL DEFAULT 0, LOCK=NONE"'
   nothing_fails
-  follow 7
+  follow 5
   nothing_fails
   for server in h1 h2; do
-    follow 8 server=$server
+    follow 6 server=$server
     at $server 'systemctl restart mariadb'
-    follow 9 server=$server
+    follow 7 server=$server
     nothing_fails
   done
-  follow 10
+  follow 8
   nothing_fails
   echo "# $(at h3 'wc -l <requests') requests beside planned work, and none failed" >&3
 

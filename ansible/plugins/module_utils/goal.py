@@ -30,7 +30,8 @@ class Goal:
         if tools.module.check_mode:  # the tasks that configure and start new nodes were left out
             for number in sorted(self.listed.keys() - self.sections.keys()):
                 self.sections[number] = ini.with_values("[ndbd]\n", self.listed[number])
-                self.free.add(number)
+                if "Spare" not in self.listed[number]:
+                    self.free.add(number)
 
     def _give_role(self, node: dict[str, Any]) -> None:
         number = node["id"]

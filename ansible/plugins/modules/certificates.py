@@ -16,6 +16,7 @@ options:
       name: {description: Its name., type: str, required: true}
       role: {description: Its role., type: str, choices: [reader, application, operator], default: application}
       tables: {description: "What an application may read, write and define, or a reader read.", type: list, elements: str, default: ["*"]}
+  clients: {description: Several such certificates., type: list, elements: dict, default: []}
   renew_within: {description: Renew those that expire within so many days., type: int, default: 30}
   trusted: {description: "The hosts' NDB-Cluster-cert files; each must know the authority.", type: list, elements: str, default: []}
   lists: {description: "The hosts' ndb-revoked files; the authority must know their revocations.", type: list, elements: str, default: []}
@@ -42,6 +43,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools
+from ansible_collections.ndb.cluster.plugins.module_utils.x509 import is_revoked, revoked_by, serial_of
 
 CLIENT = {"name": {"type": "str", "required": True},
           "role": {"type": "str", "choices": ["reader", "application", "operator"], "default": "application"},
@@ -52,39 +54,12 @@ def certificates_in(text):
     return {"".join(body.split()) for body in re.findall("BEGIN CERTIFICATE-+([^-]+)", text)}
 
 
-def elements(der):
-    """The tags and contents of the values that follow each other in DER."""
-    while der:
-        start = 2 + (der[1] & 0x7F if der[1] & 0x80 else 0)
-        end = start + (int.from_bytes(der[2:start], "big") if start > 2 else der[1])
-        yield der[0], der[start:end]
-        der = der[end:]
-
-
-def revoked_by(text):
-    """The serial numbers in the revocation lists of a text."""
-    serials = set()
-    for body in re.findall("BEGIN X509 CRL-+([^-]+)", text):
-        signed = next(elements(next(elements(base64.b64decode(body)))[1]))[1]
-        for entries in [content for tag, content in elements(signed) if tag == 0x30][2:]:  # after algorithm and issuer
-            serials |= {next(elements(entry))[1] for _, entry in elements(entries)}
-    return serials
-
-
-def serial_of(certificate: str) -> bytes:
-    """The serial number of the first certificate in a text."""
-    for body in re.findall("BEGIN CERTIFICATE-+([^-]+)", certificate):
-        signed = next(elements(next(elements(base64.b64decode(body)))[1]))[1]
-        return bytes(next(content for tag, content in elements(signed) if tag == 0x02))
-    return b""
-
-
 def locked_out(p: dict[str, Any]) -> list[str]:
     """The holders on other hosts whose certificates the servers would begin to refuse."""
     known, revoked = revoked_by("".join(p["lists"])), revoked_by(own_list(p["dir"]))
     serials = [(c, serial_of(base64.b64decode(c["content"]).decode("ascii", "replace"))) for c in p["left_out"]]
     return ["%s on %s" % (c["name"], c["host"]) for c, serial in serials
-            if serial not in known and (serial in revoked or c["name"] in p["revoked"])]
+            if not is_revoked(serial, known) and (is_revoked(serial, revoked) or c["name"] in p["revoked"])]
 
 
 def own_list(directory):
@@ -98,10 +73,10 @@ def own_list(directory):
 def clients(p):
     """The options of ndb-cert for each client."""
     found = {p["operator"]: ["--role=operator"]} if p["operator"] else {}
-    if p["client"]:
-        rights = {"reader": ["read"], "application": ["write", "schema"], "operator": []}[p["client"]["role"]]
-        found[p["client"]["name"]] = ["--role=" + p["client"]["role"],
-                                      *("--%s=%s" % (right, table) for right in rights for table in p["client"]["tables"])]
+    for client in filter(None, [p["client"], *p["clients"]]):
+        rights = {"reader": ["read"], "application": ["write", "schema"], "operator": []}[client["role"]]
+        found[client["name"]] = ["--role=" + client["role"],
+                                 *("--%s=%s" % (right, table) for right in rights for table in client["tables"])]
     return found
 
 
@@ -109,6 +84,7 @@ def main():
     module = AnsibleModule({**OPTIONS, "dir": {"type": "path", "required": True},
                             "nodes": {"type": "list", "elements": "int", "default": []},
                             "host": {"type": "str"}, "operator": {"type": "str"}, "client": {"type": "dict", "options": CLIENT},
+                            "clients": {"type": "list", "elements": "dict", "options": CLIENT, "default": []},
                             "renew_within": {"type": "int", "default": 30},
                             "trusted": {"type": "list", "elements": "str", "default": []},
                             "lists": {"type": "list", "elements": "str", "default": []},

@@ -30,6 +30,7 @@ options:
       - Data nodes that the configuration is to have, each a dictionary of parameters with at least C(NodeId) and C(HostName).
       - New ones belong to no node group at first. Nodes that exist get these values and keep their others. A node can only
         move to another host while it is down.
+      - A node that exists keeps its C(ServerPort). A member of a group ignores C(Spare), because it may have stepped in.
     type: list
     elements: dict
   remove_nodes:
@@ -86,11 +87,15 @@ changes:
 """
 
 
-def with_nodes(sections, wanted, remove):
+def with_nodes(tools, wanted, remove):
+    sections = ini.printed_sections(tools.module)
+    members = [n for group in tools.run("ndb-mgm", "show")["groups"] for n in group["members"]]
     for node in remove:
         sections.pop(node, None)
     for node in wanted:
         number = int(node["NodeId"])
+        ignored = {"ServerPort": number in sections, "Spare": number in members}
+        node = {name: value for name, value in node.items() if not ignored.get(name)}
         sections[number] = ini.with_values(sections.get(number, "[ndbd]\nNodeGroup=65536\n"), node)
     return "".join(sections.values())
 
@@ -116,7 +121,7 @@ def command_for(tools, params):
         return ["rollback", params["generation"]], None
     text = params["text"]
     if text is None:
-        text = with_nodes(ini.printed_sections(tools.module), params["data_nodes"] or [], params["remove_nodes"] or [])
+        text = with_nodes(tools, params["data_nodes"] or [], params["remove_nodes"] or [])
     return ["apply", "-"], text
 
 

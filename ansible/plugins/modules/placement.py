@@ -2,9 +2,9 @@
 """Compares the data nodes of a host with the cluster's configuration."""
 import os
 import re
-import socket
 
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils import network  # type: ignore
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools  # type: ignore
 
 DOCUMENTATION = r"""
@@ -43,20 +43,7 @@ moved:
 
 def is_here(host: str, address: str) -> bool:
     """Whether a server on this computer can listen at the host."""
-    if host in ("", address):
-        return True
-    try:
-        found = socket.getaddrinfo(host, 0, type=socket.SOCK_STREAM)
-    except OSError:
-        return False
-    for family, kind, _, _, place in found:
-        try:
-            with socket.socket(family, kind) as probe:
-                probe.bind(place)
-            return True
-        except OSError:
-            continue
-    return False
+    return host in ("", address) or any(map(network.is_own, network.addresses_of(host)))
 
 
 def configured_hosts(module: AnsibleModule) -> dict[int, str]:

@@ -4,7 +4,7 @@ module: private_files
 short_description: Replace files that belong together, such as a key and its certificate
 description: >-
   Puts all new contents on the disk before it replaces the first file, so that an interruption hardly ever separates
-  them. Only their owners may read the files.
+  them. Only their owners may read the files. A certificate that has renewed itself is not replaced by its original.
 options:
   files: {description: "Each has I(path), I(owner), and I(content) in base64.", type: list, elements: dict, required: true}
 """
@@ -20,6 +20,15 @@ import pwd
 import stat
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ndb.cluster.plugins.module_utils.x509 import succeeds
+
+
+def newest(path, content):
+    if not os.path.exists(path):
+        return content
+    with open(path, "rb") as file:
+        present = file.read()
+    return present if succeeds(present.decode("ascii", "replace"), content.decode("ascii", "replace")) else content
 
 
 def is_current(path, owner, content):
@@ -47,6 +56,7 @@ def main():
                    for path in sorted({os.path.realpath(os.path.dirname(f[0])) for f in files}) if os.path.isdir(path)}
     for descriptor in directories.values():  # another run would stage its files under the same names
         fcntl.flock(descriptor, fcntl.LOCK_EX)
+    files = [(path, owner, newest(path, content)) for path, owner, content in files]
     stale = [f for f in files if not is_current(*f)]
     if not module.check_mode:
         for path, owner, content in stale:

@@ -1,5 +1,3 @@
-- ansible.builtin.import_tasks: certificates.yml
-
 - name: Run the archiver
   when: inventory_hostname == ndb_backup_host
   block:

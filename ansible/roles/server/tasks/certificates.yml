@@ -1,3 +1,7 @@
+- ansible.builtin.import_role:
+    name: ndb.cluster.settings
+    tasks_from: mark.yml
+
 - name: Issue and distribute certificates
   when: not ndb_insecure | bool and ndb_program.stat.exists | default(true)
   vars:
@@ -5,9 +9,14 @@
     operator: "root@{{ inventory_hostname }}"
     archives: "{{ ndb_backup_remote is defined and inventory_hostname == ndb_backup_host }}"
     archiver: {name: "archiver@{{ inventory_hostname }}", role: reader, tables: ["*", mysql.ndb_accounts]}
+    backs_up: "{{ ndb_nightly_backup | bool and inventory_hostname == ndb_backup_host }}"
+    backup: {name: "backup@{{ inventory_hostname }}", role: operator}
+    key: NDB-Cluster-private-key
+    renews: "{{ inventory_hostname in ndb_renewers }}"
     places: >-
       {%- set found = {operator: [ndb_operator_tls_dir, 'root']} -%}
       {%- set _ = found.update({archiver.name: [ndb_archiver_tls_dir, ndb_user]} if archives else {}) -%}
+      {%- set _ = found.update({backup.name: [ndb_backup_tls_dir, ndb_user]} if backs_up else {}) -%}
       {%- for id in ids -%}
       {%- set _ = found.update({'node-' ~ id: [ndb_tls_dir ~ '/node-' ~ id, ndb_user]}) -%}
       {%- endfor -%}
@@ -15,7 +24,7 @@
     files: >-
       {%- set found = [] -%}
       {%- for file in ndb_files.results -%}
-      {%- set place = places[file.item | dirname] -%}
+      {%- set place = places[file.item | dirname or 'node-' ~ ndb_mgmd_id] -%}
       {%- set _ = found.append({'path': place[0] ~ '/' ~ file.item | basename, 'owner': place[1], 'content': file.content}) -%}
       {%- endfor -%}
       {{ found }}
@@ -65,7 +74,7 @@
         nodes: "{{ ids }}"
         host: "{{ ndb_address }}"
         operator: "{{ operator }}"
-        client: "{{ archiver if archives else omit }}"
+        clients: "{{ ([archiver] if archives else []) + ([backup] if backs_up else []) }}"
         renew_within: "{{ ndb_renew_within_days }}"
         trusted: >-
           {{ (groups['ndb'] | map('extract', hostvars, 'ndb_trusted') | select('defined') | list + elsewhere)
@@ -85,7 +94,7 @@
       ansible.builtin.slurp:
         src: "{{ ndb_ca_dir }}/{{ item }}"
       delegate_to: "{{ ndb_ca_host }}"
-      loop: "{{ ndb_issued.files }}"
+      loop: "{{ ndb_issued.files + ([key] if renews and ndb_mgmd_id is defined and ndb_issued.files else []) }}"
       register: ndb_files
       no_log: true
 
@@ -102,6 +111,24 @@
         files: "{{ files | rejectattr('path', 'search', '/ndb-revoked$') | list }}"
       register: ndb_written
       no_log: true
+
+    - name: Take the authority's key from a server that is not to renew
+      ansible.builtin.file:
+        path: "{{ ndb_tls_dir }}/node-{{ ndb_mgmd_id }}/{{ key }}"
+        state: absent
+      when: ndb_mgmd_id is defined and ndb_renewing_hosts is defined and not renews
+
+    - name: Name the directories that the renewal would not find
+      ansible.builtin.lineinfile:
+        path: "{{ ndb_environment_file }}"
+        regexp: "^#?NDB_CERT_DIRECTORIES="
+        line: "NDB_CERT_DIRECTORIES={{ unusual | join(':') }}"
+        create: true
+        mode: "0644"
+      vars:
+        unusual: "{{ places.values() | map('first') | map('regex_replace', '^~/', '/root/')
+                  | reject('match', '(/etc/ndb/(tls/[^/]*|[^/]*-tls)|/root/ndb-tls)$') | list }}"
+      when: ndb_renewers and unusual
 
     # A server whose certificate is replaced must use the new one before its peers refuse the old one.
     - name: Let the servers read them, which they do twice a second

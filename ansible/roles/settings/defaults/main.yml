@@ -3,6 +3,15 @@
 ndb_data_ids: []
 # ndb_zone: 1  # 1 to 16: hosts that may fail together, such as those of one rack or data centre
 
+# Data nodes that hold no rows until they replace a failed one. With any, the management hosts run ndb-repair.timer.
+ndb_spares: []
+
+# A new data node listens on this port plus its id. Without it, the system chooses a port, which no firewall can know.
+# ndb_port_base: 2200
+
+# By how many seconds the hosts' clocks may differ.
+ndb_clock_tolerance: 2
+
 # The address of a host in the cluster's configuration: a name or number that all other hosts can reach.
 ndb_address: "{{ inventory_hostname }}"
 
@@ -21,7 +30,10 @@ ndb_data_dir: /var/lib/ndb
 ndb_insecure: false  # true: none; whoever reaches a server can read and change everything
 ndb_ca_host: "{{ ndb_admin_host }}"  # needs the package ndb-tools
 ndb_ca_dir: /etc/ndb/ca
-ndb_renew_within_days: 30
+# The management hosts whose server gets a copy of the authority's key, and then renews all certificates. Others lose their
+# copy. Without this variable, the key stays where it is.
+# ndb_renewing_hosts: [h1]
+ndb_renew_within_days: 30  # by the playbooks themselves
 ndb_revoked: []  # names of holders
 
 # As the packages have them: the servers' user, their certificates, those of root's tools, and the units' variables.
@@ -29,6 +41,8 @@ ndb_user: ndb
 ndb_tls_dir: /etc/ndb/tls
 ndb_operator_tls_dir: ~/ndb-tls
 ndb_environment_file: /etc/default/ndb-server
+# deploy leaves this file on the hosts of a cluster that it has created; see roles/settings/tasks/mark.yml.
+ndb_mark_file: /etc/ndb/deployed
 
 # The hosts of the group sql_servers run MariaDB with the storage engine.
 ndb_sql_package_file: ""  # mariadb-plugin-ndb on the control machine, if no repository has it
@@ -52,12 +66,14 @@ ndb_watch_seconds: 10
 # Whether upgrade ends by turning on the new features. Until then, the cluster can return to the previous release.
 ndb_raise_feature_level: false
 
+# Whether ndb_backup_host makes a backup every night. Clusters that release 1.4 or earlier has deployed must ask for it.
+ndb_nightly_backup: "{{ ndb_has_mark }}"
 # The playbook backup does nothing if a backup is younger than this, in seconds.
 ndb_backup_max_age: 3600
-# ndb-mgm check warns if the newest verified backup is older than this.
-# ndb_backup_expected_age: 26h
-# ndb_backup_keep: 7
-# ndb_backup_dir: /mnt/backups
+# ndb-mgm check warns if the newest verified backup is older than this; empty: never.
+ndb_backup_expected_age: "{{ '26h' if ndb_nightly_backup | bool else '' }}"
+ndb_backup_keep: "{{ 7 if ndb_nightly_backup | bool else 0 }}"  # 0: all
+# ndb_backup_dir: /mnt/backups  # mounted on ndb_backup_host, and on each host with a data node
 # ndb_backup_passphrase: "{{ vault_ndb_backup_passphrase }}"
 # With a remote, ndb_backup_host uploads the backups and runs the archiver.
 # ndb_backup_remote: store:bucket/ndb
@@ -65,6 +81,7 @@ ndb_backup_max_age: 3600
 ndb_backup_host: "{{ ndb_admin_host }}"
 ndb_archive_dir: "{{ ndb_backup_dir | default(ndb_data_dir) }}"
 ndb_archiver_tls_dir: /etc/ndb/archiver-tls
+ndb_backup_tls_dir: /etc/ndb/backup-tls
 # With neither a remote nor ndb_backup_dir, these hosts keep the newest backup in ndb_data_dir/last-backup.tar.
 ndb_backup_copy_hosts: "{{ groups['ndb'][:2] }}"
 
@@ -86,9 +103,15 @@ ndb_data_nodes: >-
   {%- for id in hostvars[host].ndb_data_ids | default([]) -%}
   {%- set _ = found.append({'NodeId': id, 'HostName': hostvars[host].ndb_address | default(host)}) -%}
   {%- set _ = found[-1].update({'LocationDomainId': hostvars[host].ndb_zone} if hostvars[host].ndb_zone is defined else {}) -%}
+  {%- set _ = found[-1].update({'ServerPort': hostvars[host].ndb_port_base | int + id | int} if hostvars[host].ndb_port_base is defined else {}) -%}
+  {%- set _ = found[-1].update({'Spare': 1} if id in hostvars[host].ndb_spares | default([]) else {}) -%}
   {%- endfor -%}
   {%- endfor -%}
   {{ found }}
+ndb_spare_ids: "{{ ndb_data_nodes | selectattr('Spare', 'defined') | map(attribute='NodeId') | list }}"
+# Also from "h1,h2", and for an SQL server outside the group ndb.
+ndb_renewers: "{{ [ndb_renewing_hosts | default(hostvars[groups['ndb'][0]].ndb_renewing_hosts) | default([])] | flatten
+  | join(',') | regex_findall('[^, ]+') }}"
 ndb_remove_ids: "{{ ndb_remove | string | regex_findall('[0-9]+') | map('int') | list }}"  # also from "3,4"
 # Where tasks run that concern the whole cluster.
 ndb_admin_host: "{{ groups['ndb'] | map('extract', hostvars) | selectattr('ndb_mgmd_id', 'defined')

@@ -11,6 +11,15 @@
           'ndb-cert revoke {{ holder }} --dir={{ ndb_ca_dir }}' on {{ ndb_ca_host }}, and then this playbook.
         quiet: true
 
+    - name: Install the tools, whose timer renews it
+      ansible.builtin.include_role:
+        name: ndb.cluster.server
+        tasks_from: install.yml
+      vars:
+        ndb_packages: [ndb-tools]
+        ndb_package_files: "{{ hostvars[ndb_admin_host].ndb_package_files | default([]) | select('search', 'ndb-tools_[^/]*$') | list }}"
+      when: ndb_renewers and 'ndb' not in group_names
+
     - name: Look for the certificate of an earlier run
       ansible.builtin.slurp:
         src: "{{ ndb_sql_tls_dir }}/NDB-Cluster-cert"
