@@ -59,14 +59,31 @@ void serve_sessions(client::Cluster& cluster) {
       [](bool begins) { begins ? thd_wait_begin(nullptr, THD_WAIT_ROW_LOCK) : thd_wait_end(nullptr); });
 }
 
-// The data nodes that the server remembers stand in for the management servers, unless another cluster has their
-// addresses by now.
+std::string given_connectstring() {
+  if (settings::node_id() == 0) return settings::connectstring();
+  return fmt::format("{},nodeid={}", settings::connectstring(), settings::node_id());
+}
+
+// Those of `known` that are not among `given`.
+std::vector<client::Endpoint> further_servers(const std::vector<client::Endpoint>& given,
+                                              const std::vector<servers::Address>& known) {
+  std::vector<client::Endpoint> further;
+  for (const servers::Address& server : known) {
+    const auto is_it = [&](const client::Endpoint& e) { return e.host == server.host && e.port == server.port; };
+    if (std::ranges::none_of(given, is_it)) further.push_back({server.host, server.port});
+  }
+  return further;
+}
+
+// The servers and data nodes that the server remembers stand in for those of the connect string, unless another cluster
+// has their addresses by now.
 Result<std::shared_ptr<client::Cluster>> find_cluster() {
-  const std::string servers = connectstring_with_node_id();
+  const std::string servers = given_connectstring();
   const ClusterMemory memory = recall_cluster();
   if (const auto parsed = admin::find_connectstring(servers); parsed && !memory.data_nodes.empty()) {
     client::ClientOptions options = admin::client_options(*parsed);
     options.node_patience = kNodePatience;
+    options.management.append_range(further_servers(parsed->servers, memory.management));
     for (const auto& [host, port] : memory.data_nodes) options.data_nodes.push_back({host, port});
     const Time timeout = kConnectTimeout * (std::ssize(options.management) + 1);
     auto cluster = client::Cluster::connect(std::move(options), admin::loop_host(), timeout);
@@ -107,8 +124,11 @@ bool is_broken(const client::Cluster& cluster) {
 }  // namespace
 
 std::string connectstring_with_node_id() {
-  if (settings::node_id() == 0) return settings::connectstring();
-  return fmt::format("{},nodeid={}", settings::connectstring(), settings::node_id());
+  std::string text = given_connectstring();
+  const auto given = admin::find_connectstring(text);
+  if (!given) return text;
+  const std::vector<client::Endpoint> further = further_servers(given->servers, known_management_servers());
+  return further.empty() ? text : fmt::format("{},{}", given->text, admin::text_of(further));
 }
 
 client::ClientOptions options_for_clone(const client::Cluster& other) {

@@ -67,7 +67,7 @@ class Connections {
 
 Connections& connections();
 
-std::string connectstring_with_node_id();
+std::string connectstring_with_node_id();  // and with the management servers that the cluster has gained
 // Such a connection starts with the other's catalog, so it needs no management server and does not wait.
 client::ClientOptions options_for_clone(const client::Cluster& other);
 Result<std::shared_ptr<client::Cluster>> private_connection();  // outside the pool, for a thread of the engine

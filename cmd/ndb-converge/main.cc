@@ -36,7 +36,7 @@ Failure check_stays_in_reach(const Tool& tool, const converge::File& file, const
   if (std::ranges::count(servers, state.status.answering) == 0) return {};
   if (find_connectstring(tool.connectstring)->servers.size() > servers.size()) return {};
   return {Error::illegal_change, fmt::format("management server {} leaves; first add one that stays to the connect "
-                                             "strings of this command and of all nodes",
+                                             "strings of this command and of all clients",
                                              state.status.answering)};
 }
 
@@ -77,6 +77,7 @@ class Converge final : public Command {
     o.text("--start", &manner_.start_hook, "a shell command that starts data node {id} on {host}", "COMMAND");
     o.text("--stop", &manner_.stop_hook, "one that keeps a removed data node from starting again", "COMMAND");
     o.text("--repair", &repair_, "spares replace members that failed this long ago, such as 10m", "DURATION");
+    o.text("--replace", &replace_, "a spare replaces this member now", "ID");
     o.number("--timeout", &manner_.timeout_s, "give up waiting for a step (exit 7) after this time; 0 = never",
              "SECONDS");
     pace_.declare(o);
@@ -132,7 +133,15 @@ class Converge final : public Command {
 
   // The mistake, if there is one.
   std::string read_options() {
-    if (path_.empty() && repair_.empty()) return "a file or --repair is required; see 'ndb-converge --help'";
+    const bool has_goal = !path_.empty() || !repair_.empty();
+    if (!has_goal && replace_.empty()) return "a file, --repair or --replace is required; see 'ndb-converge --help'";
+    if (!replace_.empty()) {
+      if (has_goal) return "--replace excludes a file and --repair";
+      std::int64_t id = 0;
+      if (!parse_number(replace_, &id) || id < 1 || std::cmp_greater(id, limits::kNodeIdMax))
+        return fmt::format("'{}' is not a node id", replace_);
+      replaced_ = static_cast<NodeId>(id);
+    }
     if (check_ && dry_run_) return "--check and --dry-run exclude each other";
     repair_after_s_ = seconds_in(repair_);
     if (!repair_.empty() && !repair_after_s_) return "--repair takes a duration such as 90s, 10m or 2h";
@@ -167,16 +176,29 @@ class Converge final : public Command {
       return {Error::generation_moved,
               fmt::format("the configuration is at generation {}, not {}", status.generation, if_generation_)};
     if (status.stock && !manner_.pace.empty()) return stock_failure(manner_.pace.front());
-    if (!repair_after_s_ || status.feature_level >= meta::kLevelWithSpares) return {};
-    if (status.stock) return stock_failure("--repair");
-    return {Error::illegal_change, "--repair needs a higher feature level; use 'ndb-mgm upgrade' first"};
+    if ((!repair_after_s_ && replaced_ == 0) || status.feature_level >= meta::kLevelWithSpares) return {};
+    const std::string option = replaced_ == 0 ? "--repair" : "--replace";
+    if (status.stock) return stock_failure(option);
+    return {Error::illegal_change, option + " needs a higher feature level; use 'ndb-mgm upgrade' first"};
   }
 
   converge::NextStep next_repair(const State& state) {
+    if (replaced_ != 0) return next_replacement(state);
     converge::Repair repair;
     if (repair_after_s_) repair = converge::next_repair(state, *repair_after_s_);
     unrepaired_ = std::move(repair.unrepaired);
+    short_groups_ = std::move(repair.short_groups);
     return std::move(repair.step);
+  }
+
+  converge::NextStep next_replacement(const State& state) {
+    converge::NextStep next = converge::next_replacement(state, replaced_);
+    if (next && !next->has_value()) exchanged_ = {{state.status.node(replaced_)->replaces, replaced_}};
+    return next;
+  }
+
+  void warn_of_short_groups(const Tool& tool) const {
+    for (const std::string& sentence : short_groups_) tool.note("warning: " + sentence);
   }
 
   // Whatever can be refused is refused here, before the first step.
@@ -185,6 +207,7 @@ class Converge final : public Command {
     if (!repairs) return repairs.failure();
     if (Failure f = add_to_script(*repairs, &state)) return f;
     if (path_.empty()) return {};
+    short_groups_.clear();  // the file's steps start and add members
     const auto plan = converge::make_plan(text_, wishes_, state);
     if (!plan) return plan.failure();
     if (Failure f = check_ ? Failure{} : check_stays_in_reach(tool, plan->goal.file, state)) return f;
@@ -227,7 +250,7 @@ class Converge final : public Command {
 
   converge::NextStep next_of_run(const State& state) {
     converge::NextStep repair = next_repair(state);
-    if (repair->has_value() || path_.empty()) return repair;
+    if (path_.empty() || repair->has_value()) return repair;
     // A repair, also the timer's, changes what the file means.
     if (!goal_ || converge::read_file_for(state, text_)->exchanged != goal_->file.exchanged) {
       auto plan = converge::make_plan(text_, wishes_, state);
@@ -258,10 +281,13 @@ class Converge final : public Command {
       j.object().member("spare", spare).member("replaced", replaced).end_object();
     j.end_array().name("unrepaired").array();
     for (const std::string& sentence : remaining()) j.value(sentence);
+    j.end_array().name("short_groups").array();
+    for (const std::string& sentence : short_groups_) j.value(sentence);
     print_line(j.end_array().end_object().text());
   }
 
   int report_differences(const Tool& tool) const {
+    warn_of_short_groups(tool);
     if (tool.json()) {
       print_json(script_);
     } else {
@@ -273,6 +299,7 @@ class Converge final : public Command {
 
   int report_script(const Tool& tool, const State& state) const {
     for (const std::string& sentence : remaining()) tool.note("warning: " + sentence);
+    warn_of_short_groups(tool);
     if (tool.json()) {
       print_json(script_);
       return kExitDone;
@@ -300,8 +327,12 @@ class Converge final : public Command {
 
   int report_run(const Tool& tool, const std::vector<ScriptedStep>& taken) const {
     for (const std::string& sentence : remaining()) tool.note("warning: " + sentence);
+    warn_of_short_groups(tool);
     if (tool.json()) {
       print_json(taken);
+    } else if (replaced_ != 0) {
+      print_line(fmt::format("{}spare {} has replaced node {}", taken.empty() ? "nothing to do: " : "",
+                             exchanged_.begin()->first, replaced_));
     } else if (!path_.empty() && remaining().empty()) {  // the timer would fill the journal
       const char* result = wishes_.only.empty() ? "the cluster matches the file" : "no step of these kinds is left";
       print_line(fmt::format("{}{}", taken.empty() ? "nothing to do: " : "", result));
@@ -309,19 +340,20 @@ class Converge final : public Command {
     return remaining().empty() ? kExitDone : kExitDegraded;
   }
 
-  std::string path_, repair_, only_;
+  std::string path_, repair_, replace_, only_;
   bool dry_run_ = false, check_ = false;
   std::uint64_t groups_ = 0, if_generation_ = 0;
   PaceOptions pace_;
   converge::Wishes wishes_;
   converge::Manner manner_;
   std::optional<std::uint64_t> repair_after_s_;
+  NodeId replaced_ = 0;
 
   std::string text_;
   std::optional<converge::Goal> goal_;
   std::vector<ScriptedStep> script_;
   std::map<NodeId, NodeId> exchanged_;
-  std::vector<std::string> unrepaired_, in_reserve_;
+  std::vector<std::string> unrepaired_, short_groups_, in_reserve_;
 };
 
 }  // namespace

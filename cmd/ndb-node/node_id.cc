@@ -10,6 +10,7 @@
 #include "earlier_files.h"
 #include "os/files.h"
 #include "patience.h"
+#include "server_memory.h"
 
 namespace ndb::node_program {
 
@@ -94,7 +95,7 @@ Result<Reservation> reserve_best(const admin::ConnectString& servers, const Opti
 Result<NodeId> obtain_node_id(const admin::ConnectString& servers, const Options& o) {
   Patience patience(servers, o);
   while (true) {
-    auto r = reserve_best(servers, o);
+    auto r = reserve_best(servers_in_reach(servers, o), o);
     if (r) {
       // Never closed: the process forks before the node connects, and its copy of the session must not be ended.
       static admin::Management* kept = nullptr;

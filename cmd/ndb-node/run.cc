@@ -44,6 +44,8 @@
 #include "failed_start.h"
 #include "node_id.h"
 #include "program.h"
+#include "server_memory.h"
+#include "stop_mark.h"
 #include "os/resolver.h"
 
 namespace ndb::node_program {
@@ -181,6 +183,7 @@ struct Process {
   os::Fd lock;
   std::unique_ptr<os::SqliteLogStore> store;
   std::unique_ptr<os::IoThread> memory;  // populates memory before rows need it
+  std::unique_ptr<ServerMemory> server_memory;
   std::vector<std::unique_ptr<os::FileDisk>> disks;
   std::vector<std::unique_ptr<os::DataDirectory>> data_files;
   std::vector<std::unique_ptr<os::BackupDirectory>> backups;
@@ -239,6 +242,7 @@ Failure Process::make_files_private() const {
 
 Failure Process::open_files() {
   const std::string path = dir + "/" + os::kMetaFileName;
+  n.follows_stop = has_stop_mark(dir);
   auto held = earlier.prepare(cli::lines_of(facts));
   if (!earlier.notice().empty()) std::cerr << "ndb-node: warning: " << earlier.notice() << "\n";
   if (!held.ok()) return held.failure();
@@ -267,7 +271,7 @@ Failure Process::open_files() {
     n.backup_files.push_back(backups.back().get());
   }
   n.last_backup = os::BackupDirectory::last_backup(backup_dir);
-  n.backup_bytes = std::bind_front(&os::BackupFinder::find, std::make_shared<os::BackupFinder>(backup_dir, id));
+  n.backup_sizes = std::bind_front(&os::BackupFinder::find, std::make_shared<os::BackupFinder>(backup_dir));
   store = std::make_unique<os::SqliteLogStore>(path, [this](std::uint64_t tag, int status) { stored(tag, status); });
   return store->open();
 }
@@ -312,6 +316,8 @@ Failure Process::begin(const admin::ConnectString& servers) {
   for (const auto& s : servers.servers) n.servers.push_back({0, s.host, s.port});
   n.servers.insert(n.servers.end(), settings.servers.begin(), settings.servers.end());
   n.configured = settings.configured;
+  server_memory = std::make_unique<ServerMemory>(*loop, servers, options, settings.cluster);
+  n.remember_servers = std::bind_front(&ServerMemory::keep, server_memory.get());
   n.address = settings.host;
   n.workers = settings.workers();
   n.nostart = options.nostart;
@@ -350,6 +356,7 @@ void Process::end() {
   if (store) store->drain();
   machine.node.reset();
   memory.reset();
+  server_memory.reset();
   disks.clear();
   data_files.clear();
   backups.clear();
@@ -391,6 +398,7 @@ int serve(Process& process, os::Daemon& daemon) {
   if ((status & (node::kExitRestart | node::kExitRestartInitial)) == 0) {
     cli::report_end(daemon, loop.complaint(), status);
   }
+  if (status != node::kExitError && process.machine.node->ends_in_order()) mark_stop(process.dir);
   process.end();
   return status;
 }
@@ -405,7 +413,7 @@ int run_as(NodeId id, const admin::ConnectString& servers, std::vector<NodeId> n
   if (os::is_started_again() && lacks_password(*settings)) o.initial = false;
   if (!o.initial && !settings->diskless) keep_layout_of_files(file_system_of(files, id), id, &*settings);
   const auto reported = [&](const Failure& f) {
-    report_failed_start(servers, id, f);
+    report_failed_start(servers_in_reach(servers, o), id, f);
     return f;
   };
   if (Failure f = check_security(o, id, *settings)) return complain(reported(f));

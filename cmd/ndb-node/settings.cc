@@ -6,6 +6,7 @@
 #include "config/config.h"
 #include "config/image.h"
 #include "patience.h"
+#include "server_memory.h"
 #include "program.h"
 #include "log/stored.h"
 #include "os/daemon.h"
@@ -110,12 +111,19 @@ void keep_last_path(NodeId id, const std::string& path, std::uint64_t generation
   s->keeps_layout = true;
 }
 
+void call_first(const client::Endpoint& remembered, Settings* s) {
+  for (const control::Peers::Server& server : s->configured) {
+    if (server.host == remembered.host && server.port == remembered.port) s->servers.push_back(server);
+  }
+}
+
 }  // namespace
 
 Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, const Options& o) {
   Patience patience(servers, o);
   while (true) {
-    admin::Management m(servers);
+    const admin::ConnectString in_reach = servers_in_reach(servers, o);
+    admin::Management m(in_reach);
     auto reply = m.ask("ndb get config", {{"generation", "0"}, {"effective", "0"}, {"node", std::to_string(id)}});
     if (reply.ok() && !reply->bulk.empty()) {
       auto s = settings_for(id, reply->bulk, reply->value("disabled"));
@@ -136,6 +144,7 @@ Result<Settings> fetch_settings(const admin::ConnectString& servers, NodeId id, 
       s->provisional = !reply->value("provisional").empty();
       const std::uint64_t last_generation = std::strtoull(reply->value("last_generation").c_str(), nullptr, 10);
       if (!o.initial && o.data_dir.empty()) keep_last_path(id, reply->value("last_path"), last_generation, &*s);
+      if (in_reach.text != servers.text) call_first(in_reach.servers.front(), &*s);
       if (s->provisional && !o.initial) prefer_own_cluster(id, o, &*s);
       if (s->cluster != 0 || !s->provisional) return s;
     }

@@ -20,7 +20,10 @@ class ChangeMember final : public Command {
     o.number("group", &group_, "number of the node group", "N", true);
     o.number("--node", &node_, member_.adds ? "a running data node that is in no group" : "a member of the group", "ID",
              true);
-    if (member_.adds) o.number("--replacing", &replaced_, "the failed member for which this spare steps in", "ID");
+    if (member_.adds) {
+      o.number("--replacing", &replaced_, "the failed member for which this spare steps in", "ID");
+      o.flag("--even-if-running", &member_.replaces_running, "with --replacing: that member need not be down");
+    }
     o.flag("--wait", &wait_,
            member_.adds ? "wait until the node is in sync" : "wait until the node's machine can be switched off");
     o.number("--timeout", &timeout_s_, "with --wait: give up waiting (exit 7) after this time; 0 = never (0)",
@@ -34,6 +37,7 @@ class ChangeMember final : public Command {
     if (group_ >= kNoGroup) return tool.usage(fmt::format("'{}' is not the number of a node group", group_));
     if (node_ == 0 || node_ > limits::kNodeIdMax) return tool.usage(fmt::format("'{}' is not a node id", node_));
     if (replaced_ > limits::kNodeIdMax) return tool.usage(fmt::format("'{}' is not a node id", replaced_));
+    if (member_.replaces_running && replaced_ == 0) return tool.usage("--even-if-running needs --replacing");
     member_.replaces = static_cast<NodeId>(replaced_);
     member_.group = static_cast<GroupId>(group_);
     member_.node = static_cast<NodeId>(node_);

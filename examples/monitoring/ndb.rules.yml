@@ -70,6 +70,51 @@ groups:
           summary: 'Node group {{ $labels.group }} has only one member left'
           description: Its rows are unavailable if that node fails, too.
 
+      - alert: NdbNodeUnstable
+        expr: max by (node) (ndb_node_unstable) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} keeps crashing or stalling'
+          description: Look at its log and its host. ndb-converge --replace puts a spare in its place.
+
+      - alert: NdbDiskSlow
+        expr: max by (node) (ndb_node_disk_slow) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of node {{ $labels.node }} is much slower than those of its peers'
+          description: Check that disk. The node leaves its group if another member has a good one, and returns when its own is well.
+
+      - alert: NdbSpareUnusable
+        expr: max by (node) (ndb_spare_usable) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Spare {{ $labels.node }} could not step in'
+          description: It is down, too small, or in the wrong zone. ndb-mgm why says which.
+
+      - alert: NdbGroupWithoutSpare
+        expr: max by (group) (ndb_group_has_spare) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No spare could step in for node group {{ $labels.group }}'
+
+      - alert: NdbServerStranded
+        expr: max by (server) (ndb_server_stranded) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.server }} could not find the cluster after a restart'
+          description: Put a present management server into its connect string.
+
+      - alert: NdbTableBlocked
+        expr: max by (table, job_id) (ndb_table_blocked) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Table {{ $labels.table }} waits behind the paused job {{ $labels.job_id }}'
+          description: Resume that job with ndb-reorg, or cancel it.
+
       - alert: NdbMemoryLow
         expr: max by (node) (ndb_node_memory_bytes / ndb_node_memory_limit_bytes) > 0.85
         for: 5m
@@ -140,6 +185,14 @@ groups:
         annotations:
           summary: 'The newest backup is damaged or missing in {{ $labels.place }}'
           description: ndb-mgm check says why, and how far a restore could reach.
+
+      - alert: NdbBackupRehearsalFailed
+        expr: max(ndb_backup_rehearsal_failed) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The last rehearsal could not restore its backup
+          description: ndb-mgm check says why. Remove the cause, and repeat ndb-mgm backup rehearse.
 
       - alert: NdbBackupIncomplete
         expr: max(ndb_backup_last_missing_nodes) > 0

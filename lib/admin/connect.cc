@@ -126,6 +126,15 @@ Result<ConnectString> find_connectstring(const std::string& option) {
   return c;
 }
 
+std::string text_of(const std::vector<client::Endpoint>& servers) {
+  std::string text;
+  for (const client::Endpoint& server : servers) {
+    if (!text.empty()) text += ',';
+    text += fmt::format("{}:{}", server.host.contains(':') ? "[" + server.host + "]" : server.host, server.port);
+  }
+  return text;
+}
+
 // The conversation as a machine: one request at a time, over the first address that answers.
 struct Management::Impl : env::Machine {
   enum class State : std::uint8_t { idle, connecting, asking, answered, failed } state = State::idle;
@@ -333,9 +342,7 @@ void remember_nodes(const meta::Catalog& c) {
   if (!os::exists("ndb.toml")) return;
   std::string text;
   for (const auto& [id, n] : c.nodes) {
-    if (n.type != meta::NodeType::data || n.port == 0) continue;
-    const bool ipv6 = n.address.find(':') != std::string::npos;
-    text += fmt::format("{}:{}\n", ipv6 ? "[" + n.address + "]" : n.address, n.port);
+    if (n.type == meta::NodeType::data && n.port != 0) text += text_of({{n.address, n.port}}) + "\n";
   }
   auto before = os::read_file(kNodesFile, std::size_t{1} << 16);
   if (!text.empty() && (!before || *before != text)) (void)os::write_file_atomically(kNodesFile, text);

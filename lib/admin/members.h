@@ -14,6 +14,7 @@ struct MemberChange {
   NodeId node = 0;
   bool force = false;   // without the checks of memory, disk and clients
   NodeId replaces = 0;  // an addition: the failed member for which the node steps in
+  bool replaces_running = false;  // that member need not be down
 };
 
 // True: it has changed something, or would.

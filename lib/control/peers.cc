@@ -85,6 +85,14 @@ void Peers::follow_servers(const std::vector<Server>& configured) {
   next_ = 0;
 }
 
+bool Peers::is_named(const Server& configured) const {
+  for (std::size_t i = 0; i < servers_.size(); i++) {
+    if (servers_[i].node != 0 || servers_[i].port != configured.port) continue;
+    if (servers_[i].host == configured.host || server_ids_[i] == configured.node) return true;
+  }
+  return false;
+}
+
 // --- events
 
 bool Peers::on_event(Time now, const env::Event& event, env::Outbox& out) {

@@ -113,6 +113,8 @@ class Peers {
   bool before_first_start() const;              // it knows its cluster, and of no start of it
   // Also links to those servers of the configuration that the list lacks, and no longer to those that it has lost.
   void follow_servers(const std::vector<Server>& configured);
+  // An entry of the connect string has its address, or has led to it.
+  bool is_named(const Server& configured) const;
 
   bool on_event(Time now, const env::Event& event, env::Outbox& out);
   bool on_message(Time now, env::LinkId link, const wire::Message& message, env::Outbox& out);

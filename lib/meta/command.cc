@@ -52,8 +52,13 @@ void put(Writer& w, const NodeJoins& x) {
   w.u8(x.workers);
   w.u64(x.generation);
   w.u8(x.initial ? 1 : x.empty_disk ? 2 : 0);
-  if (x.backup != 0 || x.host_memory != 0) w.u64(x.backup);  // older programs end here
-  if (x.host_memory != 0) w.u64(x.host_memory);
+  if (x.backup == 0 && x.host_memory == 0 && x.now_s == 0) return;  // older programs end at one of these places
+  w.u64(x.backup);
+  if (x.host_memory == 0 && x.now_s == 0) return;
+  w.u64(x.host_memory);
+  if (x.now_s == 0) return;
+  w.u64(static_cast<std::uint64_t>(x.now_s));
+  flag(w, x.follows_stop);
 }
 void take(Reader& r, NodeJoins* x) {
   x->node = r.u16();
@@ -68,6 +73,10 @@ void take(Reader& r, NodeJoins* x) {
   x->empty_disk = rows == 2;
   if (r.left() > 0) x->backup = r.u64();
   if (r.left() > 0) x->host_memory = r.u64();
+  if (r.left() == 0) return;
+  x->now_s = static_cast<std::int64_t>(r.u64());
+  x->follows_stop = flag(r);
+  if (x->now_s <= 0) r.fail();
 }
 
 void put(Writer& w, const StartCluster& x) { encode_nodes(w, x.nodes); }
@@ -275,6 +284,7 @@ void put(Writer& w, const RestartCluster& x) {
     w.u32(n.incarnation);
   }
   w.u64(x.epoch);
+  if (x.now_s != 0) w.u64(static_cast<std::uint64_t>(x.now_s));
 }
 void take(Reader& r, RestartCluster* x) {
   x->nodes.resize(count(r, limits::kNodeIdMax, 6));
@@ -283,6 +293,9 @@ void take(Reader& r, RestartCluster* x) {
     n.incarnation = r.u32();
   }
   x->epoch = r.u64();
+  if (r.left() == 0) return;
+  x->now_s = static_cast<std::int64_t>(r.u64());
+  if (x->now_s <= 0) r.fail();
 }
 
 void put(Writer& w, const StartBackup& x) {

@@ -92,6 +92,13 @@ Failure check_others_answer(const meta::Catalog& c, const meta::ChangeMembers& x
   return {Error::would_lose_group, fmt::format("no other member of node group {} that is in sync answers", x.group)};
 }
 
+// A repair must not replace a member that has come back since it was planned.
+Failure check_replaced_is_down(const meta::Catalog& c, const meta::ChangeMembers& x) {
+  const meta::Node* replaced = c.node(x.replaces);
+  if (replaced == nullptr || replaced->state == meta::NodeState::down) return {};
+  return {Error::bad_node_state, fmt::format("node {} is not down", x.replaces)};
+}
+
 Failure check_old_clients(const meta::Catalog& c, const Fresh& fresh) {
   const auto old = std::ranges::find_if(fresh.nodes, [](const auto& n) { return n.second.old_clients != 0; });
   if (old == fresh.nodes.end() || !suits_old_clients(c)) return {};
@@ -120,6 +127,7 @@ void finish_change_member(Context& context, Session& s, Waiting& w) {
     const Fresh& fresh = w.gather->fresh;
     const bool forced = r.number("force") != 0;
     Failure f = forced ? Failure{} : check_old_clients(c, fresh);
+    if (!f && r.number("running") == 0) f = check_replaced_is_down(c, x);
     if (!f && x.step == meta::ChangeMembers::Step::remove) f = check_others_answer(c, x, fresh);
     if (!f && !forced && c.node(x.node)->group == kNoGroup) f = check_room_of(context, x, fresh);
     if (f) return context.complain(s, r, f);

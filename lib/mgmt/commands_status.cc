@@ -241,8 +241,7 @@ Seen what_is_seen(const Context& context) {
   seen.answering = context.options.node;
   seen.disk_full = context.log.has_disk_trouble(seen.answering);
   if (context.now - context.out->tls_trouble_at < 600 * kSecond) seen.tls_trouble = context.out->tls_trouble;
-  for (const auto& [name, end] : context.access.certificates())
-    seen.certificates[name] = std::max<std::int64_t>(0, end - context.now_s());
+  seen.certificates = context.access.certificates().known();
   if (seen.leader == 0) seen.no_quorum = context.core.no_quorum();
   for (const auto& [id, node] : listed_nodes(context)) {
     seen.connected[id] = in_contact(context, node);
@@ -264,6 +263,7 @@ Seen what_is_seen(const Context& context) {
       seen.longest_steps[id] = {report->last.longest_step_us, report->last.longest_step};
     }
   }
+  context.health.describe(context.now, *context.seen, &seen);
   seen.recovery = recovery_of(context);
   seen.sql_servers = context.load.sql_servers(*context.seen);
   seen.server_notes = context.load.server_notes(*context.seen);

@@ -8,6 +8,8 @@
 
 #include "meta/backup_order.h"
 #include "meta/layout.h"
+#include "view/health.h"
+#include "view/spares.h"
 #include "wire/trouble.h"
 
 namespace ndb::mgmt {
@@ -149,7 +151,8 @@ void cluster_metrics(MetricsPage& page, const MetricsInput& in) {
   page.begin(Metric::configuration_generation);
   page.add({}, c.generation);
   page.begin(Metric::certificate_left);
-  for (const auto& [name, left] : in.seen.certificates) page.add({{"name", name}}, std::to_string(left));
+  for (const auto& item : in.seen.certificates.items)
+    page.add({{"name", item.name}}, std::to_string(item.seconds_left));
   page.begin(Metric::metadata_version);
   page.add({}, c.version);
   page.begin(Metric::durable_age);
@@ -376,6 +379,49 @@ void job_metrics(MetricsPage& page, const MetricsInput& in) {
   if (job != nullptr) page.add({{"job_id", id}}, job->pace.paused ? 1 : 0);
 }
 
+void spare_metrics(MetricsPage& page, const view::ClusterStatus& status) {
+  const view::SpareCover cover = view::spare_cover(status);
+  page.begin(Metric::spare_usable);
+  for (const view::NodeStatus& n : status.nodes) {
+    if (!n.spare || n.group || n.disabled) continue;
+    page.add({{"node", std::to_string(n.id)}}, view::is_ready_spare(n) && !cover.useless.contains(n.id) ? 1 : 0);
+  }
+  page.begin(Metric::group_has_spare);
+  if (std::ranges::none_of(status.nodes, &view::NodeStatus::spare)) return;
+  const bool has_ready_spare = std::ranges::any_of(status.nodes, view::is_ready_spare);
+  for (const view::ClusterStatus::Group& g : status.groups) {
+    const bool has_gap = cover.gaps.contains(g.id) && cover.gaps.at(g.id).is_serious;
+    page.add({{"group", std::to_string(g.id)}}, has_ready_spare && !has_gap ? 1 : 0);
+  }
+}
+
+// From the very texts that `ndb-mgm check` reads, so that the two agree.
+void health_metrics(MetricsPage& page, const MetricsInput& in) {
+  const auto status = view::parse_status(status_json(in.catalog, in.seen));
+  const auto jobs = view::parse_jobs(jobs_json(in.catalog, in.progress));
+  if (!status || !jobs) return;
+  const auto of_nodes = [&](Metric metric, auto value) {
+    page.begin(metric);
+    for (const view::NodeStatus& n : status->nodes) {
+      if (n.data() && !n.disabled) page.add({{"node", std::to_string(n.id)}}, std::uint64_t{value(n)});
+    }
+  };
+  of_nodes(Metric::node_outages, view::recent_outages);
+  of_nodes(Metric::node_stalls, [](const view::NodeStatus& n) { return n.health.stalls; });
+  of_nodes(Metric::node_unstable, view::is_unstable);
+  of_nodes(Metric::node_disk_slow,
+           [](const view::NodeStatus& n) { return n.connected && wire::tells_of_slow_disk(n.doing); });
+  spare_metrics(page, *status);
+  page.begin(Metric::server_stranded);
+  for (const wire::Stranded& stranded : view::stranded_servers(*status)) page.add({{"server", stranded.server}}, 1);
+  page.begin(Metric::table_blocked);
+  std::set<std::string> tables;  // several jobs may begin with the same one
+  for (const view::BlockedTable& blocked : view::blocked_tables(*jobs)) {
+    if (tables.insert(blocked.table).second)
+      page.add({{"table", blocked.table}, {"job_id", std::to_string(blocked.paused_job)}}, 1);
+  }
+}
+
 void backup_metrics(MetricsPage& page, const meta::Catalog& c, const view::Recovery& recovery) {
   std::map<std::string_view, std::uint64_t> in_state;
   meta::Backup newest;
@@ -399,6 +445,8 @@ void recovery_metrics(MetricsPage& page, const view::Recovery& recovery) {
   const bool lacks_backup = recovery.expectation.is_stated && recovery.expected_point() == nullptr;
   page.begin(Metric::backup_overdue);
   page.add({}, lacks_backup || recovery.is_overdue() ? 1 : 0);
+  page.begin(Metric::backup_rehearsal);
+  page.add({}, recovery.rehearsal.trouble.empty() ? 0 : 1);
   std::set<std::string_view> places;  // a directory may also serve as a remote
   page.begin(Metric::backup_bad);
   for (const view::BadCopy& copy : recovery.bad_copies) {
@@ -439,6 +487,7 @@ std::string metrics_text(const MetricsInput& in, Exposition exposition) {
   if (in.sizes != nullptr) size_metrics(page, in.catalog, *in.sizes);
   tablespace_metrics(page, in.catalog, nodes);
   data_file_metrics(page, nodes);
+  if (!in.old_catalog) health_metrics(page, in);
   job_metrics(page, in);
   if (!in.old_catalog) backup_metrics(page, in.catalog, in.seen.recovery);
   if (!in.old_catalog) recovery_metrics(page, in.seen.recovery);

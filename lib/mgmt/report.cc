@@ -111,12 +111,13 @@ void write_clients(Json& j, const Fresh& fresh) {
 }
 
 // What an operator must know before a node goes.
-void write_departure(Json& j, const meta::Catalog& c, const meta::Node& n) {
+void write_departure(Json& j, const meta::Catalog& c, const meta::Node& n, const view::Recovery& recovery) {
   if (const meta::Group* g = reserved_in(c, n.id)) j.member("reserved_in", g->id);
   if (n.removed) j.member("removed", true);
   if (!n.removed && !is_leaving(c, n)) return;
   std::vector<std::uint64_t> backups;
   for (const auto& [id, b] : c.backup_jobs) {
+    if (id == recovery.backup && std::ranges::contains(recovery.copied_parts, n.id)) continue;
     if (b.state == meta::BackupState::done && b.options.directory.empty() && b.writers.contains(n.id))
       backups.push_back(id);
   }
@@ -165,10 +166,11 @@ void write_node(Json& j, const meta::Catalog& c, const meta::Node& n, const Seen
   write_link(j, n.id, seen);
   group_member(j, n.group);
   j.member("disabled", n.disabled).member("no_group_wish", n.no_group_wish);
-  if (data) write_departure(j, c, n);
+  if (data) write_departure(j, c, n, seen.recovery);
   if (is_spare) j.member("spare", true);
   if (n.replaces != 0) j.member(n.group == kNoGroup ? "replaced_by" : "replaces", n.replaces);
-  if (n.failed_s != 0) j.member("failed_for_s", std::max<std::int64_t>(seen.now_s - n.failed_s, 0));
+  if (seen.failed_for_s.contains(n.id)) j.member("failed_for_s", seen.failed_for_s.at(n.id));
+  if (seen.health.contains(n.id)) view::write_json(j.name("health"), seen.health.at(n.id));
   j.member("address", address != seen.addresses.end() ? address->second : n.address).member("port", n.port);
   j.member("incarnation", n.incarnation).member("generation", n.generation).member("workers", n.workers);
   const bool waiting = seen.waiting.count(n.id) != 0;
@@ -218,7 +220,7 @@ Json& number_or_null(Json& j, const char* name, bool known, std::uint64_t v) {
   return known ? j.value(v) : j.null();
 }
 
-void write_job(Json& j, const meta::Job& job, const Progress& progress) {
+void write_job(Json& j, const meta::Job& job, const Progress& progress, const meta::Table* next = nullptr) {
   const auto [moved, share] = figures_of(job, progress);
   j.object()
       .member("format_version", 1)
@@ -237,6 +239,7 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress) {
   progress.seconds_left != 0 ? j.value(progress.seconds_left) : j.null();
   j.member("rate", job.pace.rows_per_s).member("max_p99_us", job.pace.max_p99_us).member("paused", job.pace.paused);
   if (is_switching(job)) j.member("verified", true);
+  if (next != nullptr) j.member("next_table", next->name);
   j.member("error", static_cast<unsigned>(job.error)).member("detail", job.detail);
   j.end_object();
 }
@@ -275,14 +278,12 @@ std::string status_json(const meta::Catalog& c, const Seen& seen) {
   write_seals(j, c);
   if (seen.disk_full) j.member("full_disk", seen.answering);
   if (!seen.tls_trouble.empty()) j.member("tls_trouble", seen.tls_trouble);
-  j.name("certificates").array();
-  for (const auto& [name, left] : seen.certificates)
-    j.object().member("name", name).member("seconds_left", left).end_object();
-  j.end_array();
+  view::write_certificates(j, seen.certificates);
   if (!c.disk.unused()) write_disk_data(j.name("disk"), disk_data_of(c, seen));
   if (seen.fresh != nullptr) write_clients(j, *seen.fresh);
   view::write_json(j.name("sql_servers"), seen.sql_servers);
   if (!seen.server_notes.empty()) view::write_json(j.name("server_notes"), seen.server_notes);
+  if (!seen.stranded_sql_servers.empty()) view::write_json(j.name("stranded_sql_servers"), seen.stranded_sql_servers);
   view::write_json(j.name("recovery"), seen.recovery);
   if (!seen.page.empty()) j.member("page", seen.page);
   j.name("nodes").array();
@@ -388,8 +389,11 @@ JobFigures figures_of(const meta::Job& job, const Progress& progress) {
 std::string jobs_json(const meta::Catalog& c, const Progress& progress) {
   Json j;
   j.object().member("format_version", 1).name("jobs").array();
-  for (auto i = c.jobs.rbegin(); i != c.jobs.rend(); ++i)
-    write_job(j, i->second, &i->second == c.current_job() ? progress : Progress{});
+  for (auto i = c.jobs.rbegin(); i != c.jobs.rend(); ++i) {
+    const meta::Job& job = i->second;
+    const meta::Table* next = job.alters() && !job.queue.empty() ? c.table(job.queue[0]) : nullptr;
+    write_job(j, job, &job == c.current_job() ? progress : Progress{}, next);
+  }
   return j.end_array().end_object().text();
 }
 

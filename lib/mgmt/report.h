@@ -9,7 +9,9 @@
 
 #include "config/config.h"
 #include "meta/catalog.h"
+#include "view/certificates.h"
 #include "view/recovery.h"
+#include "view/status.h"
 #include "wire/activity.h"
 #include "wire/messages.h"
 #include "text/json.h"
@@ -59,8 +61,8 @@ struct Seen {
   std::map<NodeId, Time> silence;                                         // since the last heartbeat
   std::map<NodeId, std::vector<std::string>> started_with;                // of management servers
   std::string tls_trouble;
-  bool disk_full = false;                            // of the answering server
-  std::map<std::string, std::int64_t> certificates;  // seconds until they expire
+  bool disk_full = false;  // of the answering server
+  view::Certificates certificates;
   struct Load {
     std::uint64_t reads_per_s = 0, writes_per_s = 0, read_p99_us = 0, transaction_p99_us = 0;
   };
@@ -68,6 +70,9 @@ struct Seen {
   std::map<NodeId, Load> loads;               // of the last second
   std::vector<wire::ClientInfo> sql_servers;
   std::vector<wire::ServerNote> server_notes;
+  std::map<NodeId, std::uint64_t> failed_for_s;
+  std::map<NodeId, view::NodeStatus::Health> health;
+  std::vector<wire::Stranded> stranded_sql_servers;
   view::Recovery recovery;
   std::string page;  // the URL of the answering server's status page
 };

@@ -21,9 +21,11 @@
 #include "env/machine.h"
 #include "node/activity.h"
 #include "node/client_leases.h"
+#include "node/disk_speed.h"
 #include "node/disk_watch.h"
 #include "node/drain_desk.h"
 #include "node/epoch_orders.h"
+#include "node/health.h"
 #include "node/held_requests.h"
 #include "node/lock_keeper.h"
 #include "node/read_lease.h"
@@ -63,6 +65,8 @@ class Node : public env::Machine, private control::Plane::Owner {
   std::uint64_t relayed_messages() const { return workers_.relayed(); }
   bool in_sync() const { return context_.in_sync(); }
   bool stopping() const { return stop_ != Stop::no; }
+  // It was not declared dead while it ran. A process that has never asked to join passes on the word of the last one.
+  bool ends_in_order() const { return start_ == StartStage::waiting ? options_.follows_stop : !was_expelled_; }
   // That it serves, or which nodes it waits for when it cannot continue alone. Empty: its start is under way.
   std::string standing() const { return progress_.standing(start_wanted_, damaged_); }
 
@@ -109,6 +113,8 @@ class Node : public env::Machine, private control::Plane::Owner {
   bool serves(const meta::Node& peer);
   void give_up_files();
   bool awaits_disk() const;
+  bool has_left_for_speed() const;
+  void watch_disk_speed();
   void join();
   void ask_for_sync(const meta::Node& self);
   Epoch durable_wanted();
@@ -124,6 +130,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   bool vote_is_spare() const;
   bool transactions_have_ended();
   void begin_to_flush();
+  meta::NodeDown own_stop() const;
   void continue_stop();
   void leave_now(env::Severity severity, std::string why);
   void die(const std::string& why);  // with status 1; the management servers make an event of it
@@ -148,12 +155,14 @@ class Node : public env::Machine, private control::Plane::Owner {
   PeerWatch peer_watch_{context_};
   ReadLease read_lease_{context_};
   DiskWatch disk_watch_{context_};
+  DiskSpeed disk_speed_{context_};
   WorkerLinks worker_links_{context_};
   ClientLeases client_leases_;
   LockKeeper lock_keeper_{context_};
   Activity activity_{context_, progress_};
   DrainDesk drain_desk_{context_};
   ServerDesk server_desk_{context_, activity_, lock_keeper_};
+  Health health_{context_};
   HeldRequests held_reports_;  // of SQL servers
 
   std::shared_ptr<const meta::Catalog> expected_;  // by the stored log, until the first step
@@ -187,7 +196,9 @@ class Node : public env::Machine, private control::Plane::Owner {
   Stop stop_ = Stop::no;
   int stop_status_ = kExitStop;
   bool stop_forced_ = false;
+  bool was_expelled_ = false;
   bool stop_is_urgent_ = false;            // it needs no drain
+  bool stops_for_speed_ = false;           // by the verdict on its disk, and by no order
   bool stop_whole_ = false;                // all data nodes have the order
   std::map<NodeId, env::LinkId> leaving_;  // have said on this link that they are drained; this node has link 0
   Epoch stop_epoch_ = 0;                   // to be durable before the node leaves

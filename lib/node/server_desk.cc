@@ -37,6 +37,20 @@ bool may_lock(const env::Identity& who, const servers::Resource& resource, const
   return has_right(who, env::Right::write, t) || has_right(who, env::Right::schema, t);
 }
 
+std::vector<servers::Address> management_addresses(const meta::Catalog& c) {
+  std::vector<servers::Address> addresses;
+  if (c.config() == nullptr || c.feature_level < wire::kLevelWithNodeHealth) return addresses;
+  for (control::Peers::Server& server : control::Peers::servers_of(*c.config())) {
+    if (!server.host.empty() && server.port != 0) addresses.push_back({std::move(server.host), server.port});
+  }
+  return addresses;
+}
+
+// Clients have chosen parts of it.
+void make_printable(std::string* text) {
+  std::ranges::replace_if(*text, [](unsigned char c) { return c < ' '; }, '?');
+}
+
 }  // namespace
 
 // One term as the registrar.
@@ -128,7 +142,8 @@ void ServerDesk::on_message(const wire::Message& m, env::LinkId link) {
     probes_[link] = {context_.now, wire::read_record<servers::Probe>(body).value_or(servers::Probe{})};
     const meta::Catalog& c = *context_.catalog;
     const servers::ProbeAnswer answer{c.sql_servers.term, c.sql_servers.registrar, activity_.has_old_sql_server(),
-                                      static_cast<std::uint32_t>(silence_before_verdict() / kMillisecond)};
+                                      static_cast<std::uint32_t>(silence_before_verdict() / kMillisecond),
+                                      management_addresses(c)};
     return answer_server(context_, caller, bytes_of(answer));
   }
   auto report = wire::read_record<servers::Report>(body);
@@ -179,7 +194,7 @@ std::vector<wire::ServerNote> ServerDesk::notes() const {
     if (!probe.second.trouble.empty()) notes.push_back({true, probe.second.trouble});
   }
   if (office_) {
-    for (auto& hold : office_->registrar().long_holds(context_.now))
+    for (auto& hold : office_->registrar().long_holds())
       notes.push_back({hold.stops_all, std::move(hold.sentence)});
     for (std::string& sentence : office_->registrar().waits()) notes.push_back({false, std::move(sentence)});
   }
@@ -187,10 +202,19 @@ std::vector<wire::ServerNote> ServerDesk::notes() const {
     if (!probe.second.notice.empty()) notes.push_back({.sentence = probe.second.notice, .is_notable = true});
   }
   notes.resize(std::min(notes.size(), kServerNotesMax));
-  for (wire::ServerNote& note : notes)  // clients have chosen parts of it
-    std::ranges::replace_if(
-        note.sentence, [](unsigned char c) { return c < ' '; }, '?');
+  for (wire::ServerNote& note : notes) make_printable(&note.sentence);
   return notes;
+}
+
+std::vector<wire::Stranded> ServerDesk::stranded_servers() const {
+  std::vector<wire::Stranded> all;
+  for (const auto& [link, probe] : probes_) {
+    if (probe.second.stranded.reason.empty() || all.size() == kServerNotesMax) continue;
+    wire::Stranded& stranded = all.emplace_back(probe.second.stranded);
+    make_printable(&stranded.server);
+    make_printable(&stranded.reason);
+  }
+  return all;
 }
 
 }  // namespace ndb::node

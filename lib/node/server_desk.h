@@ -28,6 +28,7 @@ class ServerDesk {
 
   Failure check_name_is_free(const std::string& name, env::LinkId asker, meta::TableLockId lock);  // of the catalog
   std::vector<wire::ServerNote> notes() const;
+  std::vector<wire::Stranded> stranded_servers() const;
   std::uint64_t binlog_lag_ms() const;
 
  private:

@@ -30,6 +30,8 @@ class Agent {
   void report_binlog_lag(std::uint64_t lag_ms) { probe_.binlog_lag_ms = lag_ms; }
   void mention(std::string notice) { probe_.notice = std::move(notice); }      // for `ndb-mgm check`
   void complain(std::string trouble) { probe_.trouble = std::move(trouble); }  // for `ndb-mgm why`
+  void report_stranding(std::string reason) { probe_.stranded = {name_of(self_), std::move(reason)}; }  // empty: none
+  const std::vector<Address>& management_servers() const { return watch_.management(); }  // empty: not known
   void leave();
   bool has_left() const { return leaves_ && self_.token == 0; }
 

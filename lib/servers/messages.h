@@ -2,6 +2,7 @@
 #pragma once
 #include "meta/sql_servers.h"
 #include "meta/table.h"
+#include "wire/node_health.h"
 #include "wire/records.h"
 
 namespace ndb::servers {
@@ -96,7 +97,15 @@ struct Probe {
   std::string trouble;  // a sentence for operators; empty = none
   std::uint64_t binlog_lag_ms = 0;
   std::string notice{};  // the same as `trouble`, for what keeps nothing from working
-  NDB_FIELDS(trouble, binlog_lag_ms, notice)
+  wire::Stranded stranded{};
+  NDB_FIELDS(trouble, binlog_lag_ms, notice, stranded)
+};
+
+struct Address {
+  std::string host;
+  std::uint16_t port = 0;
+  NDB_FIELDS(host, port)
+  friend bool operator==(const Address&, const Address&) = default;
 };
 
 struct ProbeAnswer {
@@ -104,7 +113,8 @@ struct ProbeAnswer {
   NodeId registrar = 0;
   bool has_old_server = false;   // a plugin that is no member may be connected
   std::uint32_t silence_ms = 0;  // a data node that is silent for longer would have been declared dead
-  NDB_FIELDS(term, registrar, has_old_server, silence_ms)
+  std::vector<Address> management{};
+  NDB_FIELDS(term, registrar, has_old_server, silence_ms, management)
 };
 
 // ---- wire::Type::server_report, to the registrar

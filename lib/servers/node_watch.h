@@ -15,6 +15,7 @@ class NodeWatch {
 
   Version term() const { return newest_.term; }
   NodeId registrar() const { return newest_.registrar; }
+  const std::vector<Address>& management() const { return newest_.management; }
   Version drained() const { return drained_; }
   bool has_old_server() const;
   NodeId unreachable() const;  // a node that serves others; 0 = none

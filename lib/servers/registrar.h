@@ -47,7 +47,7 @@ class Registrar {
   std::vector<NamedLocks::Item> named_locks(std::size_t most) const;
   std::vector<NamedLocks::Item> kill(const wire::Kill& order);  // returns those that it concerns
   std::vector<std::string> waits() const { return locks_.waits(); }
-  std::vector<LockManager::LongHold> long_holds(Time now) const { return locks_.long_holds(now); }
+  std::vector<LockManager::LongHold> long_holds() const { return locks_.long_holds(clock_); }
 
  private:
   struct Stream {

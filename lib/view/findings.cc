@@ -8,6 +8,7 @@
 #include "view/activity_findings.h"
 #include "view/disk_findings.h"
 #include "view/figures.h"
+#include "view/health.h"
 #include "view/layout_findings.h"
 #include "view/numbers.h"
 #include "view/placement.h"
@@ -29,12 +30,8 @@ class Collector {
 
   void cluster() {
     if (status_.stock) return;
-    for (const std::string& expiry : status_.expiries) {
-      const bool locks_out_server = std::ranges::any_of(status_.nodes, [&](const NodeStatus& n) {
-        return expiry == expiry_sentence(fmt::format("node-{}", n.id), 0);
-      });
-      add(locks_out_server ? Severity::critical : Severity::warning, 0, expiry, "'ndb-cert renew' renews it");
-    }
+    for (const Expiry& expiry : status_.expiries)
+      add(expiry.is_critical ? Severity::critical : Severity::warning, 0, expiry.sentence, expiry.advice);
     if (!status_.tls_trouble.empty()) add(Severity::info, 0, status_.tls_trouble, "check that peer's certificate");
     if (status_.full_disk != 0)
       add(Severity::warning, status_.full_disk,
@@ -110,10 +107,10 @@ class Collector {
       disk(n);
     } else if (n.connected && wire::asks_to_leave(n.doing)) {
       const bool is_full = wire::lacks_room(n.doing);
-      std::string sentence = who + " is down because its disk " + (is_full ? "is full" : "does not answer");
+      std::string sentence = who + " is down because " + wire::disk_fault_in(n.doing);
       if (n.group) sentence += fmt::format(", node group {} has {}", *n.group, copies(*n.group));
       add(Severity::warning, n.id, std::move(sentence),
-          is_full ? "make room on it; the node then returns" : "check that disk; the node returns when it answers");
+          is_full ? "make room on it; the node then returns" : "check that disk; the node returns when it is well");
     } else if (n.state == "joining") {
       add(n.group ? Severity::warning : Severity::info, n.id, who + " is joining" + progress(n));
     } else if (n.state == "not_started") {
@@ -153,12 +150,13 @@ class Collector {
     else if (j.state == "rolling_back")
       sentence += "is being rolled back, " + j.what() + " stays where it was";
     else if (j.paused)
-      sentence += "is paused, " + progress(j);
+      sentence += "is paused, " + progress(j) + ", and keeps " + j.what() + " waiting";
     else
       sentence += (j.kind == "alter" ? "alters " : "moves ") + j.what() + ": " + progress(j);
     add(Severity::info, 0, std::move(sentence),
         j.paused ? fmt::format("'ndb-reorg resume --job={}' continues it", j.id)
                  : fmt::format("'ndb-reorg wait --job={}' waits for its end", j.id));
+    found.back().is_notable = j.paused;
   }
 
   std::vector<Finding> found;
@@ -210,6 +208,8 @@ class Collector {
 
   void trouble(const NodeStatus& n) {
     if (n.doing.empty()) return;
+    if (wire::tells_of_slow_disk(n.doing))
+      return add(Severity::warning, n.id, fmt::format("node {}: {}", n.id, n.doing), "check that disk");
     const char* advice = wire::tells_of_hung_disk(n.doing) ? "check that disk"
                          : n.doing == wire::kEpochTimedOut
                              ? "check the disks of all servers, and the network between node groups"
@@ -290,6 +290,7 @@ std::vector<Finding> findings(const ClusterStatus& status, const std::vector<Job
   for (const ClusterStatus::Imbalance& i : status.imbalances) c.add(Severity::info, 0, i.sentence, i.advice);
   add_layout_findings(status, &c.found);
   add_spare_findings(status, &c.found);
+  add_health_findings(status, jobs, &c.found);
   c.seals();
   add_disk_findings(status.disk, &c.found);
   add_activity_findings(status, &c.found);

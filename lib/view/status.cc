@@ -37,6 +37,7 @@ NodeStatus read_node(const JsonValue& v) {
   n.spare = v["spare"].boolean();
   n.replaces = static_cast<NodeId>(v[n.group ? "replaces" : "replaced_by"].number());
   n.failed_for_s = optional_number(v["failed_for_s"]);
+  read_json(v["health"], n.health);
   n.incarnation = v["incarnation"].number();
   n.generation = v["generation"].number();
   n.version = v["version"].number();
@@ -157,6 +158,13 @@ std::string ClusterStatus::leaderless() const {
   return std::string(error_info(Error::not_leader).sentence) + (no_quorum.empty() ? "" : " (" + no_quorum + ")");
 }
 
+std::vector<NodeId> sound_members(const ClusterStatus& status, const ClusterStatus::Group& group) {
+  std::vector<NodeId> sound = group.members;
+  std::erase_if(sound,
+                [&](NodeId id) { return !status.node(id)->serves() || std::ranges::count(group.leaving, id) != 0; });
+  return sound;
+}
+
 Result<ClusterStatus> parse_status(std::string_view json) {
   auto v = JsonValue::parse(json);
   if (!v) return v.failure();
@@ -176,10 +184,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.full_disk = static_cast<NodeId>(o["full_disk"].number());
   s.tls_trouble = o["tls_trouble"].text;
   s.no_quorum = o["no_quorum"].text;
-  for (const JsonValue& c : o["certificates"].items) {
-    const auto left = static_cast<std::int64_t>(c["seconds_left"].number());
-    if (left <= env::kExpiryNotice_s) s.expiries.push_back(expiry_sentence(c["name"].text, left));
-  }
+  s.expiries = expiries_of(read_certificates(o));
   s.answering = static_cast<NodeId>(o["node"].number());
   s.single_user = static_cast<NodeId>(o["single_user"].number());
   for (const JsonValue& n : o["nodes"].items) s.nodes.push_back(read_node(n));
@@ -192,6 +197,7 @@ Result<ClusterStatus> parse_status(std::string_view json) {
   s.clients_left_out = o["clients_left_out"].number();
   read_json(o["sql_servers"], s.sql_servers);
   read_json(o["server_notes"], s.server_notes);
+  read_json(o["stranded_sql_servers"], s.stranded_sql_servers);
   read_json(o["recovery"], s.recovery);
   s.page = o["page"].text;
   for (const JsonValue& c : o["clients"].items) {
@@ -211,12 +217,6 @@ Result<ClusterStatus> parse_status(std::string_view json) {
     for (const JsonValue& m : g["leaving"].items) group.leaving.push_back(static_cast<NodeId>(m.number()));
   }
   return s;
-}
-
-std::string expiry_sentence(const std::string& certificate, std::int64_t seconds_left) {
-  if (seconds_left <= 0) return fmt::format("certificate '{}' has expired", certificate);
-  return fmt::format("certificate '{}' expires within {} days", certificate,
-                     (seconds_left + env::kDay_s - 1) / env::kDay_s);
 }
 
 }  // namespace ndb::view

@@ -9,8 +9,10 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "view/activity.h"
+#include "view/certificates.h"
 #include "view/disk_data.h"
 #include "view/recovery.h"
+#include "wire/node_health.h"
 
 namespace ndb::view {
 
@@ -59,6 +61,19 @@ struct NodeStatus {
   NodeId replaces = 0;                        // meta::Node::replaces
   std::optional<std::uint64_t> failed_for_s;  // nothing: it runs, or may have been stopped
 
+  struct Outage {  // meta::Outage
+    std::uint64_t age_s = 0;
+    bool is_crash = false;
+    NDB_FIELDS(age_s, is_crash)
+  };
+  struct Health {
+    std::vector<Outage> outages;  // oldest first
+    std::uint64_t stalls = 0, longest_stall_ms = 0;
+    std::string stranded;  // why it could not find the cluster after a restart; empty: it could
+    NDB_FIELDS(outages, stalls, longest_stall_ms, stranded)
+  };
+  Health health;
+
   bool data() const { return type == "data"; }
   bool serves() const { return state == "in_sync" && connected; }  // without a leader, the dead stay "in_sync"
   bool linked() const { return connected || silent_s != 0; }       // its process exists, as far as is known
@@ -72,7 +87,7 @@ struct ClusterStatus {
   Epoch durable_epoch = 0;
   std::uint64_t version = 0, view = 0, changed_version = 0, generation = 0, job = 0, replicas = 0;
   bool started = false;
-  std::vector<std::string> expiries;  // a sentence for each certificate that expires soon
+  std::vector<Expiry> expiries;       // of certificates
   NodeId full_disk = 0;               // the management server that answered, if its disk is full
   std::string tls_trouble;            // the last failed handshake of the last ten minutes
   std::string no_quorum;              // why the leader is unknown; may be empty
@@ -98,6 +113,7 @@ struct ClusterStatus {
   std::string page;   // the address of the answering server's status page; empty: it has none
   Activity activity;  // empty unless it was added (admin/activity.h)
   std::vector<wire::ServerNote> server_notes;
+  std::vector<wire::Stranded> stranded_sql_servers;
   struct Imbalance {  // why a group is fuller than others
     GroupId group = 0;
     std::string sentence, advice;
@@ -127,8 +143,9 @@ struct ClusterStatus {
   std::vector<NodeId> restart_order() const;
 };
 
-Result<ClusterStatus> parse_status(std::string_view json);  // of `ndb status`
+// The members that serve and are not leaving.
+std::vector<NodeId> sound_members(const ClusterStatus& status, const ClusterStatus::Group& group);
 
-std::string expiry_sentence(const std::string& certificate, std::int64_t seconds_left);
+Result<ClusterStatus> parse_status(std::string_view json);  // of `ndb status`
 
 }  // namespace ndb::view

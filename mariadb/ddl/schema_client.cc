@@ -56,7 +56,7 @@ SchemaClient::JobWatcher SchemaClient::job_watcher() const {
     if (lock != nullptr) lock->watch(job);
     if (thd->killed == NOT_KILLED && (lock == nullptr || !lock->timeout())) return;
     admin::Client other;
-    other.connectstring = settings::connectstring();
+    other.connectstring = connectstring_with_node_id();
     other.set_timeout(1);  // a cluster without a majority gives no answer
     (void)other.change("ndb cancel reorg", {{"job", std::to_string(job.id)}}, {});
   };

@@ -119,6 +119,8 @@ void Membership::serve() {
       clause = fmt::format("gets no answer from data node {}", node);
     agent->report_binlog_lag(log_thread().lag_ms());
     agent->complain(clause.empty() ? "" : name_of(agent->self()) + " " + clause);
+    learn_management_servers(cluster, agent->management_servers());
+    agent->report_stranding(reason_for_stranding());
     agent->mention(local_census().notice(name_of(agent->self())));
     if (agent->has_left() || began >= stop_at_) return;
     if (lapse >= kLeasePatience && agent->lease() != 0 && !agent->duty().locks.empty()) return;

@@ -26,7 +26,7 @@ job() { ndb-reorg status --format=json | json "$1"; }
   [ "$(job 'j["phase"], j["rate"], j["paused"]')" = "('copying', 500, False)" ]
   [ "$(ndb-reorg pause)" = "job 1 is paused" ]
   [ "$(ndb-reorg pause)" = "nothing to do: job 1 is paused already" ]
-  [[ "$(ndb-mgm why)" == *"job 1 is paused, copying, "*" %; 'ndb-reorg resume --job=1' continues it" ]]
+  [[ "$(ndb-mgm why)" == *"job 1 is paused, copying, "*" %, and keeps table 't' waiting; 'ndb-reorg resume --job=1' continues it" ]]
   rests() { [ "$(for _ in 1 2 3 4 5 6 7 8; do job 'j["rows_moved"]'; done | sort -u | wc -l)" = 1 ]; }
   until_true rests
   [[ "$(ndb-reorg status)" == *"copying (paused)"* ]]

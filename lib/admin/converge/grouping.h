@@ -9,16 +9,13 @@
 #include <vector>
 
 #include "admin/status.h"
+#include "view/places.h"
 
 namespace ndb::admin::converge {
 
 using Groups = std::map<GroupId, std::vector<NodeId>>;  // members ascending
 
-// Named after the first server there. Servers on loopback share no host (meta/layout.h).
-struct Place {
-  NodeId zone = 0, host = 0;
-};
-std::map<NodeId, Place> places_in(const ClusterStatus& status);
+using view::Place;
 
 // A node that is to hold rows.
 struct Holder {

@@ -272,11 +272,4 @@ GroupId lowest_free_group(const ClusterStatus& status) {
   return id;
 }
 
-std::vector<NodeId> sound_members(const ClusterStatus& status, const ClusterStatus::Group& group) {
-  std::vector<NodeId> sound = group.members;
-  std::erase_if(sound,
-                [&](NodeId id) { return !status.node(id)->serves() || std::ranges::count(group.leaving, id) != 0; });
-  return sound;
-}
-
 }  // namespace ndb::admin::converge

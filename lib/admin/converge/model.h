@@ -59,6 +59,7 @@ struct Step {
   NodeId replaces = 0;  // add: the node is a spare, and steps in for this one
   std::string parameter{};
   std::uint64_t job = 0;
+  bool replaces_running = false;  // that node need not be down
   friend bool operator==(const Step&, const Step&) = default;
 };
 
@@ -79,7 +80,5 @@ Failure check_room_for_move(const State& state, const std::vector<GroupId>& drai
 // After a change of this parameter, a management server would not find its way back from a restart.
 bool moves_server(std::string_view parameter);
 GroupId lowest_free_group(const ClusterStatus& status);
-// The members that serve and are not leaving.
-std::vector<NodeId> sound_members(const ClusterStatus& status, const ClusterStatus::Group& group);
 
 }  // namespace ndb::admin::converge

@@ -1,10 +1,10 @@
 #include "admin/converge/repair.h"
 
-#include "admin/converge/grouping.h"
 #include "admin/roles.h"
 #include "base/text.h"
 #include "view/numbers.h"
 #include "view/spares.h"
+#include "wire/trouble.h"
 
 namespace ndb::admin::converge {
 
@@ -40,7 +40,8 @@ std::optional<Step> rest_of_repair(const ClusterStatus& status, const ClusterSta
 }
 
 bool is_due(const NodeStatus& n, std::uint64_t after_s) {
-  if (n.linked() || n.disabled || !n.failed_for_s) return false;
+  const bool is_coming = n.linked() && n.doing != wire::kLeftForSlowDisk;
+  if (is_coming || n.disabled || !n.failed_for_s) return false;
   return *n.failed_for_s >= after_s;
 }
 
@@ -49,30 +50,94 @@ std::string failure_in_words(const NodeStatus& n) {
   return fmt::format("node {} failed {} ago", n.id, view::show_seconds(seconds));
 }
 
-// The smallest one that keeps the group's capacity, else the largest.
-Result<NodeId> choose_spare(const State& state, const ClusterStatus::Group& g) {
-  const std::vector<NodeId> living = sound_members(state.status, g);
-  if (living.empty()) return {Error::all_nodes_dead, "no member of its node group is in sync"};
-  if (g.members.size() >= meta::kMembersMax) return {Error::wrong_number_of_nodes, "its node group is full"};
-  const std::map<NodeId, Place> places = places_in(state.status);
-  const std::uint64_t capacity = capacities(state).at(g.id);
-  Failure why{Error::wrong_number_of_nodes, "no spare is left"};
-  std::vector<std::tuple<std::uint64_t, std::uint64_t, NodeId>> suitable;
-  for (const NodeStatus& spare : state.status.nodes) {
-    if (!view::is_ready_spare(spare)) continue;
-    if (std::ranges::any_of(living, [&](NodeId id) { return places.at(id).zone == places.at(spare.id).zone; })) {
-      why.text = "no spare is in a zone that its node group lacks";
-      continue;
+Result<Step> begin_replacement(const State& state, const NodeStatus& member, std::string reason) {
+  const GroupId group = member.group.value_or(kNoGroup);
+  const std::uint64_t bytes = state.bytes.contains(group) ? state.bytes.at(group) : 0;
+  const Result<NodeId> spare = view::choose_spare(state.status, member, bytes);
+  if (!spare) return spare.failure();
+  return Step{.action = Action::add,
+              .reason = std::move(reason),
+              .nodes = {*spare},
+              .groups = {group},
+              .replaces = member.id,
+              .replaces_running = member.linked()};
+}
+
+// Of a member that does not serve, and that the repair leaves alone.
+std::string absence_in_words(const NodeStatus& n, std::uint64_t after_s) {
+  if (n.disabled) return fmt::format("node {} is in reserve", n.id);
+  if (n.linked()) return fmt::format("node {} runs, but does not serve", n.id);
+  if (!n.failed_for_s)
+    return fmt::format("node {0} is down, but is not known to have failed ('ndb-converge --replace={0}' replaces it)",
+                       n.id);
+  if (is_due(n, after_s)) return failure_in_words(n);
+  return fmt::format("{}, and has {} to return", failure_in_words(n), view::show_seconds(static_cast<double>(after_s)));
+}
+
+// Empty: the group is not short.
+std::string shortage_in_words(const ClusterStatus& status, const ClusterStatus::Group& g, std::uint64_t after_s) {
+  const std::vector<NodeId> sound = sound_members(status, g);
+  if (sound.size() >= status.replicas) return {};
+  std::vector<std::string> causes;
+  for (const NodeId id : g.members) {
+    if (std::ranges::contains(g.leaving, id)) {
+      causes.push_back(fmt::format("node {} is leaving", id));
+    } else if (!std::ranges::contains(sound, id)) {
+      causes.push_back(absence_in_words(*status.node(id), after_s));
     }
-    const std::uint64_t memory = data_memory(state.config, state.status, spare.id);
-    suitable.emplace_back(capacity - std::min(capacity, memory), memory, spare.id);
   }
-  std::ranges::sort(suitable);
-  for (const auto& [lost, memory, id] : suitable) {
-    why = check_room_to_serve(state, id, g.id);
-    if (!why) return id;
+  if (g.members.size() < status.replicas) causes.emplace_back("it has too few members ('ndb-nodegroup add' adds one)");
+  return fmt::format("node group {} stays with {} of {} copies: {}", g.id, sound.size(), status.replicas,
+                     fmt::join(causes, "; "));
+}
+
+// Adds to `unrepaired` why members that are due must stay.
+std::optional<Step> next_step_in(const State& state, const ClusterStatus::Group& g, std::uint64_t after_s,
+                                 std::vector<std::string>* unrepaired) {
+  const ClusterStatus& status = state.status;
+  if (auto step = rest_of_repair(status, g)) return step;
+  // A spare that has failed before the end of its repair is replaced in its turn.
+  const meta::Nodes roles = roles_in(status);
+  std::vector<NodeId> due, staying;
+  for (const NodeId id : g.members) {
+    const NodeStatus& n = *status.node(id);
+    const NodeId stand_in = meta::stand_in_for(roles, roles.at(id));
+    if (stand_in == 0) {
+      (is_due(n, after_s) ? due : staying).push_back(id);
+    } else if (is_due(n, after_s)) {
+      unrepaired->push_back(
+          fmt::format("{}, but spare {}, which replaces it, does not serve", failure_in_words(n), stand_in));
+    }
   }
-  return why;
+  if (!g.entering.empty() || !g.leaving.empty()) return std::nullopt;
+  if (due.empty() || staying.size() >= status.replicas) return std::nullopt;
+  const NodeStatus& failed = *status.node(due.front());
+  Result<Step> step = begin_replacement(state, failed, failure_in_words(failed));
+  if (step) return std::move(*step);
+  unrepaired->push_back(failure_in_words(failed) + ", but " + step.failure().sentence());
+  return std::nullopt;
+}
+
+Failure cannot_replace(NodeId id, const Failure& why) {
+  return {why.error, fmt::format("node {} cannot be replaced: {}", id, why.sentence())};
+}
+
+// Why a replacement that has begun has no next step.
+Failure obstacle_of(const ClusterStatus& status, NodeId stand_in) {
+  if (!status.node(stand_in)->serves())
+    return {Error::bad_node_state, fmt::format("spare {}, which steps in for it, does not serve", stand_in)};
+  return {Error::would_lose_group,
+          fmt::format("it runs, and its node group would have fewer than {} members that serve; start or replace the "
+                      "others first",
+                      status.replicas)};
+}
+
+Failure check_can_begin(const ClusterStatus& status, const ClusterStatus::Group& g, const NodeStatus& member) {
+  if (!g.entering.empty() || !g.leaving.empty())
+    return {Error::bad_node_state, fmt::format("node group {} is changing its members; wait for that", g.id)};
+  if (member.linked() && status.feature_level < meta::kLevelWithReplacements)
+    return {Error::illegal_change, "it runs; stop it, or raise the feature level with 'ndb-mgm upgrade'"};
+  return {};
 }
 
 }  // namespace
@@ -81,30 +146,35 @@ Repair next_repair(const State& state, std::uint64_t after_s) {
   const ClusterStatus& status = state.status;
   std::vector<ClusterStatus::Group> groups = status.groups;  // those with the fewest copies first
   std::ranges::stable_sort(groups, {}, [&](const auto& g) { return sound_members(status, g).size(); });
-  const meta::Nodes roles = roles_in(status);
   Repair repair;
   for (const ClusterStatus::Group& g : groups) {
-    if (auto step = rest_of_repair(status, g)) return {std::move(step), {}};
-    // A spare that has failed before the end of its repair is replaced in its turn.
-    std::vector<NodeId> due, staying;
-    for (const NodeId id : g.members) {
-      const NodeStatus& n = *status.node(id);
-      const NodeId stand_in = meta::stand_in_for(roles, roles.at(id));
-      if (stand_in == 0) {
-        (is_due(n, after_s) ? due : staying).push_back(id);
-      } else if (is_due(n, after_s)) {
-        repair.unrepaired.push_back(
-            fmt::format("{}, but spare {}, which replaces it, does not serve", failure_in_words(n), stand_in));
-      }
-    }
-    if (!g.entering.empty() || !g.leaving.empty()) continue;
-    if (due.empty() || staying.size() >= status.replicas) continue;
-    const std::string reason = failure_in_words(*status.node(due.front()));
-    const Result<NodeId> spare = choose_spare(state, g);
-    if (spare) return {Step{Action::add, reason, {*spare}, {g.id}, {}, due.front()}, {}};
-    repair.unrepaired.push_back(reason + ", but " + spare.failure().sentence());
+    const std::size_t told = repair.unrepaired.size();
+    if (auto step = next_step_in(state, g, after_s, &repair.unrepaired)) return {std::move(step), {}, {}};
+    if (repair.unrepaired.size() != told) continue;
+    if (std::string shortage = shortage_in_words(status, g, after_s); !shortage.empty())
+      repair.short_groups.push_back(std::move(shortage));
   }
   return repair;
+}
+
+Result<std::optional<Step>> next_replacement(const State& state, NodeId member) {
+  const ClusterStatus& status = state.status;
+  const NodeStatus* n = status.node(member);
+  if (n == nullptr || !n->data())
+    return Failure{Error::no_such_node, fmt::format("no data node {} in the configuration", member)};
+  if (!n->group) {
+    if (n->replaces != 0 && n->replaces != member) return std::optional<Step>();
+    return cannot_replace(member, {Error::bad_node_id, "it is in no node group"});
+  }
+  const ClusterStatus::Group& g = *status.group(*n->group);
+  if (auto step = rest_of_repair(status, g)) return step;
+  const meta::Nodes roles = roles_in(status);
+  if (const NodeId stand_in = meta::stand_in_for(roles, roles.at(member)))
+    return cannot_replace(member, obstacle_of(status, stand_in));
+  if (const Failure why = check_can_begin(status, g, *n)) return cannot_replace(member, why);
+  Result<Step> step = begin_replacement(state, *n, fmt::format("node {} is to be replaced", member));
+  if (!step) return cannot_replace(member, step.failure());
+  return std::optional(std::move(*step));
 }
 
 }  // namespace ndb::admin::converge

@@ -54,6 +54,7 @@ class CommandList {
       case Action::add:
         change({"ndb-nodegroup", "add", groups, "--node=" + nodes, "--wait", timeout_});
         if (step_.replaces != 0) append(fmt::format("--replacing={}", step_.replaces));
+        if (step_.replaces_running) append("--even-if-running");
         break;
       case Action::create:
         change({"ndb-nodegroup", "create", "--nodes=" + nodes});

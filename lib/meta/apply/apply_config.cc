@@ -107,6 +107,7 @@ void take_over(Catalog& c, const StoredConfig& image, const StoredConfig* before
     const ConfigNode* old = before == nullptr ? nullptr : find(*before, from.id);
     n.id = from.id;
     n.type = from.type;
+    if (n.host != from.host) n.outages.clear();
     n.host = from.host;
     if (!known || old == nullptr || old->disabled != from.disabled) n.disabled = from.disabled;
     n.no_group_wish = from.has_group_wish && from.wished_group == kNoGroup;

@@ -71,7 +71,8 @@ Failure check_replaced(const Catalog& c, const Group& g, NodeId id) {
   const Node* failed = c.node(id);
   if (failed == nullptr || failed->group != g.id)
     return {Error::bad_node_id, fmt::format("node {} is no member of node group {}", id, g.id)};
-  if (failed->state != NodeState::down) return {Error::bad_node_state, fmt::format("node {} is not down", id)};
+  if (failed->state != NodeState::down && c.feature_level < kLevelWithReplacements)
+    return {Error::bad_node_state, fmt::format("node {} is not down", id)};
   if (const NodeId stand_in = stand_in_for(c.nodes, *failed))
     return {Error::bad_node_state, fmt::format("node {} has stepped in for node {} already", stand_in, id)};
   return {};

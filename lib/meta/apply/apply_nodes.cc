@@ -50,6 +50,31 @@ Failure some_group_lost(const Catalog& c) {
   return {};
 }
 
+void record_outage(Node& n, std::int64_t when_s, bool is_crash) {
+  if (when_s <= 0) return;
+  if (n.outages.size() == kOutagesKept) n.outages.erase(n.outages.begin());
+  n.outages.push_back({when_s, n.incarnation, is_crash});
+}
+
+// The log misses a crash if the node is back before the verdict. It takes a stop for a crash if it had no majority at
+// that time, as at the end of a shutdown.
+void correct_outages(Node& n, const NodeJoins& x) {
+  if (x.follows_stop) {
+    std::erase_if(n.outages, [&](const Outage& outage) { return outage.incarnation == n.incarnation; });
+  } else if (n.state == NodeState::in_sync) {
+    record_outage(n, x.now_s, true);
+  }
+}
+
+// The log cannot record the last stops of a shutdown, so nothing is known of the time before. A member that misses the
+// restart counts as failed from then on.
+void restart_failure_times(Catalog& c, std::int64_t now_s) {
+  for (auto& [id, n] : c.nodes) {
+    const bool is_missing = n.state == NodeState::down && n.group != kNoGroup && !n.disabled && !is_newcomer(c, n);
+    n.failed_s = is_missing && c.feature_level >= kLevelWithReplacements ? now_s : 0;
+  }
+}
+
 }  // namespace
 
 CommandResult run(Change& change, const NodeJoins& x) {
@@ -70,8 +95,10 @@ CommandResult run(Change& change, const NodeJoins& x) {
                               "letting it in would lose them; start it with its files, or start another member first",
                               x.node, n.group));
   }
+  if (c.feature_level >= kLevelWithOutages) correct_outages(n, x);
   const bool was_in_sync = std::exchange(n.state, NodeState::joining) == NodeState::in_sync;
   n.failed_s = 0;
+  n.last_generation = 0;
   n.incarnation++;
   n.raft_id = x.raft_id;
   n.address = x.address;
@@ -148,6 +175,11 @@ CommandResult run(Change& change, const NodeDown& x) {
   }
   const bool was_in_sync = std::exchange(n.state, NodeState::down) == NodeState::in_sync;
   if (c.feature_level >= kLevelWithSpares) n.failed_s = x.failed_s;
+  if (c.feature_level >= kLevelWithOutages) {
+    const bool is_verdict = x.leader_number != 0;  // else the node leaves by itself
+    if (is_verdict) record_outage(n, x.failed_s, x.forced);
+    n.last_generation = c.generation;
+  }
   was_in_sync ? change.group(n.group) : change.bystander_in(n.group);
   give_up_lost_copies(change, false);
   CommandResult o = done();
@@ -222,7 +254,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   NDB_PROBE("meta.restart_cluster");
   if (x.epoch > c.durable_epoch) adopt_stored_epoch(c, x.epoch);
   for (const auto& m : x.nodes) c.nodes[m.node].state = NodeState::in_sync;
-  for (auto& [id, n] : c.nodes) n.failed_s = 0;  // the log cannot record the last stops of a shutdown
+  restart_failure_times(c, x.now_s);
   give_up_lost_copies(change, true);
   repeat_alterations(change);
   end_table_locks(change);

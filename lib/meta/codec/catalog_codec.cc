@@ -298,6 +298,29 @@ void decode_placement_state(Reader& r, Catalog* c) {
   }
 }
 
+void encode_outages(Writer& w, const Catalog& c) {
+  for (const auto& [id, node] : c.nodes) {
+    w.u64(node.last_generation);
+    count(w, node.outages.size());
+    for (const Outage& outage : node.outages) {
+      w.u64(static_cast<std::uint64_t>(outage.when_s));
+      w.u32(outage.incarnation);
+      flag(w, outage.is_crash);
+    }
+  }
+}
+
+void decode_outages(Reader& r, Catalog* c) {
+  for (auto& [id, node] : c->nodes) {
+    node.last_generation = r.u64();
+    node.outages.resize(count(r, kOutagesKept, 13));
+    for (Outage& outage : node.outages) {
+      outage = {static_cast<std::int64_t>(r.u64()), r.u32(), flag(r)};
+      if (outage.when_s <= 0) r.fail();
+    }
+  }
+}
+
 void decode_requests(Reader& r, Catalog* c) {
   for (std::uint32_t n = count(r, limits::kRequestIdsKept, 27); n > 0 && !r.bad(); n--) {
     const RequestId id = codec::decode_request_id(r);
@@ -347,6 +370,7 @@ void encode(Writer& w, const Catalog& c) {
   const bool newest = format_of(c) >= codec::kFormatWithBackups;
   for (const auto& [id, j] : c.jobs) codec::encode(w, j, newest);
   if (c.feature_level >= kLevelWithPlacement) encode_placement_state(w, c);
+  if (c.feature_level >= kLevelWithOutages) encode_outages(w, c);
   if (newest) {
     count(w, c.backup_jobs.size());
     for (const auto& [id, b] : c.backup_jobs) codec::encode(w, b);
@@ -378,6 +402,7 @@ void CatalogDecoder::read_jobs(Reader& r) {
     return j->id;
   });
   if (c_.feature_level >= kLevelWithPlacement) decode_placement_state(r, &c_);
+  if (c_.feature_level >= kLevelWithOutages) decode_outages(r, &c_);
   if (format_ < codec::kFormatWithBackups) return;
   decode_map(r, limits::kBackupsKept + 1, 95, &c_.backup_jobs, [](Reader& in, Backup* b) {
     codec::decode(in, b);

@@ -123,6 +123,10 @@ class Cluster {
     for (const std::string& why : next_repair(state(), after_s).unrepaired) told += why;
     return told;
   }
+  std::string replace(NodeId member) {
+    const auto steps = foresee_steps(state(), [&](const State& s) { return next_replacement(s, member); });
+    return steps ? take_all(*steps) : steps.failure().sentence();
+  }
 
   std::vector<NodeId> copies(GroupId group) const {
     std::vector<NodeId> members = c_.group(group)->members;
@@ -174,6 +178,7 @@ class Cluster {
     s.incarnation = n.incarnation;
     s.workers = n.workers;
     s.replaces = n.replaces;
+    s.memory_configured = memory(n.id);
     return s;
   }
 
@@ -415,6 +420,39 @@ TEST_CASE("converge: a spare replaces only a failed member, in a zone that the g
   CHECK(c.repair() == "add 3 g0; remove 1 g0; ");
   c.end(2, true);
   CHECK_THAT(c.repair(), Contains("no spare is left"));
+}
+
+TEST_CASE("converge: a repair names every group that it leaves short") {
+  Cluster c(sketch(2, 1, 4).with(5, "Spare=1"));
+  CHECK(next_repair(c.state(), 0).short_groups.empty());
+  c.end(1, false);
+  c.end(3, true);
+  const Repair repair = next_repair(c.state(), 101);
+  REQUIRE(repair.short_groups.size() == 2);
+  CHECK_THAT(repair.short_groups[0], Contains("node group 0 stays with 1 of 2 copies: node 1 is down"));
+  CHECK_THAT(repair.short_groups[1], Contains("node group 1 stays with 1 of 2 copies: node 3 failed"));
+}
+
+TEST_CASE("converge: a named member is replaced whatever its state, and only once") {
+  const Sketch file = sketch(2, 1, 2).with(3, "Spare=1");
+  Cluster c(file);
+  if (GENERATE(false, true)) c.end(2, false);
+  if (GENERATE(false, true)) c.take(next_replacement(c.state(), 2)->value_or(Step()), false);
+  CHECK_THAT(c.replace(2), Catch::EndsWith("remove 2 g0; "));
+  CHECK(c.copies(0) == std::vector<NodeId>{1, 3});
+  CHECK(c.replace(2).empty());
+  CHECK(c.converge(file, {}).empty());
+}
+
+TEST_CASE("converge: a replacement that could not end is refused before it begins") {
+  Cluster c(sketch(2, 1, 2).with(3, "Spare=1"));
+  CHECK_THAT(c.replace(3), Contains("it is in no node group"));
+  CHECK_THAT(c.replace(9), Contains("no data node 9"));
+  c.end(1, true);
+  CHECK_THAT(c.replace(2), Contains("start or replace the others first"));
+  CHECK(c.catalog().group(0)->members.size() == 2);
+  c.end(3, false);
+  CHECK_THAT(c.replace(1), Contains("no spare is left"));
 }
 
 TEST_CASE("converge: no series of repairs is undone by the old file") {
