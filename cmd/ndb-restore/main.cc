@@ -1,6 +1,5 @@
 // ndb-restore: backups of this cluster, and native backups of MySQL NDB Cluster, into this cluster.
 #include <cstdio>
-#include <ctime>
 
 #include "archive/archive_reach.h"
 #include "base/text.h"
@@ -17,26 +16,12 @@
 #include "remote_choice.h"
 #include "stock_options.h"
 #include "text/json.h"
+#include "view/times.h"
 
 namespace ndb::restore {
 namespace {
 
 constexpr std::uint64_t kReasonsShown = 10;
-
-// Seconds since 1970; 0: the text is no time.
-std::int64_t parse_time(const std::string& text) {
-  std::int64_t seconds = 0;
-  if (text[0] == '@') return parse_number(text.substr(1), &seconds) ? seconds : 0;
-  for (const char* form : {"%F %T", "%FT%T", "%FT%TZ", "%F %R"}) {
-    std::tm t{};
-    if (const char* end = ::strptime(text.c_str(), form, &t); end != nullptr && *end == '\0') {
-      const int day = t.tm_mday;
-      seconds = ::timegm(&t);
-      return t.tm_mday == day ? seconds : 0;  // timegm turns February 30 into a day of March
-    }
-  }
-  return 0;
-}
 
 void add_objects(text::Json& j, const std::vector<RestoredObject>& objects) {
   j.name("objects").array();
@@ -72,7 +57,7 @@ struct Restore final : cli::Command {
     o.text("--cluster", &cluster, "with --remote: whose backup, if it holds those of several clusters", "ID");
     o.flag("--print-config", &prints_config, "with --remote: print the saved configuration, and restore nothing");
     o.text("--to-epoch", &to_epoch, "go on through the archive up to this epoch, or to its end", "EPOCH|latest");
-    o.text("--to-time", &to_time, "the same up to a time: 'YYYY-MM-DD HH:MM:SS' (UTC), or @SECONDS since 1970", "TIME");
+    o.text("--to-time", &to_time, "the same up to 'YYYY-MM-DD HH:MM:SS', in UTC or with +HH:MM, or @SECONDS", "TIME");
     o.text("--archive", &options.archive, "the archive, if it is not the directory ARCHIVE in or next to PATH", "DIR");
     o.number("-b,--backupid", &id, "which backup, if the directory holds several");
     o.number("-n,--nodeid", &node, "the files of this data node suffice; restore what they hold");
@@ -293,10 +278,12 @@ struct Restore final : cli::Command {
     if (!to_epoch.empty() && !to_time.empty()) return {Error::bad_definition, "give either --to-epoch or --to-time"};
     o->until.emplace();
     if (!to_time.empty()) {
-      const std::int64_t seconds = parse_time(to_time);
-      if (seconds <= 0 || seconds > UINT32_MAX)
-        return {Error::bad_definition, "--to-time: '" + to_time + "' is neither 'YYYY-MM-DD HH:MM:SS' nor @SECONDS"};
-      o->until->time_ms = static_cast<std::uint64_t>(seconds) * 1000;
+      const std::optional<view::Moment> moment = view::parse_time(to_time);
+      if (!moment) {
+        return {Error::bad_definition,
+                "--to-time: '" + to_time + "' is neither 'YYYY-MM-DD HH:MM:SS', in UTC or with +HH:MM, nor @SECONDS"};
+      }
+      o->until->time_ms = static_cast<std::uint64_t>(moment->time_since_epoch().count());
     } else if (std::int64_t epoch = 0; parse_number(to_epoch, &epoch) && epoch > 0) {
       o->until->epoch = static_cast<Epoch>(epoch);
     } else if (to_epoch != "latest") {

@@ -2,12 +2,14 @@
 
 #include "base/text.h"
 #include "meta/features.h"
+#include "meta/new_fragments.h"
 
 namespace ndb::client {
 
 namespace {
 
 constexpr Time kInspectionPatience = 3 * kSecond;
+constexpr Time kInspectAgain = 10 * kMillisecond;
 constexpr std::size_t kLocksInspectedMax = 250'000;  // beyond these, a worker gives one page
 
 using WorkerAddress = std::pair<NodeId, WorkerId>;
@@ -126,7 +128,6 @@ Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster) {
 
 // A node that fails meanwhile is passed over: it packs its rows when it restores them.
 Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const std::function<bool()>& interrupted) {
-  constexpr Time kLookAgain = 10 * kMillisecond;
   const auto workers = serving_workers(cluster, "OPTIMIZE TABLE");
   if (!workers) return workers.failure();
   std::map<WorkerAddress, std::uint64_t> tickets;
@@ -140,12 +141,37 @@ Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const 
   }
   if (tickets.empty()) return {Error::unreachable, "no data node answers"};
   for (const auto& [at, ticket] : tickets) {
-    for (;; cluster.sleep(kLookAgain)) {
+    for (;; cluster.sleep(kInspectAgain)) {
       const auto answer = ask_worker(cluster, at, {wire::Inspection::compacted, 0, ticket});
       if (!answer && !means_silence(answer.error())) return answer.failure();
       if (!answer || Reader(*answer).u8() != 0) break;
       if (interrupted()) return {Error::cancelled, "interrupted; the data nodes finish compacting by themselves"};
     }
+  }
+  return {};
+}
+
+Failure postpone_indexes(Cluster& cluster, TableId table) {
+  const auto workers = serving_workers(cluster, "postponing indexes", meta::kLevelWithBulkMoves);
+  if (!workers) return workers.failure();
+  for (const WorkerAddress& at : *workers) {
+    const auto answer = ask_worker(cluster, at, {wire::Inspection::postpone_indexes, table});
+    if (!answer && !means_silence(answer.error())) return answer.failure();
+  }
+  return {};
+}
+
+// A node that fails meanwhile is passed over: it builds its indexes before it serves again.
+Failure build_postponed_indexes(Cluster& cluster, TableId table) {
+  auto workers = serving_workers(cluster, "postponing indexes", meta::kLevelWithBulkMoves);
+  if (!workers) return workers.failure();
+  while (!workers->empty()) {
+    for (const WorkerAddress& at : std::exchange(*workers, {})) {
+      const auto answer = ask_worker(cluster, at, {wire::Inspection::build_indexes, table});
+      if (!answer && !means_silence(answer.error())) return answer.failure();
+      if (answer && Reader(*answer).u8() == 0) workers->push_back(at);
+    }
+    if (!workers->empty()) cluster.sleep(kInspectAgain);
   }
   return {};
 }

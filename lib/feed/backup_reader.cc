@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/command.h"
+#include "meta/declared.h"
 #include "meta/listed.h"
 #include "meta/load_mark.h"
 #include "meta/names.h"
@@ -90,7 +91,8 @@ Failure BackupReader::replay(const EntryHead& head, Bytes body) {
     return {Error::bad_message, "the definition of a table"};
   if (t.former && tables_.contains(t.former->id)) {
     tables_.at(t.former->id).name.clear();
-    if (!std::exchange(content_[id].rebuilt, true)) content_[id].first_columns = t.columns;
+    content_[id].rebuilt = true;
+    first_columns_.try_emplace(id, t.columns);  // without an event, this is the earliest definition
     if (Failure f = set_shape(*t.former)) return f;
     tables_.try_emplace(id);
   }
@@ -212,6 +214,7 @@ Failure BackupReader::replay_event(Bytes encoded) {
   if (e.number <= last_event_) return {};
   last_event_ = e.number;
   if (e.after) identities_[e.after->id] = e.after.identity;
+  if (e.rebuilds()) first_columns_[e.after->id] = e.after->columns;
   if (!e.storage) return {};
   meta::Catalog c;
   c.feature_level = meta::kLevelWithDiskData;
@@ -346,20 +349,42 @@ Failure BackupReader::each_row(TableId table, const TakeRow& take) {
   return each_stored_row(table, [&](Bytes image) { return take(shape.blanked(image, room)); });
 }
 
+// The columns of a table as its rebuild has written them, under today's names. A wider column would keep other values,
+// and a row may have no room for a column that was added later.
+static meta::Table as_rebuilt(const meta::Table& t, const std::vector<meta::Column>& first_columns) {
+  meta::Table then;
+  then.name = t.name;
+  then.columns = t.columns;
+  then.primary_key = t.primary_key;
+  then.added = t.added;
+  for (; then.added > 0 && t.former->column(then.columns.back().name) < 0; then.added--) then.columns.pop_back();
+  for (std::size_t i = 0; i < std::min(first_columns.size(), then.columns.size()); i++) {
+    if (is_dropped(t.columns[i])) continue;
+    then.columns[i] = first_columns[i];
+    then.columns[i].name = t.columns[i].name;
+  }
+  return then;
+}
+
+Failure BackupReader::each_rebuilt_row(const meta::Table& t, const TakeRow& take) {
+  const meta::Table then = as_rebuilt(t, first_columns_.at(t.id));
+  if (!store::RowShape::make(then))
+    return {Error::bad_message, "the definition of table '" + t.name + "' in the archive is damaged"};
+  const store::RowConverter converter(*t.former, then);
+  const Content& content = content_.at(t.id);
+  return each_row(t.former->id, [&](Bytes image) {
+    Writer converted;
+    const Failure f = converter.convert(image, converted);
+    return f ? f : offer(parts_.front(), content, converted.view(), take);
+  });
+}
+
 Failure BackupReader::each_stored_row(TableId table, const TakeRow& take) {
   const Content& c = content_.at(table);
   if (c.is_emptied) return {};
   if (const meta::Table& t = tables_.at(table);
       c.rebuilt && t.former && t.former->id < table && tables_.contains(t.former->id)) {
-    meta::Table then = t;
-    for (std::size_t i = 0; i < std::min(c.first_columns.size(), then.columns.size()); i++)
-      then.columns[i].default_value = c.first_columns[i].default_value;
-    const store::RowConverter converter(*t.former, then);
-    const Failure failure = each_row(t.former->id, [&](Bytes image) {
-      Writer converted;
-      const Failure f = converter.convert(image, converted);
-      return f ? f : offer(parts_.front(), c, converted.view(), take);
-    });
+    const Failure failure = each_rebuilt_row(t, take);
     return failure ? failure : c.changes->each_image(take);
   }
   for (const Part& part : parts_) {

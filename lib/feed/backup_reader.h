@@ -74,9 +74,8 @@ class BackupReader {
   struct Content {
     store::RowShape shape;
     std::unique_ptr<MergedChanges> changes;
-    bool rebuilt = false;                     // since the backup: it began with the rows of its former version
-    bool is_emptied = false;                  // by undo_loads()
-    std::vector<meta::Column> first_columns;  // after that rebuild, with the defaults that its rows got
+    bool rebuilt = false;     // since the backup: it began with the rows of its former version
+    bool is_emptied = false;  // by undo_loads()
     std::string arrived;  // changes: rows that a reorganisation brought to a fragment after its rows had been copied
     std::size_t tidy_at = kChangesUntidied;  // changed rows
   };
@@ -92,6 +91,7 @@ class BackupReader {
   Failure read_counts(Part& part);
   Failure read_rewrites(Part& part);
   Failure each_stored_row(TableId table, const TakeRow& take);
+  Failure each_rebuilt_row(const meta::Table& t, const TakeRow& take);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
   Failure offer(const Part& part, const Content& c, Bytes image, const TakeRow& take);
 
@@ -101,6 +101,7 @@ class BackupReader {
   PartEnd end_;
   std::map<TableId, meta::Table> tables_;
   std::map<TableId, meta::TableIdentity> identities_;
+  std::map<TableId, std::vector<meta::Column>> first_columns_;  // of rebuilt tables, before any instant change
   std::map<TableId, Rewrite> rewrites_;
   std::map<TableId, bool> is_held_;  // by the last replayed event of each table
   meta::Databases databases_;

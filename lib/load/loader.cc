@@ -9,6 +9,7 @@
 #include "meta/features.h"
 #include "os/files.h"
 #include "os/waiting.h"
+#include "store/long_value.h"
 #include "wire/access.h"
 
 namespace ndb::loading {
@@ -419,12 +420,20 @@ Failure Loader::judge(Group& g, const client::RequestResult& r, std::vector<Row>
 }
 
 namespace {
+// The head of a long value depends on the indexes that its table once had.
+Bytes compared_bytes(const store::RowShape& shape, Bytes image, std::uint16_t column) {
+  const Bytes stored = shape.stored(image, column);
+  const bool is_reference = is_long(shape.column(column).column.type) && store::LongValue::of(stored);
+  return is_reference ? store::without_head(stored) : stored;
+}
+
 // A row that is older than a column lacks it, so its bytes differ from those of an equal new one.
 bool same_values(const store::RowShape& shape, Bytes a, Bytes b) {
   if (shape.is_newer(a)) return false;
   for (std::uint16_t c = 0; c < shape.columns(); c++) {
     if (shape.column(c).dropped) continue;
-    if (shape.is_null(a, c) != shape.is_null(b, c) || shape.stored(a, c) != shape.stored(b, c)) return false;
+    if (shape.is_null(a, c) != shape.is_null(b, c)) return false;
+    if (compared_bytes(shape, a, c) != compared_bytes(shape, b, c)) return false;
   }
   return true;
 }

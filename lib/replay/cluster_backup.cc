@@ -21,6 +21,7 @@
 #include "replay/long_value_parts.h"
 #include "replay/object_restorer.h"
 #include "replay/sequences.h"
+#include "replay/value_heads.h"
 #include "meta/server_image.h"
 #include "view/letters.h"
 
@@ -561,12 +562,13 @@ struct Overflow {
   }
 
   // A repeated restore finds the same ids, and so the same row.
-  Failure convert(const store::RowConverter& converter, Bytes image, Writer& converted) {
+  Failure convert(const store::RowConverter& converter, const ValueHeads& heads, Bytes image, Writer& converted) {
     auto spilled = store::spill(converter.from(), image);
     if (!spilled) return spilled.failure();
     moved = std::move(spilled->parts);
     converted.clear();
-    return converter.convert(spilled->image, converted);
+    if (Failure f = converter.convert(spilled->image, converted)) return f;
+    return heads.add(converted, moved);
   }
 };
 
@@ -630,16 +632,20 @@ Failure ClusterBackup::write_table(TableId id, Restored& r, Holders* holders) {
   const bool same = then.columns == now.columns && then.primary_key == now.primary_key && then.added == now.added;
   const store::RowConverter converter(then, with_time(now, reader_.written_ms()));
   const bool has_side = now.has_long_values();
+  ValueHeads heads(reader_, id, now, converter);
+  if (Failure f = heads.read()) return f;
   Overflow overflow;
   Writer converted;
   Failure f = reader_.each_row_once(id, [&](const Bytes stored) -> Failure {
     r.rows++;
     if (++done_ % 1024 == 0 && progress) progress(done_);
     converted.clear();
+    if (same) converted.raw(stored);
     Failure misfit = same ? Failure{} : converter.convert(stored, converted);
+    if (!misfit) misfit = heads.add(converted);
     const bool overflows = misfit.error == Error::row_too_large && has_side;
-    if (overflows) misfit = overflow.convert(converter, stored, converted);
-    const Bytes image = same ? stored : converted.view();
+    if (overflows) misfit = overflow.convert(converter, heads, stored, converted);
+    const Bytes image = converted.view();
     if (!misfit && !holders->empty() && !hold(now, loader_->shape(), image, holders))
       misfit = {Error::row_exists,
                 "its key was changed since, and two rows cannot share a long value; restore the table with --rename"};

@@ -5,6 +5,7 @@
 #include "admin/schema.h"
 #include "objects/table_triggers.h"
 #include "os/waiting.h"
+#include "replay/earlier_row.h"
 #include "replay/event_line.h"
 #include "replay/object_table.h"
 #include "meta/server_image.h"
@@ -81,16 +82,24 @@ Failure Pipeline::admit_in_both_directions(const meta::Table& t) {
   return numbers_->admit(t);
 }
 
+Failure Pipeline::Table::begin() {
+  loading::RowOptions options{.takes_error_members = true};
+  if (Failure f = keys.begin(std::make_shared<meta::Table>(follow::key_table(*route->layout)), options)) return f;
+  if (route->layout->added != 0) {
+    options.encode = [this, layout = route->layout](std::span<const store::Value> values, Writer& image) {
+      return encode_as_written(*layout, rows.shape(), values, image);
+    };
+  }
+  return rows.begin(route->layout, options);
+}
+
 Failure Pipeline::take_row(const Line& line) {
   auto table = tables_.find(line.table);
   if (table == tables_.end()) {
-    const loading::RowOptions options{.takes_error_members = true};
     const auto route = applier_->route(line.table);
     if (!route) return route.failure();
     table = tables_.emplace(line.table, Table{*route}).first;
-    if (Failure f = *route ? table->second.rows.begin((*route)->layout, options) : Failure{}) return f;
-    const auto keys = *route ? std::make_shared<meta::Table>(follow::key_table(*(*route)->layout)) : nullptr;
-    if (Failure f = keys ? table->second.keys.begin(keys, options) : Failure{}) return f;
+    if (Failure f = *route ? table->second.begin() : Failure{}) return f;
   }
   auto& [route, rows, keys] = table->second;
   if (!route) return {};

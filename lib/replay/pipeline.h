@@ -21,6 +21,7 @@ class Pipeline {
   struct Table {
     std::shared_ptr<follow::Route> route;  // null: its rows are not wanted
     loading::RowBuilder rows{}, keys{};
+    Failure begin();  // REQUIRES: a route. It stays at its address afterwards
   };
   Failure start(const Line& line);
   Failure take_event(const Line& line);

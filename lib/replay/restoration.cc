@@ -234,6 +234,8 @@ Failure Restoration::load_row(Restored& r, Bytes image, Bytes long_values) {
     if (Failure f = room_.look()) return f;
   }
   r.checksums.push_back(block_hash(image));
+  constexpr std::size_t kRowsOfLargeTable = 2048;
+  if (r.checksums.size() == kRowsOfLargeTable && !only_compares_) indexes_.postpone(*loader_->table());
   return loader_->add({&place_, r.rows, long_values}, image);
 }
 
@@ -249,6 +251,7 @@ Failure Restoration::await_durable(client::Cluster& cluster) const {
 Failure Restoration::verify() {
   const auto cluster = admin::connect_cluster(tool_.connectstring);
   if (!cluster) return cluster.failure();
+  if (Failure f = indexes_.build(**cluster)) return f;
   for (const auto& [id, r] : restored_) {  // the backup may have no counter for the column that is numbered here
     const auto table = (*cluster)->known_table(r.name);
     if (r.created || !table) continue;
@@ -329,7 +332,7 @@ Failure Restoration::open_loader(Restored& r, Loading how) {
   load.unchecked = true;
   // A share cannot tell whether a row of another share refers to a value that one of its own gives up.
   load.restores = how == Loading::images && !share_;
-  load.only_compares = how == Loading::comparison;
+  load.only_compares = only_compares_ = how == Loading::comparison;
   // A cluster that is to follow another one takes its objects, also in place of those that it remembers as dropped.
   const bool takes_objects = options_.restore_epoch && (r.name == kObjectsTable || r.name == kAccountsTable);
   load.replace = (load.replace || takes_objects) && !load.only_compares;

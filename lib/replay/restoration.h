@@ -14,6 +14,7 @@
 #include "feed/part.h"
 #include "replay/kept_values.h"
 #include "replay/losses.h"
+#include "replay/postponed_indexes.h"
 #include "replay/qualifiers.h"
 #include "replay/room_watch.h"
 #include "replay/table_names.h"
@@ -203,6 +204,8 @@ class Restoration {
   bool created_databases_ = false;
   std::uint64_t violations_ = 0;
   RoomWatch room_{tool_};
+  PostponedIndexes indexes_{tool_};
+  bool only_compares_ = false;  // the loader
   View restart_ = 0;  // client::last_restart() before the first row
 };
 

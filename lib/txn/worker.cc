@@ -40,7 +40,7 @@ Worker::Worker(const WorkerOptions& options)
       backup_(context_, replicas_, snapshots_.complete_tables(), recorder_),
       files_(context_, clients_, persistence_, backup_, dropped_),
       inspector_(context_, options.process, replicas_, clients_, participant_.locks(), deadlocks_, persistence_,
-                 compactor_, numbers_),
+                 compactor_, index_builder_, numbers_),
       disk_data_(context_, replicas_, index_builder_, persistence_,
                  [this](const wire::Message& m, env::LinkId link, NodeId from) { on_message(m, link, from); }) {
   replication_.set_listener(&effects_);
@@ -148,6 +148,7 @@ void Worker::on_other_message(const wire::Message& m, env::LinkId link, NodeId f
   if (type == Type::outcome) return requests_.on_outcome(m, link);
   if (type >= Type::feed_state && type <= Type::backup_read) return files_.on_call(m, link);
   if (type == Type::journal_read) return files_.on_call(m, link);
+  if (type == Type::backup_write) return files_.on_copy(m, link);
   if (type == Type::lookup) return scans_.on_lookup(m, link);
   if (type == Type::counter) return numbers_.on_call(m, link);
   if (type == Type::table_users) return gate_.on_call(m, link);

@@ -1,4 +1,4 @@
-// The call kInspect (docs/internals/PROTOCOL.md, "Inspection"): what a worker tells for ndbinfo, and OPTIMIZE TABLE.
+// The call kInspect (docs/internals/PROTOCOL.md, "Inspection"): what a worker tells for ndbinfo, and its maintenance.
 // The request is u32 request, then InspectionCall. Nodes before kLevelWithInspection drop it.
 #pragma once
 #include "wire/messages.h"
@@ -7,7 +7,7 @@ namespace ndb::wire {
 
 inline constexpr std::uint8_t kLevelWithInspection = 9;
 inline constexpr ClientMessage kInspect{Type{43}, "inspect", env::Right::observe,
-                                        "read on a table to list its locks; write to compact"};
+                                        "read on a table to list its locks; write to compact or index"};
 
 enum class Inspection : std::uint8_t {
   figures = 1,  // WorkerFigures
@@ -22,6 +22,9 @@ enum class Inspection : std::uint8_t {
   sizes,  // as `memory`, with a FragmentSize for each primary replica
   // At any level; nodes of release 1.3 and earlier answer bad_message:
   waits,  // u8: 1 = some are left out, then ListedWait
+  // From meta::kLevelWithBulkMoves on. The client must be able to write `table`:
+  postpone_indexes,  // empty. Many rows are coming, so its small replicas build their ordered indexes afterwards
+  build_indexes,     // u8: 1 = no replica of it has postponed indexes that are still to be built
 };
 
 inline constexpr std::size_t kLocksListedMax = 4096;    // by one worker

@@ -13,6 +13,8 @@ namespace {
 constexpr std::size_t kRowsBeside = 64, kRowsAlone = 1024;  // in one step, with and without clients
 constexpr Time kPauseBeside = 200 * kMicrosecond;
 constexpr std::uint64_t kRowsNotPostponed = 256;  // of a replica: a build of its own would cost more
+constexpr std::uint64_t kRowsBeforeLoad = 4096;   // a larger replica keeps its trees while a client fills it
+constexpr Time kLookAtLoads = 5 * kSecond;
 constexpr Time kPauseForColumns = 10 * kMillisecond;
 constexpr Time kPauseWithoutMemory = kSecond;
 constexpr Time kTellNoMemory = 60 * kSecond;
@@ -85,6 +87,7 @@ void IndexBuilder::table_changed(TableState& t) {
     replicas_.define_ordered(*r);
     if (!r->rows.ordered().is_postponed()) wanted(r->ref);
   }
+  if (loading_.erase(t.table->id) != 0) review(t.table->id);
 }
 
 // ---- replicas that are being filled
@@ -95,9 +98,46 @@ bool IndexBuilder::is_filled_by_job(const Replica& r) const {
          meta::is_being_rebuilt(*context_.catalog, table);
 }
 
-void IndexBuilder::added(Replica& r) {
+void IndexBuilder::postpone(Replica& r) const {
   const bool plays_large = context_.slice_rows < limits::kSliceRowsMin;  // in tests, few rows play many
-  if (r.role == Role::joining || is_filled_by_job(r)) r.rows.postpone_ordered(plays_large ? 2 : kRowsNotPostponed);
+  r.rows.postpone_ordered(plays_large ? 2 : kRowsNotPostponed);
+}
+
+void IndexBuilder::added(Replica& r) {
+  if (r.role == Role::joining || is_filled_by_job(r)) postpone(r);
+}
+
+void IndexBuilder::postpone(TableId table) {
+  const TableState* t = replicas_.table(table);
+  if (t == nullptr) return;
+  for (const auto& r : t->replicas) {
+    if (r && r->rows.rows() <= kRowsBeforeLoad && r->rows.ordered().complete()) postpone(*r);
+  }
+  if (loading_.insert_or_assign(table, UINT64_MAX).second)
+    context_.log(env::Severity::info, "table '" + t->table->name + "' is being filled; its indexes are built afterwards");
+  next_look_ = std::min(next_look_, context_.now + kLookAtLoads);
+}
+
+bool IndexBuilder::resume(TableId table) {
+  if (loading_.erase(table) != 0) review(table);
+  for (auto f = queued_.lower_bound({table, 0}); f != queued_.end() && f->first.table == table; ++f) {
+    if (f->second) return false;
+  }
+  return true;
+}
+
+void IndexBuilder::resume_paused() {
+  std::vector<TableId> paused;
+  for (auto& [table, rows_before] : loading_) {
+    std::uint64_t rows = 0;
+    if (const TableState* t = replicas_.table(table)) {
+      work::add(1 + t->replicas.size() / 16);
+      for (const auto& r : t->replicas) rows += r ? r->rows.rows() : 0;
+    }
+    if (std::exchange(rows_before, rows) == rows) paused.push_back(table);
+  }
+  for (const TableId table : paused) resume(table);
+  next_look_ = loading_.empty() ? kNever : context_.now + kLookAtLoads;
 }
 
 void IndexBuilder::review(Replica& r) {
@@ -147,6 +187,7 @@ std::vector<TableId> IndexBuilder::unfinished() const {
 
 void IndexBuilder::step() {
   if (context_.now >= next_expiry_) expire_hash_orders();
+  if (context_.now >= next_look_) resume_paused();
   if (context_.now < next_piece_) return;
   next_piece_ = kNever;
   if (!building_.empty()) build_next();

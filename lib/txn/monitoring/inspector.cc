@@ -46,17 +46,29 @@ Error Inspector::answer(const Clients::Client& client, const wire::InspectionCal
       list_waits(client, w);
       return Error::ok;
     case wire::Inspection::compact:
-      if (context_.catalog->table(call.table) == nullptr) return Error::no_such_table;
-      if (!clients_.allows(client, env::Right::write, call.table)) return Error::no_write_right;
-      if (const NodeId single = context_.catalog->single_user; single != 0 && client.api_node != single)
-        return Error::single_user;
+      if (const Error e = check_writer(client, call.table); e != Error::ok) return e;
       w.u64(compactor_.request_pass());
       return Error::ok;
     case wire::Inspection::compacted:
       w.u8(compactor_.has_passed(call.argument) ? 1 : 0);
       return Error::ok;
+    case wire::Inspection::postpone_indexes:
+      if (const Error e = check_writer(client, call.table); e != Error::ok) return e;
+      index_builder_.postpone(call.table);
+      return Error::ok;
+    case wire::Inspection::build_indexes:
+      if (const Error e = check_writer(client, call.table); e != Error::ok) return e;
+      w.u8(index_builder_.resume(call.table) ? 1 : 0);
+      return Error::ok;
   }
   return Error::bad_message;
+}
+
+Error Inspector::check_writer(const Clients::Client& client, TableId table) const {
+  if (context_.catalog->table(table) == nullptr) return Error::no_such_table;
+  if (!clients_.allows(client, env::Right::write, table)) return Error::no_write_right;
+  const NodeId single = context_.catalog->single_user;
+  return single != 0 && client.api_node != single ? Error::single_user : Error::ok;
 }
 
 wire::WorkerFigures Inspector::figures() const {

@@ -1,8 +1,9 @@
-// Answers wire::kInspect: this worker's figures, memory and row locks, and requests to compact.
+// Answers wire::kInspect: this worker's figures, memory and row locks, and requests to compact and to index.
 #pragma once
 #include "txn/commit/clients.h"
 #include "txn/commit/counters.h"
 #include "txn/maintenance/compactor.h"
+#include "txn/maintenance/index_builder.h"
 #include "txn/context.h"
 #include "txn/locks/deadlocks.h"
 #include "txn/locks/lock_table.h"
@@ -16,7 +17,7 @@ class Inspector {
  public:
   Inspector(Context& context, const wire::Process& process, const Replicas& replicas, const Clients& clients,
             const LockTable& locks, const Deadlocks& deadlocks, const Persistence& persistence, Compactor& compactor,
-            const Counters& numbers)
+            IndexBuilder& index_builder, const Counters& numbers)
       : context_(context),
         process_(process),
         replicas_(replicas),
@@ -25,6 +26,7 @@ class Inspector {
         deadlocks_(deadlocks),
         persistence_(persistence),
         compactor_(compactor),
+        index_builder_(index_builder),
         numbers_(numbers) {}
 
   void on_call(const wire::Message& m, env::LinkId link);
@@ -32,6 +34,7 @@ class Inspector {
 
  private:
   Error answer(const Clients::Client& client, const wire::InspectionCall& call, Writer& w);
+  Error check_writer(const Clients::Client& client, TableId table) const;
   wire::WorkerFigures figures() const;
   void list_memory(FragmentRef from, Writer& w) const;
   void list_counters(FragmentRef from, Writer& w) const;
@@ -48,6 +51,7 @@ class Inspector {
   const Deadlocks& deadlocks_;
   const Persistence& persistence_;
   Compactor& compactor_;
+  IndexBuilder& index_builder_;
   const Counters& numbers_;
   Time started_ = kNever;
 };
