@@ -115,6 +115,7 @@ Result<StoredConfig> read_config(Client& tool, std::uint64_t generation) {
   }
   s.config = std::move(parsed.config);
   s.config.stock = stock;
+  s.config.has_long_leases = !stock && r->value("short_leases") != "1";
   return s;
 }
 

@@ -274,10 +274,13 @@ class Judge {
     const auto a = to_number(c.old_value), b = to_number(c.new_value);
     const auto are_near = [](std::uint64_t x, std::uint64_t y) { return y <= 2 * x && x <= 2 * y; };
     if (a == 0 || b == 0 || are_near(a, b)) return;
-    // Scripts for release 1.2 take their steps from its default.
-    constexpr std::uint64_t kDefault = 1500, kDefaultOfRelease12 = 50;
-    const bool has_default = c.parameter == "HeartbeatIntervalDbDb" && std::max(a, b) == kDefault;
-    if (has_default && are_near(std::min(a, b), kDefaultOfRelease12)) return;
+    // Scripts for earlier releases take their steps from the defaults of those.
+    constexpr std::uint64_t kDefaultOfRelease14 = 1500, kDefaultOfRelease12 = 50;
+    const std::uint64_t usual = to_number(find_parameter(Kind::ndbd, c.parameter)->default_value);
+    const std::uint64_t other = a == usual ? b : a;
+    if ((a == usual || b == usual) && are_near(other, kDefaultOfRelease14)) return;
+    const bool has_default = std::max(a, b) == usual || std::max(a, b) == kDefaultOfRelease14;
+    if (c.parameter == "HeartbeatIntervalDbDb" && has_default && are_near(std::min(a, b), kDefaultOfRelease12)) return;
     say_warning(
         filled(c.parameter + " of {} changes from $1 to $2, more than a factor of two: nodes with the old value "
                              "could declare others dead; go in steps: ",

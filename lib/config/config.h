@@ -56,6 +56,7 @@ struct Config {
   std::vector<Node> nodes;          // by id
   std::vector<Link> links;          // by (node1, node2); only written ones
   bool stock = false;               // of a cluster of NDB's: its defaults hold, where this product has its own
+  bool has_long_leases = false;     // of a cluster whose feature level has the longer defaults (intervals.h)
   friend bool operator==(const Config&, const Config&) = default;
 
   const Node* find(NodeId id) const noexcept;

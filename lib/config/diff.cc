@@ -243,7 +243,12 @@ std::string takes(const Change& c) {
 
 }  // namespace
 
-std::vector<Change> diff(const Config& from, const Config& to) { return Differ(from, to).run(); }
+std::vector<Change> diff(const Config& from, const Config& to) {
+  if (from.has_long_leases == to.has_long_leases) return Differ(from, to).run();
+  Config at_same_level = to;  // a new configuration does not change the feature level
+  at_same_level.has_long_leases = from.has_long_leases;
+  return Differ(from, at_same_level).run();
+}
 
 std::string diff_text(const std::vector<Change>& changes) {
   std::string out, last;

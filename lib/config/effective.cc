@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "config/intervals.h"
 #include "config/memory.h"
 #include "config/raw.h"
 #include "env/limits.h"
@@ -77,12 +78,17 @@ void link_rules(const Config& c, const Link& l, Values& v) {
   if (effective(c, *a, "RequireTls") == "1" || effective(c, *b, "RequireTls") == "1") v["RequireLinkTls"] = "1";
 }
 
+std::string_view default_in(const Config& c, const Parameter& p) {
+  if (c.has_long_leases && std::ranges::contains(kHeartbeatIntervals, p.name)) return kIntervalOfLowerLevels;
+  return default_of(p, c.stock);
+}
+
 bool any_parameter(const Parameter&) { return true; }
 
 void add_table_defaults(const Config& c, Kind kind, Values& v,
                         const std::function<bool(const Parameter&)>& wanted = any_parameter) {
   for (const Parameter& p : parameters()) {
-    if (p.kind == kind && !p.unset() && !p.mandatory() && wanted(p)) v.emplace(p.name, default_of(p, c.stock));
+    if (p.kind == kind && !p.unset() && !p.mandatory() && wanted(p)) v.emplace(p.name, default_in(c, p));
   }
 }
 
@@ -128,7 +134,7 @@ std::string effective(const Config& c, const Node& n, std::string_view name) {
   if (!p) return {};
   if (const std::string* v = find_written(c, n.kind, n.written, p->name)) return *v;
   std::string v = rule(c, n, p->name);
-  return v.empty() ? std::string(default_of(*p, c.stock)) : v;
+  return v.empty() ? std::string(default_in(c, *p)) : v;
 }
 
 std::uint64_t effective_number(const Config& c, const Node& n, std::string_view name) {
@@ -323,6 +329,7 @@ std::string effective_text(const Config& config, const std::string& name) {
     // Written out, these would mean something else.
     if (is_sized_by_host(config, n)) out.written.erase("DataMemory");
     if (written_value(config, n, "MaxNoOfTables").empty()) out.written.erase("MaxNoOfTables");
+    if (config.has_long_leases) out.written.erase("SlowDiskTimeout");  // that feature level would refuse it
   }
   for (Kind kind : {Kind::tcp, Kind::shm}) {
     if (const auto i = config.defaults.find(kind); i != config.defaults.end()) full.defaults.insert(*i);

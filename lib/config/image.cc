@@ -1,6 +1,9 @@
 #include "config/image.h"
 
+#include <algorithm>
+
 #include "base/check.h"
+#include "config/intervals.h"
 #include "config/raw.h"
 #include "config/roles.h"
 #include "env/limits.h"
@@ -11,7 +14,8 @@ namespace {
 Values worth_keeping(Kind kind, const Values& written, const Values& defaults, Values values) {
   std::erase_if(values, [&](const auto& v) {
     const Parameter* p = find_parameter(kind, v.first);
-    return !(p && p->used()) && !written.count(v.first) && !defaults.count(v.first);
+    const bool depends_on_level = std::ranges::contains(kHeartbeatIntervals, v.first);
+    return (!(p && p->used()) || depends_on_level) && !written.count(v.first) && !defaults.count(v.first);
   });
   return values;
 }

@@ -162,7 +162,7 @@ std::span<const Parameter> parameters() noexcept { return kTable; }
 
 bool one_for_all_nodes(std::string_view name) noexcept {
   return name == "HeartbeatIntervalDbDb" || name == "TimeBetweenEpochs" || name == "TimeBetweenGlobalCheckpoints" ||
-         name == "DrainTimeout" || name.starts_with("LogLevel");
+         name == "DrainTimeout" || name == "SlowDiskTimeout" || name.starts_with("LogLevel");
 }
 
 bool can_be_live(std::string_view name) noexcept {
@@ -213,7 +213,7 @@ std::string_view default_of(const Parameter& p, bool stock) noexcept {
       {"LogLevelError", "8"},         {"LogLevelInfo", "0"},
       {"LogLevelNodeRestart", "8"},   {"LogLevelSchema", "0"},
       {"LogLevelShutdown", "8"},      {"LogLevelStartup", "8"},
-      {"LogLevelStatistic", "0"}};
+      {"LogLevelStatistic", "0"},     {"HeartbeatIntervalDbApi", "1500"}};
   if (!stock || p.kind != Kind::ndbd) return p.default_value;
   const auto i = std::find_if(std::begin(kOfNdb), std::end(kOfNdb), [&](const auto& d) { return d.first == p.name; });
   return i == std::end(kOfNdb) ? p.default_value : i->second;

@@ -50,6 +50,7 @@ constexpr Field kFields[] = {
        s.inactive = no_limit ? kNever : ms_or_never(v);
      }},
     {"DrainTimeout", [](Settings& s, Text v) { s.drain_timeout = ms(v); }},
+    {"SlowDiskTimeout", [](Settings& s, Text v) { s.slow_disk_timeout = ms_or_never(v); }},
     {"FeedBeforeImages", [](Settings& s, Text v) { s.before_images = v == "1"; }},
     {"TimeBetweenGlobalCheckpointsTimeout", [](Settings& s, Text v) { s.disk_timeout = std::max(ms(v), kSecond); }},
     {"HeartbeatIntervalDbDb", [](Settings& s, Text v) { s.heartbeat_interval = ms(v); }},

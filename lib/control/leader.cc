@@ -18,10 +18,6 @@ bool returned_empty(const meta::Node& node, const Peers& peers) {
   return link != 0 && peers.raft_of(link) != node.raft_id;
 }
 
-const char* disk_fault_in(const wire::Heartbeat& h) {
-  return wire::lacks_room(h.doing) ? "its disk is full" : "its disk does not answer";
-}
-
 }  // namespace
 
 void Leader::begin(Time now, const meta::Catalog& catalog) {
@@ -293,7 +289,7 @@ void Leader::watch_nodes(Time now, Member& member, const Peers& peers, env::Outb
       out.wake_at(until);
     } else if (!last_in_sync(*catalog, node)) {
       if (w.disk_lost) NDB_PROBE("control.disk_lost");
-      const char* reason = w.disk_lost             ? disk_fault_in(report(id)->last)
+      const char* reason = w.disk_lost             ? wire::disk_fault_in(report(id)->last.doing)
                            : cut_off_.contains(id) ? "it is cut off from other data nodes"
                                                    : "no heartbeat within its lease";
       declare(now, member, node, reason, false, out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/image.h"
+#include "config/intervals.h"
 #include "config/memory.h"
 #include "meta/features.h"
 
@@ -17,7 +18,10 @@ config::Settings LiveValues::settings(const meta::Catalog& catalog, NodeId node)
     const auto n = std::find_if(image->nodes.begin(), image->nodes.end(), [&](const meta::ConfigNode& x) {
       return x.type == meta::NodeType::data && (node == 0 || x.id == node);
     });
-    if (n != image->nodes.end()) take(n->values);
+    if (n != image->nodes.end()) {
+      take(n->values);
+      config::take_intervals(*image, *n, catalog.feature_level, &s);
+    }
   }
   take(kept_);
   take(told_);

@@ -109,7 +109,7 @@ void Plane::drain() {
   member_.replaced = false;
   if (catalog_ != member_.catalog()) {
     catalog_ = member_.catalog();
-    if (catalog_->generation != settings_generation_) configure();
+    if (catalog_->generation != settings_generation_ || catalog_->feature_level != settings_level_) configure();
     owner_.on_catalog(catalog_);
   }
   for (const Member::Finished& f : std::exchange(member_.finished, {})) owner_.on_result(f);
@@ -213,8 +213,17 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
       if (from_node) driver_.on_report(m.body);
       return true;
     default:
-      return false;
+      if (static_cast<wire::Type>(m.type) != wire::DiskSpeed::kType) return false;
+      if (from_node) judge_disk(link, m.body);
+      return true;
   }
+}
+
+void Plane::judge_disk(env::LinkId link, Bytes body) {
+  const auto speed = wire::read_record<wire::DiskSpeed>(body);
+  if (!speed) return;
+  const wire::DiskVerdict verdict = slow_disks_.judge(now_, *member_.catalog(), peers_.node_of(link), *speed);
+  if (member_.leading()) wire::write_record(out_->link(link), verdict);
 }
 
 void Plane::receive(std::uint64_t from_raft_id, Bytes message) {
@@ -269,6 +278,14 @@ void Plane::report(const reorg::JobReport& report) {
   tell_servers(wire::Type::job_report, body.view());
 }
 
+std::optional<wire::DiskVerdict> Plane::report(const wire::DiskSpeed& speed) {
+  Writer body;
+  wire::put_field(body, speed);
+  tell_servers(wire::DiskSpeed::kType, body.view());
+  if (!member_.leading()) return std::nullopt;
+  return slow_disks_.judge(now_, *member_.catalog(), peers_.self().node, speed);
+}
+
 Plane::Votes Plane::votes() const {
   Votes v;
   if (!started_) return v;
@@ -291,10 +308,12 @@ std::string Plane::set_live(std::string_view order) {
 
 void Plane::configure() {
   settings_generation_ = catalog_->generation;
+  settings_level_ = catalog_->feature_level;
   settings_ = live_.settings(*catalog_);
   leader_.configure(settings_);
   epochs_.configure(settings_);
   drains_.set_timeout(settings_.drain_timeout);
+  slow_disks_.set_timeout(settings_.slow_disk_timeout);
 }
 
 }  // namespace ndb::control

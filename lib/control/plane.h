@@ -17,6 +17,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "control/alterations.h"
@@ -34,6 +35,7 @@
 #include "control/member_changes.h"
 #include "control/peers.h"
 #include "control/roll_call.h"
+#include "control/slow_disks.h"
 #include "control/storage_watch.h"
 #include "control/stall.h"
 #include "env/machine.h"
@@ -86,6 +88,7 @@ class Plane {
   // A data node's reports, which the leader needs; it may be this process.
   void report(const wire::EpochReport& report);
   void report(const reorg::JobReport& report);
+  std::optional<wire::DiskVerdict> report(const wire::DiskSpeed& speed);  // answers if this process leads
 
   // Obeys an order of `ndb set live` (live.h). Returns the name of the parameter.
   std::string set_live(std::string_view order);
@@ -116,6 +119,7 @@ class Plane {
   void drain_changes();
   void configure();
   void watch_store();
+  void judge_disk(env::LinkId link, Bytes body);
   void send_to_members();
   void send_epoch_orders();
   void send_drain_orders();
@@ -139,12 +143,14 @@ class Plane {
   RollCall roll_call_;
   IndexWatch index_watch_;
   StorageWatch storage_watch_;
+  SlowDisks slow_disks_;
   EpochClock epochs_;
   CatalogFeed feed_;
   Stall store_stall_;
   LiveValues live_;
   config::Settings settings_;
   std::uint64_t settings_generation_ = 0;  // of the configuration that they are from
+  std::uint8_t settings_level_ = 0;        // some defaults depend on the feature level
   std::shared_ptr<const meta::Catalog> catalog_;
   bool started_ = false;
   Time now_ = 0;

@@ -375,17 +375,23 @@ bool FileDisk::append(Bytes blocks) {
   return true;
 }
 
-void FileDisk::Impl::order_flush(std::uint64_t tag, bool is_noted) {
+void FileDisk::Impl::order_flush(std::uint64_t tag, bool is_noted, bool is_probe) {
   NDB_CHECK(started);
   {
     std::lock_guard lock(mutex);
-    flushes.push_back({tag, end, is_noted});
+    flushes.push_back({tag, end, is_noted, is_probe});
   }
   changed.notify_all();
 }
 
 void FileDisk::flush(std::uint64_t tag) { impl_->order_flush(tag, false); }
 void FileDisk::flush_and_note(std::uint64_t tag) { impl_->order_flush(tag, true); }
+void FileDisk::probe(std::uint64_t tag) { impl_->order_flush(tag, false, true); }
+
+store::SyncTimes FileDisk::sync_times() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->syncs;
+}
 
 void FileDisk::read_back(store::RedoFile from, std::uint64_t position, std::size_t bytes, std::uint64_t tag) {
   const RedoLayout& l = layout();

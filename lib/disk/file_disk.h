@@ -63,6 +63,8 @@ class FileDisk : public store::Disk {
   bool append(Bytes blocks) override;
   void flush(std::uint64_t tag) override;
   void flush_and_note(std::uint64_t tag) override;
+  void probe(std::uint64_t tag) override;
+  store::SyncTimes sync_times() const override;
   void read_back(store::RedoFile from, std::uint64_t position, std::size_t bytes, std::uint64_t tag) override;
   Result<Bytes> read_result() override;
   void trim(std::uint64_t position) override;

@@ -68,7 +68,9 @@ struct FileDisk::Impl {
   struct Flush {
     std::uint64_t tag, position;
     bool is_noted = false;
+    bool is_probe = false;
   };
+  store::SyncTimes syncs;
   std::deque<Flush> flushes;
   std::deque<Order> orders;  // of checkpoints and spills
   bool ending = false;
@@ -108,6 +110,7 @@ struct FileDisk::Impl {
   void redo_round(const std::deque<Flush>& wanted, std::uint64_t at);
   Failure write_redo(std::uint64_t position, Bytes bytes);
   Failure sync_redo();
+  void count_sync(Time began);
   void look_at_files();
   Failure carry_out(Order& o);
   int on_checkpoint(const Order& o, const char** what);
@@ -116,7 +119,7 @@ struct FileDisk::Impl {
   int copy_piece(Order& o);
   std::optional<int> continue_spill(Order& o);
   void order_gathered();
-  void order_flush(std::uint64_t tag, bool is_noted);
+  void order_flush(std::uint64_t tag, bool is_noted, bool is_probe = false);
   void order(Order o) {
     std::lock_guard lock(mutex);
     orders.push_back(std::move(o));

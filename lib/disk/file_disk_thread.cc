@@ -78,19 +78,30 @@ void FileDisk::Impl::look_at_files() {
 }
 
 void FileDisk::Impl::redo_round(const std::deque<Flush>& wanted, std::uint64_t at) {
+  const Time began = monotonic_now();
   if (!broken) {
     if (Failure f = write_redo(at, writing.view())) fail(std::move(f));
   }
   written = at + writing.size();
   if (wanted.empty()) return;
+  const bool has_redo = !touched.empty();
   if (!broken) {
     if (Failure f = sync_redo()) fail(std::move(f));
   }
   if (!broken) durable = at + writing.size();
+  const bool needs_probe = !broken && !has_redo && std::ranges::any_of(wanted, &Flush::is_probe);
+  if (has_redo || (needs_probe && noted_end->write_again())) count_sync(began);
   if (!broken && std::ranges::any_of(wanted, &Flush::is_noted)) noted_end->write(durable);
   for (const Flush& f : wanted) {
     if (options.stored) options.stored(f.tag, broken ? 1 : 0);
   }
+}
+
+void FileDisk::Impl::count_sync(Time began) {
+  const Time took = monotonic_now() - began;
+  const std::lock_guard lock(mutex);
+  syncs.count++;
+  syncs.total += took;
 }
 
 Failure FileDisk::Impl::write_redo(std::uint64_t position, Bytes bytes) {

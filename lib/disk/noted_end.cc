@@ -31,6 +31,11 @@ void NotedEnd::write(std::uint64_t position) {
   if (file_ && ::pwrite(file_.get(), &note, sizeof note, 0) != sizeof note) file_.reset();
 }
 
+bool NotedEnd::write_again() {
+  write(read());
+  return file_ && ::fdatasync(file_.get()) == 0;
+}
+
 Failure NotedEnd::remove() {
   file_.reset();
   if (Failure failure = remove_file(path_)) return failure;

@@ -16,6 +16,7 @@ class NotedEnd {
   std::uint64_t read() const;          // 0 = none
   void write(std::uint64_t position);  // without waiting for the device. After a failure, an earlier one stands
   Failure remove();                    // durably
+  bool write_again();                  // the same note, durably, so that the device is used. False: it has failed
 
  private:
   std::string directory_, path_;

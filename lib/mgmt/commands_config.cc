@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
+#include "config/intervals.h"
 #include "config/memory.h"
 #include "config/plain_text.h"
 #include "config/roles.h"
@@ -25,8 +26,8 @@ const meta::Generation* find_generation(const meta::Catalog& c, std::uint64_t nu
 }
 
 // A generation as NDB's programs know it: with its number and the cluster's name.
-config::Config binary_source(const meta::Generation& g) {
-  config::Config config = config::from_image(*g.image).config;
+config::Config binary_source(const meta::Catalog& catalog, const meta::Generation& g) {
+  config::Config config = config::config_in(catalog, *g.image);
   config.system["ConfigGenerationNumber"] = std::to_string(g.number);
   config.system["Name"] = g.image->name;
   return config;
@@ -130,10 +131,11 @@ std::set<NodeId> nodes_in_reserve(const meta::Catalog& c) {
 
 // NDB's binary form has no place for these, so a round trip must not remove them.
 void keep_own_parameters(const config::Config& present, config::Config* next) {
+  constexpr std::string_view kOwn[] = {config::kTotalMemory, config::kAutomaticMemory, "Spare", "SlowDiskTimeout"};
   for (config::Node& n : next->nodes) {
     const config::Node* before = present.find(n.id);
     if (before == nullptr || n.kind != config::Kind::ndbd) continue;
-    for (const std::string_view name : {config::kTotalMemory, config::kAutomaticMemory, std::string_view("Spare")}) {
+    for (const std::string_view name : kOwn) {
       std::string value = config::effective(present, *before, name);
       if (value != config::effective(*next, n, name)) n.written[std::string(name)] = std::move(value);
     }
@@ -178,7 +180,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
                   "");
   }
   config::ParseResult parsed = config::parse_any(next.text);
-  const config::Config present = config::from_image(*image).config;
+  const config::Config present = config::config_in(*context.seen, *image);
   const bool changes_goal = config::replicas(present) != config::replicas(parsed.config);
   if (config::changes_replicas(present, parsed.config) && (next.sets_goal || !changes_goal))
     config::forgive_group_sizes(parsed.problems);
@@ -233,6 +235,13 @@ std::vector<config::Problem> check_config_change(const Context& context, const c
   if (const Failure f = level_needed(*context.seen, meta::kLevelWithSpares);
       f && std::ranges::any_of(next.nodes, says_spare))
     problems.push_back({0, config::Severity::error, "Spare: " + f.sentence()});
+  const auto times_disk = [&](const config::Node& n) {
+    const config::Values stated = config::effective_values(next, n, [](const config::Parameter&) { return false; });
+    return stated.contains("SlowDiskTimeout");
+  };
+  if (const Failure f = level_needed(*context.seen, wire::kLevelWithSlowDisks);
+      f && std::ranges::any_of(next.nodes, times_disk))
+    problems.push_back({0, config::Severity::error, "SlowDiskTimeout: " + f.sentence()});
   for (const config::Node& n : next.nodes) {
     const meta::Node* slot = n.kind == config::Kind::ndbd ? context.seen->node(n.id) : nullptr;
     if (slot == nullptr || slot->type != meta::NodeType::api || !connected(context, *slot)) continue;
@@ -292,7 +301,7 @@ void get_config(Context& context, Session& s, const Request& r) {
     context.answer(s, reply.key("result", context.core.not_confirmed()).done());
     return;
   }
-  const config::Config config = known ? binary_source(*g) : *context.file;
+  const config::Config config = known ? binary_source(*context.seen, *g) : *context.file;
   if (r.command->name == "get config_v2") {
     context.answer(s, reply.ok().done_base64(kBinaryType, config::encode_config_v2(config, asker)));
     return;
@@ -425,9 +434,10 @@ void ndb_get_config(Context& context, Session& s, const Request& r) {
     reply.key("committed", context.member.committed());
   }
   reply.key("cluster_id", context.seen->cluster_id != 0 ? context.seen->cluster_id : context.stored_cluster);
-  context.answer(s, reply.done_text(r.number("effective") != 0
-                                        ? config::effective_text(config::from_image(*g->image).config, g->image->name)
-                                        : g->image->text));
+  const meta::Catalog& newest = newest_catalog(context);
+  if (newest.feature_level >= config::kLevelWithShortLeases) reply.key("short_leases", 1);
+  if (r.number("effective") == 0) return context.answer(s, reply.done_text(g->image->text));
+  context.answer(s, reply.done_text(config::effective_text(config::config_in(newest, *g->image), g->image->name)));
 }
 
 void ndb_config_history(Context& context, Session& s, const Request& r) {

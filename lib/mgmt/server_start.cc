@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "config/diff.h"
 #include "config/image.h"
+#include "config/intervals.h"
 #include "config/roles.h"
 #include "log/stored.h"
 #include "mgmt/commands.h"
@@ -231,12 +232,12 @@ void Server::propose_file() {
   if (now_is->generation == 0 && options_.default_logic) name = config::default_cluster_name(now_s());
   auto image = std::make_shared<meta::StoredConfig>(config::to_image(*file_, options_.config_text, name));
   if (now_is->generation != 0) {
-    config::ParseResult present = config::from_image(*now_is->config());
-    const std::vector<config::Change> changes = config::diff_in_cluster(present.config, *file_, now_is->nodes);
+    const config::Config present = config::config_in(*now_is, *now_is->config());
+    const std::vector<config::Change> changes = config::diff_in_cluster(present, *file_, now_is->nodes);
     if (!is_current() && std::ranges::any_of(changes, lowers_memory)) return;  // the nodes have yet to report
     file_checked_ = true;
     if (changes.empty()) return;
-    for (const config::Problem& problem : check_config_change(context_, present.config, *file_, file_is_foreign_)) {
+    for (const config::Problem& problem : check_config_change(context_, present, *file_, file_is_foreign_)) {
       if (problem.severity != config::Severity::error) continue;
       refuse_file(fmt::format("the configuration file '{}' is not an allowed change of generation {}: {}",
                               options_.config_source, now_is->generation, problem.text));
@@ -244,7 +245,7 @@ void Server::propose_file() {
     }
     const std::string text = reloaded_text(context_, options_.config_text);
     const config::Config next = config::parse_running(text).config;
-    if (config::diff(present.config, next).empty()) return;
+    if (config::diff(present, next).empty()) return;
     *image = config::to_image(next, text, name);
   }
   change.generation = {0, now_s(), options_.who, options_.config_source, {}, std::move(image)};

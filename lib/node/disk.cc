@@ -90,6 +90,7 @@ static bool lacks_next_file(const wire::DiskReport& report, const meta::Catalog&
 const char* Node::reason_to_leave() const {
   if (disk_watch_.disk_timed_out()) return wire::kDiskTimedOut;
   if (workers_.any([](const Status& s) { return s.redo_runs_out; })) return wire::kRedoRunsOut;
+  if (has_left_for_speed()) return wire::kLeftForSlowDisk;
   const meta::Catalog& catalog = *context_.catalog;
   if (catalog.disk.spaces().empty() || catalog.feature_level < wire::kLevelWithReplays) return nullptr;
   const bool has_left = stop_ != Stop::no && !in_sync();
@@ -100,8 +101,28 @@ const char* Node::reason_to_leave() const {
 // long as it runs, operators see why it is down.
 bool Node::awaits_disk() const {
   const meta::Node* self = context_.self();
-  return stop_status_ == kExitRestart && reason_to_leave() != nullptr && self != nullptr &&
-         self->state == meta::NodeState::down;
+  if (stop_status_ != kExitRestart || self == nullptr) return false;
+  // If the log has missed a planned stop, the leader declares the node dead.
+  return has_left_for_speed() || (reason_to_leave() != nullptr && self->state == meta::NodeState::down);
+}
+
+bool Node::has_left_for_speed() const { return stops_for_speed_ && stop_ == Stop::gone && disk_speed_.must_be_out(); }
+
+// With every heartbeat. A slow node is healthy otherwise, so it leaves by a planned stop.
+void Node::watch_disk_speed() {
+  const bool is_full = store_.disk_full() || workers_.any([](const Status& s) { return s.disk_full; });
+  const bool is_sound = stop_ == Stop::no && !is_full && !disk_watch_.disk_is_late() && reason_to_leave() == nullptr;
+  disk_speed_.report(disk_watch_.disk_stall(), is_sound, has_left_for_speed());
+  if (disk_speed_.must_be_out() && stop_ == Stop::no && workers_.recovered()) {
+    if (may_hold_last_copy(*context_.catalog, options_.node)) return;  // the verdict is outdated
+    NDB_PROBE("node.leaves_for_slow_disk");
+    log(env::Severity::warning, "its disk is too slow: leaving its node group until the disk is well");
+    begin_stop(kExitRestart, false);
+    stops_for_speed_ = true;
+  } else if (stops_for_speed_ && !disk_speed_.must_be_out() && stop_ != Stop::gone && !lease_returned_) {
+    NDB_PROBE("node.stays_despite_slow_disk");
+    cancel_stop("no other member has a much faster disk any more");
+  }
 }
 
 // For people, while the node serves. Empty: no trouble.
@@ -112,6 +133,7 @@ const char* Node::trouble() const {
     return "its disk is full: checkpoints wait for room, and so do writes when the redo log is full";
   }
   if (store_.disk_full()) return "its disk is full";
+  if (!disk_speed_.trouble().empty()) return disk_speed_.trouble().c_str();
   const auto is_full = [](const WorkerProxy& w) { return w.details.memory_used >= limits::kWorkerBytesMax / 100 * 85; };
   return std::ranges::any_of(workers_, is_full)
              ? "a worker has nearly filled its 56 GiB; spread the tables over more workers"

@@ -24,6 +24,7 @@ class DiskWatch {
   // With every heartbeat. `closing`: the last epoch that the leader began to close.
   void look(Epoch closing, bool leased);
 
+  Time disk_stall() const { return disk_; }
   bool disk_is_late() const { return disk_ >= timeout_ / 3; }
   bool disk_timed_out() const { return disk_ >= timeout_; }
   bool epoch_is_late() const { return epoch_.lasted() >= timeout_ / 3; }

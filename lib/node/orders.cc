@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "base/text.h"
 #include "node/node.h"
+#include "wire/trouble.h"
 
 namespace ndb::node {
 
@@ -57,6 +58,7 @@ void Node::die(const std::string& why) {
 
 void Node::begin_stop(int status, bool forced) {
   stop_forced_ = stop_forced_ || forced;
+  if (std::exchange(stops_for_speed_, false)) stop_status_ = status;  // an order takes that stop over
   if (stop_ != Stop::no) return;
   stop_status_ = status;
   stop_ = Stop::draining;
@@ -81,6 +83,7 @@ void Node::begin_to_flush() {
 void Node::cancel_stop(const std::string& why) {
   log(env::Severity::warning, "not stopping after all: " + why);
   stop_ = Stop::no;
+  stops_for_speed_ = false;
   lease_returned_ = false;
   next_heartbeat_ = context_.now;
   workers_.tell_all({.kind = Directive::Kind::no_new, .a = 0});
@@ -126,6 +129,14 @@ bool Node::vote_is_spare() const {
          may_hold_last_copy(*context_.catalog, options_.node);
 }
 
+meta::NodeDown Node::own_stop() const {
+  meta::NodeDown stop{options_.node, context_.incarnation, "stopped", stop_forced_};
+  const char* fault = stops_for_speed_ ? wire::kLeftForSlowDisk : reason_to_leave();
+  if (fault != nullptr && stop_status_ == kExitRestart) stop.reason = wire::disk_fault_in(fault);
+  if (stops_for_speed_) stop.failed_s = (context_.now + context_.out->unix_offset) / kSecond;  // a spare may replace it
+  return stop;
+}
+
 // New transactions go to other nodes; those under way get a moment to finish; then the node announces its stop in the
 // log, so that its fragments have new primaries before its ports close.
 void Node::continue_stop() {
@@ -151,8 +162,7 @@ void Node::continue_stop() {
     }
     if (stop_ == Stop::flushing && workers_.heard(lease_mark_)) {
       meta::Command c;
-      const char* why = stop_status_ == kExitRestart && reason_to_leave() != nullptr ? "its disk is full" : "stopped";
-      c.body = meta::NodeDown{options_.node, context_.incarnation, why, stop_forced_};
+      c.body = own_stop();
       stop_request_ = member_.draw_request_id();
       c.request = stop_request_;
       member_.propose(context_.now, std::move(c), context_.now + 2 * kSecond);

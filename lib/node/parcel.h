@@ -79,6 +79,7 @@ enum State : std::uint64_t {
   kInSync = 2,   // checkpoints may be written
   kDamaged = 4,  // some worker's files are: no worker continues with its own
   kStalled = 8,  // commits do not become durable: no new writes
+  kTimesDisk = 16,  // it may be slow: probe it when it is idle
 };
 
 // What peer_rounds.h needs to know of a worker.
@@ -131,6 +132,7 @@ struct Details {
   std::uint64_t rows = 0;
   txn::WorkerCounters counters;
   wire::DiskReport disk;
+  store::SyncTimes syncs;
   std::uint64_t unacknowledged_bytes = 0;
   std::uint64_t feed_lag_ms = 0;
   Epoch feed_position = UINT64_MAX;

@@ -229,7 +229,8 @@ void WorkerPart::disk_progress() {
     if ((state_ & kDamaged) == 0) worker_.recover_some();
     return;
   }
-  if (joining_) worker_.persistence().probe_disk();
+  const bool times_disk = (state_ & kTimesDisk) != 0;
+  if (joining_ || times_disk) worker_.persistence().probe_disk(times_disk);
   worker_.persistence().checkpoint_step((state_ & kInSync) != 0 && !epoch_steps_.flushes());
 }
 
@@ -312,6 +313,7 @@ void WorkerPart::tell_details(Details* d) {
   d->rows = worker_.replicas().primary_rows();
   d->counters = worker_.counters();
   d->disk = worker_.disk_data().report();
+  d->syncs = worker_.persistence().sync_times();
   d->unacknowledged_bytes = worker_.unacknowledged_bytes();
   d->feed_lag_ms = worker_.files().feed_lag_ms();
   d->feed_position = worker_.files().feed_position();

@@ -47,7 +47,7 @@ std::string Cluster::config_text() const {
   if (settings_.disk_timeout_ms != 0)
     s += fmt::format("TimeBetweenGlobalCheckpointsTimeout={}\n", settings_.disk_timeout_ms);
   if (settings_.client_interval_ms != 0) s += fmt::format("HeartbeatIntervalDbApi={}\n", settings_.client_interval_ms);
-  if (std::string_view(settings_.parameters).find("HeartbeatIntervalDbDb") == std::string_view::npos)
+  if (!settings_.default_leases && !std::string_view(settings_.parameters).contains("HeartbeatIntervalDbDb"))
     s += fmt::format("HeartbeatIntervalDbDb={}\n", limits::kLease / 4 / kMillisecond);  // faults soon have effects
   s += settings_.parameters;
   const auto zone_of = [&](ProcessId p) {
@@ -378,6 +378,12 @@ void Cluster::hang_disks(ProcessId p, std::uint32_t disks) {
   for (WorkerId w = 0; processes_[p].rows && w < processes_[p].workers; w++)
     processes_[p].rows->set_hung(w, (disks >> w & 1u) != 0);
   processes_[p].disk->set_hung((disks & kLogDisk) != 0);
+}
+
+void Cluster::slow_disks(ProcessId p, std::uint32_t disks, Time more) {
+  for (WorkerId w = 0; processes_[p].rows && w < processes_[p].workers; w++)
+    processes_[p].rows->set_slowness(w, (disks >> w & 1u) != 0 ? more : 0);
+  processes_[p].disk->set_slowness((disks & kLogDisk) != 0 ? more : 0);
 }
 
 // All other servers, or only the management servers. A leader behind a firewall would declare all others dead.

@@ -52,6 +52,7 @@ struct ClusterSettings {
   const char* parameters = "";           // further lines of [ndbd default]
   std::vector<std::uint32_t> zones{};    // LocationDomainId by process: the management servers, then the data nodes
   std::uint8_t first_level = 0;          // the feature level; 0 = the newest
+  bool default_leases = false;           // else those of data nodes are the shortest, unless `parameters` sets them
   std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
   bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
   static ClusterSettings draw(Prng& prng);
@@ -106,6 +107,7 @@ class Cluster {
   // Lets these disks of a process hang, and the others answer. Bit w stands for that of worker w.
   static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
   void hang_disks(ProcessId p, std::uint32_t disks);
+  void slow_disks(ProcessId p, std::uint32_t disks, Time more);  // likewise: each of their requests takes longer
   void fill_disks(NodeId id, bool full) { processes_[data_[id - 1u]].rows->set_full(full); }
   MemoryDisk& redo_disk(NodeId id, WorkerId w) { return processes_[data_[id - 1u]].rows->disk(w); }
   MemoryDataFiles& data_files(NodeId id, WorkerId w) { return processes_[data_[id - 1u]].rows->data_files(w); }

@@ -19,7 +19,7 @@ class LogDisk {
     if (hung_ && promise() != promised_) block();
     if (busy_ || hung_ || store_->pending() == 0) return;
     busy_ = true;
-    world_.after(world_.draw_store_delay(process_),
+    world_.after(world_.draw_store_delay(process_) + slowness_,
                  [this, start_number = world_.start_number(process_), round = round_] {
                    if (round != round_) return;
                    busy_ = false;
@@ -37,6 +37,7 @@ class LogDisk {
     stepped();
     if (std::exchange(blocks_, false)) world_.resume(process_);
   }
+  void set_slowness(Time more) { slowness_ = more; }  // for each request
   // The process died: any number of the first orders survive.
   void crashed() {
     round_++;
@@ -69,6 +70,7 @@ class LogDisk {
   std::unique_ptr<MemoryLogStore> set_aside_;
   ProcessId process_ = 0;
   bool busy_ = false;
+  Time slowness_ = 0;
   bool hung_ = false, blocks_ = false;
   std::pair<std::uint64_t, std::uint64_t> promised_;  // when it began to hang
   std::uint64_t round_ = 0;

@@ -71,6 +71,7 @@ class MemoryDisk : public store::Disk {
     trim_ = keep;
     position_ = durable_ = end;
     if (noted_end_ > end) noted_end_ = 0;
+    syncs_ = {};
     started_ = true;
   }
 
@@ -104,6 +105,8 @@ class MemoryDisk : public store::Disk {
     flush(tag);
     orders_.back().id = position_;
   }
+  void probe(std::uint64_t tag) override { flush(tag); }
+  store::SyncTimes sync_times() const override { return syncs_; }
   void trim(std::uint64_t position) override {
     NDB_CHECK(position <= position_);
     trim_ = std::max(trim_, position);
@@ -170,13 +173,14 @@ class MemoryDisk : public store::Disk {
   // ---- the simulator's side
   std::size_t pending() const { return orders_.size(); }
   // Makes the next orders durable up to and including one that has a completion; false: there was none.
-  bool complete(Completion* c) {
+  bool complete(Completion* c, Time took = 0) {
     while (!orders_.empty()) {
       Order o = std::move(orders_.front());
       orders_.pop_front();
       const bool no_room = lacks_room(o);
       if (!broken_ && !no_room) carry_out(o);
       if (o.tag == 0) continue;
+      if (o.kind == Kind::flush) syncs_ = {syncs_.count + 1, syncs_.total + took};
       *c = {o.tag, broken_ ? 1 : no_room ? kNoRoom : 0};
       return true;
     }
@@ -300,6 +304,7 @@ class MemoryDisk : public store::Disk {
   }
 
   const store::RedoLayout layout_;
+  store::SyncTimes syncs_;
   std::vector<char> ring_;  // durable, without the files' headers
   std::vector<store::RedoFileHeader> files_;
   std::map<std::uint64_t, std::string> checkpoints_, spills_;

@@ -70,6 +70,7 @@ class RowDisks {
     work(worker);
     work_on_files(worker);
   }
+  void set_slowness(std::size_t worker, Time more) { disks_[worker]->slowness = more; }  // for each request
   void crashed(bool power) {
     round_++;
     for (auto& d : disks_) {
@@ -95,18 +96,19 @@ class RowDisks {
     std::size_t files_busy = 0;  // requests whose ends are scheduled
     bool busy = false;
     bool hung = false;
+    Time slowness = 0;
   };
   void work(std::size_t w) {
     if (disks_[w]->busy || disks_[w]->hung || disks_[w]->disk.pending() == 0) return;
     disks_[w]->busy = true;
-    world_.after(world_.draw_store_delay(process_),
-                 [this, w, start_number = world_.start_number(process_), round = round_] {
-                   if (round != round_) return;
-                   disks_[w]->busy = false;
-                   MemoryDisk::Completion c;
-                   if (disks_[w]->disk.complete(&c)) world_.stored_now(process_, start_number, c.tag, c.status);
-                   if (round == round_) work(w);
-                 });
+    const Time delay = world_.draw_store_delay(process_) + disks_[w]->slowness;
+    world_.after(delay, [this, w, delay, start_number = world_.start_number(process_), round = round_] {
+      if (round != round_) return;
+      disks_[w]->busy = false;
+      MemoryDisk::Completion c;
+      if (disks_[w]->disk.complete(&c, delay)) world_.stored_now(process_, start_number, c.tag, c.status);
+      if (round == round_) work(w);
+    });
   }
   // Most requests are as fast as those of an SSD; some take as long as a sync.
   void work_on_files(std::size_t w) {

@@ -20,6 +20,7 @@
 
 #include "base/bytes.h"
 #include "base/errors.h"
+#include "base/ids.h"
 
 namespace ndb::store {
 
@@ -47,6 +48,12 @@ struct RedoLayout {
 };
 
 enum class RedoFile : std::uint8_t { none, spill, ring };  // which kind of file holds a position
+
+// Of the flushes and probes that have reached the device, without the time that they waited for their turn.
+struct SyncTimes {
+  std::uint64_t count = 0;
+  Time total = 0;
+};
 
 // The reading half: at a start, for --dump and --check-files.
 class DiskReader {
@@ -103,6 +110,8 @@ class Disk : public DiskReader {
   // The same, and it notes that end apart from the log, so that a start can tell a damaged end from a torn one. The
   // note survives the process, but not always a loss of power.
   virtual void flush_and_note(std::uint64_t tag) { flush(tag); }
+  virtual void probe(std::uint64_t tag) = 0;  // a flush that reaches the device even if nothing was appended
+  virtual SyncTimes sync_times() const = 0;
   virtual void trim(std::uint64_t position) = 0;  // the ring need not keep the redo before it
   // Reads durable redo for a feed, up to the end of its file. One read at a time. Once the tag has ended, read_result()
   // has the bytes; they are void if the ring has come round to them, or their spill was removed, meanwhile.

@@ -10,7 +10,7 @@ namespace ndb::wire {
 
 inline constexpr std::uint8_t kLevelWithClientLeases = 10;  // of the node's program; earlier ones may close the link
 inline constexpr int kIntervalsInLease = 4;
-// The lowest value and the default of HeartbeatIntervalDbApi.
+// The lowest value of HeartbeatIntervalDbApi, and the one that both ends assume until they know the real one.
 inline constexpr Time kClientIntervalMin = 100 * kMillisecond;
 inline constexpr Time kClientIntervalDefault = 1500 * kMillisecond;
 

@@ -6,10 +6,14 @@ export NDB_WAIT_NOTES=0   # what a tool prints must not depend on the speed of t
 
 # A configuration with a management server 10, data nodes $1.. and two API nodes; $REPLICAS (2), $MEMORY (32M) and lines in
 # $DEFAULTS go to [ndbd default], lines in $EXTRA to the end.
+# A busy machine must not cost a lease, so both heartbeat intervals are long, unless $DEFAULTS names them or $USUAL_LEASES is set.
 write_config() {
-  printf '[ndbd default]\nNoOfReplicas=%s\nDataMemory=%s\n%s\n\n' "${REPLICAS:-2}" "${MEMORY:-32M}" "${DEFAULTS:-}"
-  printf '[ndb_mgmd]\nNodeId=10\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s\n' "$PORT" "$DIR"
-  local id
+  local id name
+  printf '[ndbd default]\nNoOfReplicas=%s\nDataMemory=%s\n%s\n' "${REPLICAS:-2}" "${MEMORY:-32M}" "${DEFAULTS:-}"
+  for name in HeartbeatIntervalDb{Db,Api}; do
+    [[ -n ${USUAL_LEASES:-} || ${DEFAULTS:-} == *$name* ]] || echo "$name=1500"
+  done
+  printf '\n[ndb_mgmd]\nNodeId=10\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s\n' "$PORT" "$DIR"
   for id in "$@"; do
     printf '\n[ndbd]\nNodeId=%s\nHostName=127.0.0.1\nDataDir=%s\n' "${id%:*}" "$DIR"
     case $id in *:free) printf 'NodeGroup=65536\n' ;; esac

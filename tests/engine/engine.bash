@@ -1,6 +1,14 @@
 # shellcheck shell=bash
 # A sandbox with MariaDB servers, for the tests of the storage engine. Load `cluster` first.
 
+# A busy machine must not cost a lease, so a new sandbox has long heartbeat intervals, unless its own options set others.
+ndb-sandbox() {
+  if [[ $1 == start && ${2:-} == --dir=* && ! -e ${2#--dir=}/config.ini ]]; then
+    set -- start --set=HeartbeatIntervalDb{Db,Api}=1500 "${@:2}"
+  fi
+  command ndb-sandbox "$@"
+}
+
 # start_sql [OPTION..]: for setup_file. The options go to 'ndb-sandbox start'; without any, it has two SQL servers.
 # Many tests compare with InnoDB, so the servers allow local tables, unless PLAIN is set.
 start_sql() {

@@ -19,11 +19,11 @@ setup_file() {
   for n in 1 2; do
     printf '%s\n' '[mariadbd]' "basedir=$SERVER" "datadir=$DIR/h$n" "socket=$DIR/h$n.sock" "bind_address=127.0.0.$n" \
       "port=${ports[0]}" "user=$(id -un)" skip_grant_tables skip_innodb default_storage_engine=MyISAM >h$n.cnf
-    block_of DEPLOY sh 3 | grep -E '^(max|extra)_' | on_loopback >>h$n.cnf
+    block_of DEPLOY sh 2 | sed -nE 's/^ *((max|extra)_.*):/\1 =/p' | on_loopback >>h$n.cnf
     mkdir h$n
   done
   unpack haproxy
-  block_of DEPLOY sh 5 | sed -n '/^global/,/^END/p' | sed "/^END/d; /^  user/d; s,/run/haproxy,$DIR," | on_loopback >haproxy.cfg
+  block_of DEPLOY sh 3 | sed -n '/^global/,/^END/p' | sed "/^END/d; /^  user/d; s,/run/haproxy,$DIR," | on_loopback >haproxy.cfg
 
   mkdir bin
   cat >bin/systemctl <<'END'

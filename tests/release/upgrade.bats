@@ -8,7 +8,7 @@ teardown() { finish; }
 
 @test "two releases work together until the feature level is raised" {
   if cmp -s "$NDB_OLD_BIN/ndb-node" "$BIN/ndb-node"; then echo 'both releases are the same' && return 1; fi
-  old start_cluster 1 2 3 4
+  USUAL_LEASES=1 old start_cluster 1 2 3 4
   newest=$(grep -oP 'kNewestLevel = \K\d+' "$BATS_TEST_DIRNAME/../../lib/meta/features.h")
   raises=$(ndb-mgm show --format=json | jq ".feature_level < $newest") # not every release adds a level
   old load_rows 50000

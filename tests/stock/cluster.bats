@@ -9,7 +9,7 @@ setup_file() {
   PORT=$(free_port)
   export DIR PORT XDG_STATE_HOME=$DIR NDB_CONNECTSTRING=127.0.0.1:$PORT
   local defaults=$'DataMemory=80M\nNoOfFragmentLogFiles=4\nFragmentLogFileSize=4M\nSharedGlobalMemory=20M\nStartPartialTimeout=3000\nStartNoNodegroupTimeout=2000'
-  DEFAULTS=$defaults write_config 1 2 3:free 4:free | sed '/^DataMemory=32M$/d; s/^NodeId=50$/&\nHostName=127.0.0.1/' >"$DIR/config.ini"
+  USUAL_LEASES=1 DEFAULTS=$defaults write_config 1 2 3:free 4:free | sed '/^DataMemory=32M$/d; s/^NodeId=50$/&\nHostName=127.0.0.1/' >"$DIR/config.ini"
   "$NDB_STOCK/ndb_mgmd" -f "$DIR/config.ini" --configdir="$DIR" --nodaemon >"$DIR/mgmd.log" 2>&1 3>&- &
   echo $! >"$DIR/mgmd.started"
   listens() { (exec 4<>"/dev/tcp/127.0.0.1/$PORT") 2>/dev/null; }

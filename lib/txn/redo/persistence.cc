@@ -129,8 +129,12 @@ void Persistence::flush(Epoch completed, Round round) {
   round == Round::of_peers ? disk_->flush_and_note(tag) : disk_->flush(tag);
 }
 
-void Persistence::probe_disk() {
-  if (flushes_.empty() && context_.now - flushed_at_ >= kProbeEvery && disk_->durable() < disk_->position()) flush(0);
+void Persistence::probe_disk(bool even_if_idle) {
+  if (!flushes_.empty() || context_.now - flushed_at_ < kProbeEvery) return;
+  if (disk_->durable() < disk_->position()) return flush(0);
+  if (!even_if_idle) return;
+  flushes_.push_back({tags_.take(), 0, Round::of_leader});
+  disk_->probe(flushes_.back().tag);
 }
 
 void Persistence::rows_arrive() {

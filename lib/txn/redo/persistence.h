@@ -31,7 +31,9 @@ class Persistence {
   bool redo_runs_out() const { return disk_full() && ring_room() < marks_.roomy; }
   std::uint64_t flush_awaited() const { return flushes_.empty() ? 0 : flushes_.front().tag; }  // the oldest; 0 = none
   // A node that is being filled flushes no epochs. This flushes its redo now and then, so that a hung disk is noticed.
-  void probe_disk();
+  // With `even_if_idle` the device is used in any case, and so is timed (node/disk_speed.h).
+  void probe_disk(bool even_if_idle = false);
+  store::SyncTimes sync_times() const { return logs() ? disk_->sync_times() : store::SyncTimes{}; }
   // Commits do not become durable, so no new writes are admitted (node/disk_watch.h).
   void set_stalled(bool stalled) { stalled_ = stalled; }
   bool stalled() const { return stalled_; }

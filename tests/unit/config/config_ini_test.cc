@@ -53,7 +53,7 @@ TEST_CASE("the table of parameters is consistent") {
   }
   // What the programs do when nobody writes anything is what the table says.
   CHECK(to_number(find_parameter(Kind::ndbd, "HeartbeatIntervalDbDb")->default_value) * 4 * kMillisecond ==
-        static_cast<std::uint64_t>(6 * kSecond));
+        static_cast<std::uint64_t>(2 * kSecond));
   const Parameter* memory = find_parameter(Kind::ndbd, "datamemory");
   REQUIRE(memory);
   CHECK(memory->name == "DataMemory");

@@ -26,7 +26,7 @@ TEST_CASE("settings without a configuration are the table's defaults") {
   CHECK(s.data_memory == std::uint64_t{98} << 20);
   CHECK(s.lock_wait == 1200 * kMillisecond);
   CHECK(s.inactive == kNever);
-  CHECK(4 * s.heartbeat_interval == 6 * kSecond);
+  CHECK(4 * s.heartbeat_interval == 2 * kSecond);
   CHECK(s.start_partial == 30 * kSecond);
   CHECK(s.start_partitioned == kNever);
   CHECK(s.log_levels.size() == 11);

@@ -70,7 +70,7 @@ const std::string kText =
 
 // Whether a data node obeys another value than NDB's default where nobody has written one.
 bool own_default(std::string_view parameter) {
-  return parameter == "HeartbeatIntervalDbDb" || parameter == "TimeBetweenGlobalCheckpointsTimeout" ||
+  return parameter.starts_with("HeartbeatIntervalDb") || parameter == "TimeBetweenGlobalCheckpointsTimeout" ||
          parameter == "MaxNoOfTables" || parameter.starts_with("LogLevel");
 }
 
