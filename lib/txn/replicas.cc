@@ -36,7 +36,8 @@ void Replicas::set_memory(std::uint64_t bytes) {
 // Versions do not count against DataMemory, so no writer fails for them. They give way as the rows grow.
 std::uint64_t Replicas::bytes_for_versions() const {
   if (context_.slice_rows < limits::kSliceRowsMin) return 64u << 10;  // in tests, few rows play many
-  const std::uint64_t free = claim_.for_rows() - std::min(claim_.for_rows(), wanted());
+  const std::uint64_t kept = wanted() - std::min(wanted(), slab_.stale_bytes());  // a sweep is about to free those
+  const std::uint64_t free = claim_.for_rows() - std::min(claim_.for_rows(), kept);
   const std::uint64_t workers = claim_.total() / std::max<std::uint64_t>(claim_.share(), 1);
   return std::max(limits::old_versions_bytes(claim_.share()), free / std::max<std::uint64_t>(workers, 1));
 }
@@ -134,10 +135,10 @@ void Replicas::place(Replica& r) {
 }
 
 void Replicas::remove_table(TableId id) {
-  for (auto& [view, r] : departed_) {
-    if (r->ref.table == id) dropped_replicas_.push_back(std::move(r));
+  for (Departed& d : departed_) {
+    if (d.replica->ref.table == id) dropped_replicas_.push_back(std::move(d.replica));
   }
-  std::erase_if(departed_, [](const auto& d) { return d.second == nullptr; });
+  std::erase_if(departed_, [](const Departed& d) { return d.replica == nullptr; });
   dropped_tables_.push_back(std::move(tables_[id]));
 }
 
@@ -174,17 +175,31 @@ void Replicas::remove_later(std::unique_ptr<Replica> r) {
 }
 
 Replica* Replicas::find_departed(FragmentRef ref, View view) const {
-  for (const auto& [left, r] : departed_) {
+  for (const auto& [left, r, place] : departed_) {
     if (r->ref == ref && r->made <= view && view < left) return r.get();
   }
   return nullptr;
 }
 
 void Replicas::remove_departed(View upto) {
-  for (; !departed_.empty() && departed_.front().first <= upto; departed_.pop_front()) {
-    dropped_replicas_.push_back(std::move(departed_.front().second));
+  for (; !departed_.empty() && departed_.front().left <= upto; departed_.pop_front()) {
+    dropped_replicas_.push_back(std::move(departed_.front().replica));
     context_.continue_soon();
   }
+}
+
+bool Replicas::sweep_departed(const store::Compaction& compaction) {
+  work::add(departed_.size() / 8);
+  for (Departed& d : departed_) {
+    if (!d.replica->rows.ordered().has_stale()) continue;
+    while (!compaction.over()) {
+      if (d.replica->rows.compact_some(compaction, &d.swept)) continue;
+      d.swept = Departed{}.swept;
+      break;
+    }
+    return true;
+  }
+  return false;
 }
 
 void Replicas::remove_rows(Replica& r) {

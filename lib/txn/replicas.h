@@ -68,6 +68,7 @@ class Replicas {
   Replica* find_departed(FragmentRef ref, View view) const;  // that the fragment had in this view; null: none
   bool has_departed() const { return !departed_.empty(); }
   void remove_departed(View upto);  // those that had left by this view
+  bool sweep_departed(const store::Compaction& compaction);  // frees rows that they have dropped. False: none is left
   // Gives it the ordered indexes of its table. Those that it had, and its table has no longer, are freed.
   void define_ordered(Replica& r);
   void empty_ordered(Replica& r);  // its ordered indexes have to be built anew
@@ -148,7 +149,12 @@ class Replicas {
   std::size_t size_ = 0;                             // their replicas
   std::vector<std::unique_ptr<TableState>> dropped_tables_;
   std::vector<std::unique_ptr<Replica>> dropped_replicas_;
-  std::deque<std::pair<View, std::unique_ptr<Replica>>> departed_;  // each with the view in which it left
+  struct Departed {
+    View left = 0;
+    std::unique_ptr<Replica> replica{};
+    store::CompactionPlace swept{.hash = store::CompactionPlace::kBehindRows};
+  };
+  std::deque<Departed> departed_;
   std::vector<std::unique_ptr<store::Fragment>> dropped_rows_;
   std::vector<std::unique_ptr<store::Tree>> dropped_trees_;
   std::vector<Writer> retired_;

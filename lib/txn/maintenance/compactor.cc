@@ -154,7 +154,10 @@ void Compactor::sweep(const store::Compaction& compaction) {
   }
   const bool clears = phase_ == Phase::clearing;
   const Replica* r = clears && slab_.stale_bytes() == 0 ? nullptr : replicas_.next(&next_replica_);
-  if (r == nullptr && clears) return begin_choosing();
+  if (r == nullptr && clears) {
+    if (!replicas_.sweep_departed(compaction)) begin_choosing();
+    return;
+  }
   if (r == nullptr) {
     phase_ = Phase::idle;
     return;
