@@ -6,6 +6,7 @@
 
 #include "archive.h"
 #include "backup_expect.h"
+#include "backup_rehearse.h"
 #include "backup_remote.h"
 #include "backup_run.h"
 #include "base/shell_word.h"
@@ -41,18 +42,18 @@ struct BackupCommand final : Command {
   bool is_quiet = false;
 
   void declare(Options& o) override {
-    o.text("verb", &verb, "run, expect, start, status, list, verify, fetch, abort, remove, prune or archive", "VERB",
-           true);
+    o.text("verb", &verb, "run, expect, start, status, list, verify, rehearse, fetch, abort, remove, prune or archive",
+           "VERB", true);
     o.text("id", &subject,
            "the backup (default: the next, running or newest one); archive: start, stop or status; expect: none", "ID");
     o.list("--table", &tables, "start: only this table; may be given again", "NAME");
     o.text("--to", &directory, "the shared directory of the backups; fetch: a file, or -", "PATH");
     o.text("--remote", &remote, "object storage, as rclone names it", "NAME:PATH");
-    o.text("--cluster", &cluster_id, "list, verify, prune with --remote: only the backups of this cluster", "ID");
+    o.text("--cluster", &cluster_id, "with --remote: only the backups of this cluster", "ID");
     o.flag("--encrypt", &encrypt, "run, start: encrypt with a passphrase");
     o.text("--password-file", &password_file, "file with the passphrase; -: standard input", "FILE");
     o.choice("--compress", &compress, "run, start: how to compress", {"zstd", "none"});
-    o.flag("-w,--wait", &wait, "start: wait until the backup is complete");
+    o.flag("-w,--wait", &wait, "start: wait until the backup is complete; run: first wait for the cluster");
     o.number("--timeout", &timeout_s, "with --wait: the longest wait; 0 = no limit", "SECONDS");
     o.number("--keep", &keep, "run, expect, prune: the number of complete backups that stay", "N");
     o.text("--max-age", &max_age, "expect: how old the newest verified backup may be, such as 26h", "DURATION");
@@ -75,6 +76,7 @@ struct BackupCommand final : Command {
     id = static_cast<std::uint64_t>(number);
     if (verb == "prune" && keep == 0) return tool.usage("prune needs --keep=N, the number of backups that stay");
     if (verb == "run") return run_nightly(tool);
+    if (verb == "rehearse") return rehearse(tool);
     if (reads_manifests()) return in_remote(tool);
     if (verb == "start" || verb == "status" || verb == "abort") {
       if (tool.is_stock()) return verb == "start" ? start_in_stock(tool) : running_in_stock(tool);
@@ -85,8 +87,9 @@ struct BackupCommand final : Command {
     if (verb == "abort") return abort(tool);
     if (verb == "remove") return remove(tool);
     if (verb == "prune") return prune(tool);
-    return tool.usage("'" + verb +
-                      "' is none of run, expect, start, status, list, verify, fetch, abort, remove, prune, archive");
+    return tool.usage(fmt::format(
+        "'{}' is none of run, expect, start, status, list, verify, rehearse, fetch, abort, remove, prune, archive",
+        verb));
   }
 
  private:
@@ -97,21 +100,24 @@ struct BackupCommand final : Command {
     if (!tables.empty() && verb != "start") return "--table";
     if (encrypt && !writes) return "--encrypt";
     if (compress != "zstd" && !writes) return "--compress";
-    if (!directory.empty() && !writes && !prunes && !expects && verb != "fetch") return "--to";
+    if (!directory.empty() && !writes && !prunes && !expects && verb != "fetch" && verb != "rehearse")
+      return "--to";
     if (keep != 0 && !prunes && !expects && verb != "run") return "--keep";
     if (!max_age.empty() && !expects) return "--max-age";
     if (!archive_place.empty() && !expects) return "--archive";
     return prunes && !subject.empty() ? "id" : nullptr;
   }
 
-  bool reads_manifests() const { return !remote.empty() && (verb == "list" || verb == "verify" || verb == "prune"); }
+  bool reads_manifests() const {
+    return !remote.empty() && (verb == "list" || verb == "verify" || verb == "rehearse" || verb == "prune");
+  }
 
   // Why --to, --remote and --cluster do not fit the verb; empty: they do.
   std::string wrong_place() const {
     // An archiver that an earlier release has started in such a folder can still be stopped.
     if (archive::is_url(directory) && subject != "stop") return "--to takes no URL; for object storage, give --remote";
     if (!cluster_id.empty()) {
-      if (!reads_manifests()) return "--cluster belongs to list, verify and prune with --remote";
+      if (!reads_manifests()) return "--cluster belongs to list, verify, rehearse and prune with --remote";
       if (!archive::is_cluster_id(cluster_id)) return "--cluster is an id that 'backup list --remote' shows";
     }
     if (remote.empty()) return {};
@@ -206,7 +212,7 @@ struct BackupCommand final : Command {
     if (fetch && id == 0 && b->tables) tool.note(fmt::format("warning: backup {} has only chosen tables", b->id));
     // A damaged copy must not replace a good one.
     if (const Failure f = fetch && id == 0 && !change.dry_run ? OwnBackups(tool, *notebook).check(*b) : Failure{};
-        is_own_damage(f))
+        is_own_damage(f) && !is_unshared(f))
       return tool.fail({f.error, fmt::format("{}; name the backup to fetch it all the same", f.sentence())});
     if (!remote.empty() && !change.dry_run) return upload(tool, *b);
     const auto passphrase = read_passphrase(password_file, true);
@@ -346,6 +352,7 @@ struct BackupCommand final : Command {
   int run_nightly(Tool& tool) {
     is_quiet = ::isatty(STDERR_FILENO) == 0;
     if (is_quiet) os::Waiting::tell_with(nullptr);
+    if (wait) await_cluster(tool, deadline());
     if (tool.is_stock()) return tool.refuse_stock("backup run");
     if (const auto all = read_backups(tool); !all) return tool.fail(all.failure());
     tool.set_timeout(timeout_s);
@@ -367,6 +374,14 @@ struct BackupCommand final : Command {
     if (tool.json())
       say(tool, text, done->backup.id, is_new || done->has_uploaded || !done->removed.empty(), &done->backup);
     return done->removed.is_held_up ? kExitDegraded : kExitDone;
+  }
+
+  int rehearse(Tool& tool) {
+    if (remote.empty() && tool.is_stock()) return tool.refuse_stock("backup rehearse");
+    take_expected_places();
+    const auto passphrases = read_passphrase(password_file, true);
+    if (!passphrases) return tool.fail(passphrases.failure());
+    return rehearse_backup(tool, *notebook, {id, directory, remote, cluster_id, *passphrases, change.dry_run});
   }
 
   int preview_run(Tool& tool, const feed::SealOptions& seal) {
@@ -482,11 +497,16 @@ struct BackupCommand final : Command {
     return r ? say(tool, who + " is aborted", b.id, true) : tool.fail(r.failure());
   }
 
+  Time deadline() const {
+    if (timeout_s == 0 || timeout_s > UINT32_MAX) return kNever;
+    return os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond;
+  }
+
   // The backup still runs if --timeout has ended first.
   Result<BackupRow> await(Tool& tool, std::uint64_t number) {
     const std::string who = fmt::format("backup {}", number);
     tool.on_interrupt(who + " continues; 'ndb-mgm backup status' shows it");
-    const Time deadline = timeout_s == 0 ? kNever : os::monotonic_now() + static_cast<Time>(timeout_s) * kSecond;
+    const Time end = deadline();
     Progress progress(who, "rows", tool.json() || is_quiet);
     const os::Waiting waiting("for " + who + " to end");
     std::uint64_t version = 0;
@@ -495,13 +515,14 @@ struct BackupCommand final : Command {
       if (!all) return all.failure();
       const auto b = std::find_if(all->begin(), all->end(), [&](const BackupRow& x) { return x.id == number; });
       if (b == all->end()) return {Error::no_such_backup, who + " is gone"};
-      if (b->running() && os::monotonic_now() < deadline) {
+      if (b->running() && os::monotonic_now() < end) {
         progress.update(b->rows, b->percent == 0 ? 0 : b->rows * 100 / b->percent, b->state);
         version = tool.wait_for_change(version, kProgressEvery);
         continue;
       }
       progress.finish();
-      if (b->kept()) OwnBackups(tool, *notebook).note_complete(*b);
+      const Failure missing = b->kept() ? OwnBackups(tool, *notebook).note_complete(*b) : Failure{};
+      if (is_unshared(missing) && verb == "start") tool.note("warning: " + missing.sentence());
       if (b->running() || b->kept()) return *b;
       return {static_cast<Error>(b->error), who + " has no result: " + b->detail};
     }

@@ -2,12 +2,27 @@
 
 #include "archive/archive_files.h"
 #include "archive/archive_reach.h"
+#include "archive/part_files.h"
+#include "disk/backup_directory.h"
 #include "os/files.h"
 
 namespace ndb::cli {
 namespace {
 
-// Another host may have other files under the same path.
+constexpr std::string_view kMountQuestion = "has every host mounted";
+
+// Empty unless this host has all of them.
+std::vector<archive::FilePart> parts_on_this_host(const BackupRow& backup) {
+  auto parts = archive::find_parts(backup.directory + "/" + feed::directory_of(backup.id));
+  if (!parts) return {};
+  std::uint64_t bytes = 0;
+  for (const archive::FilePart& part : *parts) bytes += part.size();
+  if (bytes != backup.bytes) return {};
+  return std::move(*parts);
+}
+
+}  // namespace
+
 bool is_on_this_host(const meta::Archive& archive, const BackupRow& backup) {
   if (archive.is_remote) return false;
   if (archive.host == os::host_name()) return true;
@@ -15,38 +30,20 @@ bool is_on_this_host(const meta::Archive& archive, const BackupRow& backup) {
   return is_beside && os::is_directory(archive.place + "/" + feed::directory_of(backup.id));
 }
 
-}  // namespace
-
-Result<std::vector<BackupRow>> read_backups(Tool& tool, std::string* json, Time patience) {
-  auto r = tool.ask("ndb list backups", {}, patience);
-  if (!r) return Tool::unknown_command(r.failure()) ? stock_failure("backup") : r.failure();
-  auto v = JsonValue::parse(r->bulk);
-  if (!v) return v.failure();
-  if (json != nullptr) *json = r->bulk;
-  std::vector<BackupRow> all;
-  for (const JsonValue& b : (*v)["backups"].items) {
-    BackupRow row;
-    row.id = b["id"].number();
-    row.state = b["state"].text;
-    if (b["partial"].boolean()) row.tables.emplace();
-    for (const JsonValue& t : b["tables"].items) (row.tables ? *row.tables : row.tables.emplace()).insert(t.text);
-    for (const JsonValue& t : b["gone_tables"].items) row.tables->insert(fmt::format("${}", t.number()));
-    row.tables_gone = !b["gone_tables"].items.empty();
-    row.encrypted = b["encrypted"].boolean();
-    row.epoch = b["epoch"].number();
-    row.rows = b["rows"].number();
-    row.bytes = b["bytes"].number();
-    row.percent = b["percent"].number();
-    row.error = b["error"].number();
-    row.directory = b["directory"].text;
-    row.detail = b["detail"].text;
-    row.started_s = static_cast<std::int64_t>(b["started_s"].number());
-    row.ended_s = static_cast<std::int64_t>(b["ended_s"].number());
-    for (const JsonValue& n : b["nodes"].items) row.nodes.push_back(static_cast<NodeId>(n.number()));
-    all.push_back(std::move(row));
-  }
-  return all;
+archive::Manifest manifest_of(const BackupRow& backup, std::uint64_t cluster) {
+  archive::Manifest m{.cluster = hex(cluster),
+                      .id = backup.id,
+                      .epoch = backup.epoch,
+                      .rows = backup.rows,
+                      .started_s = backup.started_s,
+                      .ended_s = backup.ended_s,
+                      .partial = backup.tables.has_value(),
+                      .tables = {}};
+  if (backup.tables) m.tables.assign(backup.tables->begin(), backup.tables->end());
+  return m;
 }
+
+bool is_unshared(const Failure& failure) { return failure.text.contains(kMountQuestion); }
 
 bool is_own_damage(const Failure& failure) {
   const bool is_from_node = failure.text.find("' from node ") != std::string::npos;
@@ -62,35 +59,94 @@ Result<client::Cluster*> OwnBackups::cluster() {
 Failure OwnBackups::find(const BackupRow& backup, RemoteParts* parts) {
   const auto connected = cluster();
   if (!connected) return connected.failure();
-  return find_parts(**connected, backup.listed(), parts);
+  return find_parts(**connected, backup, parts);
+}
+
+Failure OwnBackups::find_together(const BackupRow& backup, RemoteParts* parts) {
+  if (backup.directory.empty()) return find(backup, parts);
+  const auto connected = cluster();
+  if (!connected) return connected.failure();
+  Failure unanswered;
+  for (const NodeId node : nodes_with_backups(*(*connected)->catalog())) {
+    const Failure failure = find_parts(**connected, backup, parts, node);
+    if (!failure) return {};
+    if (!is_own_damage(failure)) unanswered = failure;
+  }
+  if (Failure missing = find(backup, parts)) return missing;
+  if (unanswered) return unanswered;
+  return {Error::verify_failed, fmt::format("no data node sees all parts of backup {}; {} '{}'?", backup.id,
+                                            kMountQuestion, backup.directory)};
+}
+
+// The data nodes may all see the same wrong directory. This host then has an earlier backup that they do not see.
+Failure OwnBackups::check_beside_earlier(const BackupRow& backup) {
+  if (backup.directory.empty()) return {};
+  const std::set<std::uint64_t> here = os::BackupDirectory::backups_in(backup.directory);
+  if (here.empty() || here.contains(backup.id)) return {};
+  const auto all = read_backups(tool_);
+  if (!all) return all.failure();
+  const auto earlier = std::ranges::find_if(*all, [&](const BackupRow& other) {
+    if (!other.kept() || other.epoch > backup.epoch) return false;
+    if (place_of_directory(other.directory) != place_of_directory(backup.directory)) return false;
+    return !parts_on_this_host(other).empty();
+  });
+  RemoteParts parts;
+  if (earlier == all->end() || !is_own_damage(find_together(*earlier, &parts))) return {};
+  return {Error::verify_failed, fmt::format("backup {} is not in the directory that has backup {}; {} '{}'?", backup.id,
+                                            earlier->id, kMountQuestion, backup.directory)};
+}
+
+// A backup is tested although its directory is not shared, because `fetch` can still collect it.
+Failure OwnBackups::with_parts(const BackupRow& backup, const PartsTest& test) {
+  RemoteParts parts;
+  Failure failure = find_together(backup, &parts);
+  if (is_unshared(failure)) {  // or the data nodes may not read each other's files
+    std::vector<archive::FilePart> files = parts_on_this_host(backup);
+    if (!files.empty()) return test(sources_of(files));
+  }
+  if (!failure) failure = check_beside_earlier(backup);
+  if (failure && !is_unshared(failure)) return failure;
+  if (Failure damage = test(sources_of(parts))) return damage;
+  if (failure) return failure;
+  for (const RemotePart& part : parts) {
+    if (part.damaged_at() == 0) continue;
+    tool_.note(fmt::format("warning: {} is damaged on node {}, but its copy on node {} is not", part.name(),
+                           part.damaged_at(), part.node()));
+  }
+  return {};
 }
 
 Failure OwnBackups::look_for(const BackupRow& backup) {
-  const auto connected = cluster();
-  if (!connected) return connected.failure();
-  const auto catalog = (*connected)->catalog();
-  for (const NodeId writer : backup.nodes) {
-    const meta::Node* node = catalog->node(writer);
-    if (backup.directory.empty() && node != nullptr && node->state != meta::NodeState::in_sync)
-      return {Error::not_ready, fmt::format("node {} has a part of it, and is not in sync", writer)};
-  }
-  RemoteParts parts;
-  return find(backup, &parts);
+  return with_parts(backup, [](const PartSources&) { return Failure{}; });
 }
 
-Failure OwnBackups::read(const BackupRow& backup, const std::function<Failure(RemoteParts&)>& test,
-                         meta::CopyState if_good) {
+bool OwnBackups::is_verified(const BackupRow& backup) {
+  (void)notebook_.begin({}, false);
+  const meta::Copy* copy = notebook_.known().copy({}, backup.id);
+  return copy != nullptr && copy->state == meta::CopyState::verified;
+}
+
+bool OwnBackups::is_verified_in_remote(const BackupRow& backup) {
+  (void)notebook_.begin({}, false);
+  return std::ranges::any_of(notebook_.known().copies, [&](const meta::Copy& copy) {
+    return !copy.remote.empty() && copy.epoch == backup.epoch && copy.state == meta::CopyState::verified;
+  });
+}
+
+Failure OwnBackups::read(const BackupRow& backup, const PartsTest& test, meta::CopyState if_good) {
   meta::Inspection found = notebook_.begin({}, false);
-  RemoteParts parts;
-  Failure failure = find(backup, &parts);
-  if (!failure) failure = test(parts);
+  std::uint64_t time_ms = 0;
+  Failure failure = with_parts(backup, [&](const PartSources& parts) {
+    time_ms = written_ms(parts);
+    return test(parts);
+  });
   if (backup.tables || (failure && !is_own_damage(failure))) return failure;
   meta::Copy copy{{}, backup.id, backup.epoch, 0, meta::CopyState::damaged};
   if (failure) {
     copy.trouble = failure.sentence();
   } else {
     copy.state = if_good;
-    copy.time_ms = written_ms(parts);
+    copy.time_ms = time_ms;
   }
   found.judged.push_back(std::move(copy));
   notebook_.tell(found);
@@ -98,11 +154,7 @@ Failure OwnBackups::read(const BackupRow& backup, const std::function<Failure(Re
 }
 
 Failure OwnBackups::check(const BackupRow& backup) {
-  if (!checked_.contains(backup.id)) {
-    const Failure missing = look_for(backup);
-    const bool is_away = missing && !is_own_damage(missing);
-    checked_[backup.id] = is_away ? missing : read(backup, check_parts, meta::CopyState::verified);
-  }
+  if (!checked_.contains(backup.id)) checked_[backup.id] = read(backup, check_parts, meta::CopyState::verified);
   return checked_.at(backup.id);
 }
 
@@ -113,7 +165,7 @@ Failure OwnBackups::open(const BackupRow& backup, Bytes passphrases) {
 }
 
 Failure OwnBackups::verify(const BackupRow& backup, Bytes passphrases) {
-  const auto test = [&](RemoteParts& parts) { return verify_parts(parts, passphrases); };
+  const auto test = [&](const PartSources& parts) { return verify_parts(parts, passphrases); };
   Failure failure = read(backup, test, meta::CopyState::verified);
   if (!failure) checked_[backup.id] = {};
   return failure;
@@ -127,11 +179,11 @@ void OwnBackups::note_pruned(const std::string& directory) {
   notebook_.tell(found);
 }
 
-void OwnBackups::note_complete(const BackupRow& backup) {
+Failure OwnBackups::note_complete(const BackupRow& backup) {
   (void)notebook_.begin({}, false);
-  if (notebook_.cluster().empty() || backup.tables) return;
-  (void)read(
-      backup, [](RemoteParts&) { return Failure{}; }, meta::CopyState::stored);  // the cluster knows a close time
+  if (notebook_.cluster().empty()) return {};
+  if (backup.tables && backup.directory.empty()) return {};
+  return read(backup, [](const PartSources&) { return Failure{}; }, meta::CopyState::stored);
 }
 
 std::vector<std::string> OwnBackups::verify_archives(const BackupRow& backup, Bytes passphrases) {

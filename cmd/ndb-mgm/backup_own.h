@@ -11,36 +11,13 @@
 
 namespace ndb::cli {
 
-struct BackupRow {
-  std::uint64_t id = 0, epoch = 0, rows = 0, bytes = 0, percent = 0, error = 0;
-  std::int64_t started_s = 0, ended_s = 0;
-  std::string state, detail, directory;
-  std::vector<NodeId> nodes;
-  std::optional<std::set<std::string>> tables;  // nothing = all
-  bool tables_gone = false;                     // some have no name any more, and are there as numbers
-  bool encrypted = false;
-  bool running() const { return state == "recording" || state == "copying" || state == "closing"; }
-  bool kept() const { return state == "done"; }
-  ListedBackup listed() const { return {id, bytes, nodes, !directory.empty()}; }
-  archive::Manifest manifest(std::uint64_t cluster) const {
-    archive::Manifest m{.cluster = hex(cluster),
-                        .id = id,
-                        .epoch = epoch,
-                        .rows = rows,
-                        .started_s = started_s,
-                        .ended_s = ended_s,
-                        .partial = tables.has_value(),
-                        .tables = {}};
-    if (tables) m.tables.assign(tables->begin(), tables->end());
-    return m;
-  }
-};
-
-// The newest first. `json` gets the server's own words.
-Result<std::vector<BackupRow>> read_backups(Tool& tool, std::string* json = nullptr, Time patience = 0);
+archive::Manifest manifest_of(const BackupRow& backup, std::uint64_t cluster);
+// Whether this host has the files of that archive. Another host may have other files under the same path.
+bool is_on_this_host(const meta::Archive& archive, const BackupRow& backup);
 
 // Like archive::is_damage(), and also for a file that its data node cannot open or read.
 bool is_own_damage(const Failure& failure);
+bool is_unshared(const Failure& failure);  // such damage: the hosts have different directories under one name
 
 // Reads those files, and tells the cluster what it finds.
 class OwnBackups {
@@ -48,7 +25,9 @@ class OwnBackups {
   OwnBackups(Tool& tool, Notebook& notebook) : tool_(tool), notebook_(notebook) {}
 
   Result<client::Cluster*> cluster();
-  Failure find(const BackupRow& backup, RemoteParts* parts);
+  Failure find(const BackupRow& backup, RemoteParts* parts);  // wherever they are, to collect them
+  // Where a restore would look: in a shared directory, one data node must see them all.
+  Failure find_together(const BackupRow& backup, RemoteParts* parts);
   Failure look_for(const BackupRow& backup);  // whether all files are there; it reads none
   Failure check(const BackupRow& backup);     // tests the checksums, which needs no passphrase; only once
   Failure open(const BackupRow& backup, Bytes passphrases);  // a cheap test of its passphrase
@@ -58,10 +37,15 @@ class OwnBackups {
   // After a damaged one, finds the backup that a restore would use instead; 0: there is none.
   std::uint64_t verify_earlier(const std::vector<BackupRow>& all, const BackupRow& damaged, Bytes passphrases);
   void note_pruned(const std::string& directory);  // its archive now begins later
-  void note_complete(const BackupRow& backup);     // the exact time of its files
+  Failure note_complete(const BackupRow& backup);  // the exact time of its files, or that some are missing
+  bool is_verified(const BackupRow& backup);       // as far as the cluster knows
+  bool is_verified_in_remote(const BackupRow& backup);
 
  private:
-  Failure read(const BackupRow& backup, const std::function<Failure(RemoteParts&)>& test, meta::CopyState if_good);
+  using PartsTest = std::function<Failure(const PartSources&)>;
+  Failure read(const BackupRow& backup, const PartsTest& test, meta::CopyState if_good);  // and tells the cluster
+  Failure with_parts(const BackupRow& backup, const PartsTest& test);
+  Failure check_beside_earlier(const BackupRow& backup);
 
   Tool& tool_;
   Notebook& notebook_;

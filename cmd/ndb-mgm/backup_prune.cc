@@ -49,8 +49,10 @@ class Pruner {
 
   void count(const BackupRow& backup) {
     const Kind kind = kind_of(backup);
-    const bool must_be_intact = counted_[kind] == 0 && has_surplus(kind);
-    if (const Failure failure = must_be_intact ? own_.check(backup) : own_.look_for(backup)) {
+    const bool must_be_intact = has_surplus(kind) && (counted_[kind] == 0 || !own_.is_verified(backup));
+    Failure failure = must_be_intact ? own_.check(backup) : own_.look_for(backup);
+    if (is_unshared(failure) && own_.is_verified_in_remote(backup)) failure = {};  // its parts have met there
+    if (failure) {
       tool_.note(fmt::format("warning: backup {} does not count: {}", backup.id, failure.sentence()));
     } else {
       counted_[kind]++;

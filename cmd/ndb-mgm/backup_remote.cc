@@ -4,7 +4,6 @@
 #include "archive/download.h"
 #include "archive/mender.h"
 #include "archive/part_files.h"
-#include "feed/backup_reader.h"
 #include "view/json_records.h"
 
 namespace ndb::cli {
@@ -20,9 +19,7 @@ bool is_fault_of_this_host(const Failure& failure) {
 Failure verify_rows(const std::string& tar, Bytes passphrases) {
   auto parts = archive::find_parts(tar);
   if (!parts) return parts.failure();
-  feed::BackupReader reader;
-  for (archive::FilePart& part : *parts) reader.add(part);
-  return verify_backup(reader, passphrases);
+  return verify_parts(sources_of(*parts), passphrases);
 }
 
 }  // namespace
@@ -61,7 +58,7 @@ void RemoteStore::judge(const archive::Manifest& backup, CopyState state, const 
 
 void RemoteStore::await(const BackupRow& backup) {
   (void)begin();
-  archive::Manifest manifest = backup.manifest(0);
+  archive::Manifest manifest = manifest_of(backup, 0);
   manifest.cluster = notebook_.cluster();
   manifest.ended_s = os::unix_now_ns() / kSecond;
   judge(manifest, CopyState::awaited);
@@ -76,7 +73,7 @@ Result<RemoteStore::Upload> RemoteStore::send(OwnBackups& own, const BackupRow& 
   if (!recipient) return recipient.failure();
   manifest.encrypted = !recipient->empty();
   manifest.bytes = tar_size(parts);
-  manifest.written_ms = written_ms(parts);
+  manifest.written_ms = written_ms(sources_of(parts));
   const auto tar = [&](const archive::Sink& sink) { return write_tar(parts, manifest.started_s, sink); };
   if (Failure failure = archive::upload_backup(remote_, &manifest, tar, config->text, {true, *recipient}))
     return failure;
@@ -88,7 +85,7 @@ Result<RemoteStore::Upload> RemoteStore::send(OwnBackups& own, const BackupRow& 
 Result<RemoteStore::Upload> RemoteStore::upload(OwnBackups& own, const BackupRow& backup, Clear clear) {
   const auto cluster = own.cluster();
   if (!cluster) return cluster.failure();
-  const archive::Manifest manifest = backup.manifest((*cluster)->catalog()->cluster_id);
+  const archive::Manifest manifest = manifest_of(backup, (*cluster)->catalog()->cluster_id);
   const auto stored = list(manifest.cluster, true);
   const auto fail = [&](Failure failure) {
     const std::string place = begin().place;
@@ -188,8 +185,23 @@ Failure RemoteStore::mend_archive(const std::string& spool, Bytes passphrases) {
   return failure;
 }
 
+// It has been verified, or is older than all that the cluster remembers, and so has counted before.
+bool RemoteStore::counts_unread(const archive::Manifest& backup) {
+  if (backup.partial || backup.cluster != notebook_.cluster()) return true;  // the cluster keeps no record of those
+  const std::string place = meta::name_of_place(view::printable(place_));
+  std::size_t newer = 0;
+  for (const meta::Copy& copy : notebook_.known().copies) {
+    if (copy.remote != place) continue;
+    if (copy.epoch == backup.epoch && copy.state == CopyState::damaged) return false;
+    if (copy.epoch == backup.epoch && copy.state == CopyState::verified) return true;
+    if (copy.epoch > backup.epoch && copy.state == CopyState::verified) newer++;
+  }
+  return newer >= meta::kCopiesOfPlaceMax;
+}
+
 Result<archive::Pruned> RemoteStore::prune(const archive::RemoteBackups& backups, std::uint64_t keep, bool dry_run) {
-  const auto is_intact = [&](const archive::Manifest& backup) {
+  const auto is_intact = [&](const archive::Manifest& backup, bool is_newest) {
+    if (!is_newest && counts_unread(backup)) return true;
     const Failure failure = check(backup);
     if (failure) tool_.note(fmt::format("warning: backup {} does not count: {}", backup.id, failure.sentence()));
     return !failure;

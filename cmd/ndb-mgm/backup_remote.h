@@ -41,6 +41,7 @@ class RemoteStore {
   void judge(const archive::Manifest& backup, meta::CopyState state, const Failure& why = {});
   Failure conclude(const archive::Manifest& backup, Failure failure);
   Result<Upload> send(OwnBackups& own, const BackupRow& backup, archive::Manifest manifest);
+  bool counts_unread(const archive::Manifest& backup);
   Epoch known_end() const;  // of the archive
 
   Tool& tool_;

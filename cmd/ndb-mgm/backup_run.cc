@@ -1,9 +1,12 @@
 #include "backup_run.h"
 
+#include "admin/backup_copies.h"
 #include "admin/status.h"
 #include "archive/archive_files.h"
 #include "backup_remote.h"
 #include "feed/seal.h"
+#include "meta/members.h"
+#include "os/waiting.h"
 
 namespace ndb::cli {
 namespace {
@@ -50,13 +53,21 @@ class NightlyJob {
   Result<RunResult> run() {
     find_spools();
     Failure failure = make_and_verify(false);
-    if (failure && has_backup_ && is_own_damage(failure)) {
+    if (failure && has_backup_ && is_own_damage(failure) && !is_unshared(failure)) {
       tool_.note("warning: " + failure.sentence() + "; another backup follows");
       failure = make_and_verify(true);
     }
     if (failure) return failure;
     if (remote_) mend_earlier_copies(*remote_);
-    if (Failure unpruned = options_.keep != 0 ? prune() : Failure{}) return unpruned;
+    Failure uncopied = copy_to_peers();
+    if (uncopied && keep_ == 1) keep_ = 2;  // the one before may have its copies
+    if (Failure unpruned = keep_ != 0 ? prune() : Failure{}) return unpruned;
+    if (uncopied && !result_.removed.backups.empty()) uncopied = copy_to_peers();  // there may be room now
+    if (uncopied) {
+      tool_.note(fmt::format("warning: backup {} would not survive the loss of a node: {}", result_.backup.id,
+                             uncopied.sentence()));
+      result_.removed.is_held_up = true;
+    }
     return result_;
   }
 
@@ -87,6 +98,25 @@ class NightlyJob {
     if (!may_open || (is_wrong_passphrase(failure) && !options_.encrypts)) failure = check_backup();
     if (!failure && uploaded_) failure = verify_and_mend_archive(*remote_, *uploaded_);
     return failure ? failure : verify_own_archives();
+  }
+
+  Failure copy_to_peers() {
+    if (remote_ || !result_.backup.directory.empty()) return {};
+    const auto cluster = own_.cluster();
+    if (!cluster) return cluster.failure();
+    if ((*cluster)->catalog()->feature_level < meta::kLevelWithCopiedParts) return {};
+    if (Failure failure = copy_parts(**cluster, result_.backup)) return failure;
+    warn_of_lone_members(*(*cluster)->catalog());
+    return {};
+  }
+
+  void warn_of_lone_members(const meta::Catalog& catalog) const {
+    for (const auto& [id, group] : catalog.groups) {
+      if (group.members.size() == 1 || meta::staying_members(catalog, group).size() != 1) continue;
+      tool_.note(fmt::format("warning: node group {0} has one member in sync, and so one copy of backup {1}; "
+                             "'ndb-mgm backup run {1}' makes the second one later",
+                             id, result_.backup.id));
+    }
   }
 
   Failure verify_backup() {
@@ -244,7 +274,7 @@ class NightlyJob {
   Failure prune_directories(const std::set<std::string>& directories) {
     Removed& all = result_.removed;
     for (const std::string& directory : directories) {
-      const std::uint64_t keep = std::min<std::uint64_t>(options_.keep, limits::kBackupsKept - 1);
+      const std::uint64_t keep = std::min<std::uint64_t>(keep_, limits::kBackupsKept - 1);
       const auto removed = prune_cluster(tool_, own_, {keep, directory, true, {}});
       if (!removed) return removed.failure();
       for (const std::uint64_t id : removed->backups) {
@@ -259,6 +289,7 @@ class NightlyJob {
   Tool& tool_;
   Notebook& notebook_;
   const RunOptions& options_;
+  std::uint64_t keep_ = options_.keep;
   OwnBackups own_;
   std::optional<RemoteStore> remote_;
   std::optional<archive::Manifest> uploaded_;  // of result_.backup
@@ -267,7 +298,30 @@ class NightlyJob {
   RunResult result_;
 };
 
+// Empty: waiting would not help.
+std::string why_not_serving(const Result<ClusterStatus>& status) {
+  if (!status) return is_temporary(status.error()) ? status.failure().sentence() : "";
+  if (status->stock) return {};
+  if (status->leader == 0) return status->leaderless();
+  return status->started ? status->missing_groups() : "the cluster has not started yet";
+}
+
 }  // namespace
+
+void await_cluster(Tool& tool, Time deadline) {
+  constexpr Time kJoinPatience = 600 * kSecond, kAskEvery = 500 * kMillisecond;
+  const auto is_joining = [](const NodeStatus& node) { return node.state == "joining"; };
+  bool has_told = false;
+  for (Time end = deadline; os::monotonic_now() < end; os::Waiting::sleep(kAskEvery)) {
+    const auto status = read_status(tool);
+    if (const std::string reason = why_not_serving(status); !reason.empty()) {
+      if (!std::exchange(has_told, true)) tool.note("waiting for the cluster: " + reason);
+      continue;
+    }
+    if (!status || std::ranges::none_of(status->nodes, is_joining)) return;
+    end = std::min(end, os::monotonic_now() + kJoinPatience);  // so that the node gets its copies
+  }
+}
 
 Result<RunResult> run_backup(Tool& tool, Notebook& notebook, const RunOptions& options) {
   return NightlyJob(tool, notebook, options).run();

@@ -1,6 +1,6 @@
 // `ndb-mgm backup run`, the whole nightly job.
 //
-//   make -> upload -> verify -> prune
+//   make -> upload -> verify -> copy to a second node, if it has no other place -> prune
 //
 // A damaged copy is uploaded again. A damaged backup, or a hole in the archive after it, costs one more backup. Nothing
 // is removed unless the new backup is intact.
@@ -23,6 +23,8 @@ struct RunResult {
   Removed removed;  // from the cluster and the remote
 };
 
+// After a boot: until every node group serves. What still stands in the way afterwards is left to the job to report.
+void await_cluster(Tool& tool, Time deadline);
 Result<RunResult> run_backup(Tool& tool, Notebook& notebook, const RunOptions& options);
 
 }  // namespace ndb::cli

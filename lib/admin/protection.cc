@@ -48,8 +48,16 @@ meta::Inspection Notebook::begin(const std::string& place, bool is_remote) {
 }
 
 void Notebook::tell(const meta::Inspection& found) {
+  send({.kind = meta::ProtectionNote::Kind::inspection, .inspection = found});
+}
+
+void Notebook::tell(const meta::Rehearsal& outcome) {
+  send({.kind = meta::ProtectionNote::Kind::rehearsal, .rehearsal = outcome});
+}
+
+void Notebook::send(const meta::ProtectionNote& news) {
   if (has_given_up_) return;
-  const view::ClusterNote note{cluster(), {.kind = meta::ProtectionNote::Kind::inspection, .inspection = found}};
+  const view::ClusterNote note{cluster(), news};
   (void)client_.ask("ndb check connection", {}, kRestartPatience);  // the change says why
   const Failure failure = client_.change("ndb note protection", {}, {}, view::json_of_record(note)).failure();
   if (failure) warn(failure);

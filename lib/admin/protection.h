@@ -25,8 +25,10 @@ class Notebook {
   // REQUIRES: the tool looks at the place only afterwards.
   meta::Inspection begin(const std::string& place, bool is_remote);
   void tell(const meta::Inspection& found);
+  void tell(const meta::Rehearsal& outcome);
 
  private:
+  void send(const meta::ProtectionNote& news);
   void warn(const Failure& failure);
 
   Client& client_;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <map>
 #include <set>
 
 #include "feed/tar.h"
@@ -56,6 +57,39 @@ Failure find_in_tar(const std::string& path, std::vector<FilePart>* parts) {
   }
   if (!parts->empty()) return {};
   return {Error::no_such_backup, tar->name() + " is neither a directory nor the output of 'ndb-mgm backup fetch'"};
+}
+
+// "BACKUP-7/part.1.0'" of "'node1/BACKUP/BACKUP-7/part.1.0'"
+std::string last_names_of(const FilePart& part) {
+  const std::string name = part.name();
+  return name.substr(name.rfind('/', name.rfind('/') - 1) + 1);
+}
+
+// True: `kept` stands for both. Otherwise they are of different attempts or clusters.
+bool merge_copy(FilePart* kept, FilePart* found) {
+  feed::PartReader first(*kept), second(*found);
+  const auto first_ms = first.written_ms(), second_ms = second.written_ms();
+  if (!second_ms) return true;
+  if (!first_ms) {
+    *kept = std::move(*found);
+    return true;
+  }
+  if (*first_ms != *second_ms || kept->size() != found->size()) return false;
+  kept->add_copy(*found);
+  return true;
+}
+
+std::vector<FilePart> merge_copies(std::vector<FilePart> found) {
+  std::vector<FilePart> parts;
+  std::multimap<std::string, std::size_t> places;
+  for (FilePart& part : found) {
+    const std::string place = last_names_of(part);
+    const auto [first, last] = places.equal_range(place);
+    if (std::any_of(first, last, [&](const auto& known) { return merge_copy(&parts[known.second], &part); })) continue;
+    places.emplace(place, parts.size());
+    parts.push_back(std::move(part));
+  }
+  return parts;
 }
 
 // Of input that is no tar archive, only the beginning.
@@ -107,6 +141,17 @@ Result<Bytes> FilePart::read(std::uint64_t offset, std::size_t n) {
   return Bytes(buffer_);
 }
 
+void FilePart::add_copy(const FilePart& copy) { copies_.push_back(copy); }
+
+bool FilePart::turn_to_copy() {
+  if (copies_.empty()) return false;
+  path_ = copies_.back().path_;
+  file_ = copies_.back().file_;
+  begin_ = copies_.back().begin_;
+  copies_.pop_back();
+  return true;
+}
+
 Failure check_part(feed::PartSource& part) {
   feed::PartReader reader(part);
   const auto name = reader.identify();
@@ -136,7 +181,7 @@ Result<std::vector<FilePart>> find_parts(const std::string& path) {
   }
   std::vector<FilePart> parts;
   if (Failure f = os::is_directory(path) ? find_in(path, 0, &parts) : find_in_tar(path, &parts)) return f;
-  return parts;
+  return merge_copies(std::move(parts));
 }
 
 Failure replay_segments(const std::string& archive, Bytes passphrases, feed::ArchiveReplay* replay) {

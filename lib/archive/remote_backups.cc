@@ -91,7 +91,7 @@ void plan_removal(const RemoteBackups& all, const std::vector<Manifest>& own, co
       removal->contents.insert(removal->contents.end(), {backup.path(kTarSuffix), backup.path(kConfigSuffix)});
       continue;
     }
-    if (newer != 0 || is_intact(backup)) newer++;
+    if (is_intact(backup, newer == 0)) newer++;
     if (oldest == nullptr || !backup.partial || oldest->partial) oldest = &backup;
   }
   // An unusable backup may be the last whole one, and become readable again.
@@ -211,7 +211,7 @@ Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, 
     if (!archive) return archive.failure();
     Removal at_most;
     plan_removal(
-        backups, own, *archive, keep, [](const Manifest&) { return true; }, &at_most);
+        backups, own, *archive, keep, [](const Manifest&, bool) { return true; }, &at_most);
     if (!at_most.contents.empty()) plan_removal(backups, own, *archive, keep, is_intact, &removal);
   }
   if (dry_run) return removal.pruned;

@@ -37,9 +37,9 @@ struct Pruned {
   std::size_t archive_files = 0;
 };
 // Keeps `keep` backups of each cluster and each choice of tables, and the segments that follow the oldest full one.
-// Before it removes anything, it reads those of each kind, from the newest on, until one is intact. The others stay,
-// and do not count.
-using IsIntact = std::function<bool(const Manifest& backup)>;
+// Before it removes anything, it asks whether those that would stay are intact. The others stay, too, and do not count.
+// `is_newest`: no newer one of its kind is intact, so this one must be read now.
+using IsIntact = std::function<bool(const Manifest& backup, bool is_newest)>;
 Result<Pruned> prune_remote(const Remote& remote, const RemoteBackups& backups, std::uint64_t keep, bool dry_run,
                             const IsIntact& is_intact);
 

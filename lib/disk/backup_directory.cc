@@ -30,11 +30,36 @@ constexpr std::string_view kPrefix = "BACKUP-";
 constexpr std::string_view kClaim = ".cluster.";
 
 std::uint64_t now_ms() { return static_cast<std::uint64_t>(unix_now_ns() / 1'000'000); }
+
+class StoredPart final : public feed::PartSource {
+ public:
+  explicit StoredPart(const std::string& path) : path_(path), file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {}
+  std::string name() const override { return path_; }
+  std::uint64_t size() const override { return size_; }
+  Result<Bytes> read(std::uint64_t offset, std::size_t n) override {
+    buffer_.resize(n);
+    const ssize_t got = TEMP_FAILURE_RETRY(::pread(file_.get(), buffer_.data(), n, static_cast<off_t>(offset)));
+    if (std::cmp_not_equal(got, n)) return Failure{Error::os_failed, "cannot read '" + path_ + "'"};
+    return Bytes(buffer_);
+  }
+
+ private:
+  std::string path_, buffer_;
+  Fd file_;
+  std::uint64_t size_ = static_cast<std::uint64_t>(std::max<off_t>(::lseek(file_.get(), 0, SEEK_END), 0));
+};
+
+bool holds_intact_part(const std::string& path, const feed::PartName& name) {
+  StoredPart part(path);
+  feed::PartReader reader(part);
+  const auto found = reader.identify();
+  return found && *found == name && !reader.check_blocks();
+}
 }  // namespace
 
 struct BackupDirectory::Impl {
   struct Order {
-    enum class Kind : std::uint8_t { begin, write, finish, remove } kind = Kind::write;
+    enum class Kind : std::uint8_t { begin, write, finish, remove, copy } kind = Kind::write;
     feed::PartName name;
     std::string directory;
     feed::SealOptions seal;
@@ -42,6 +67,8 @@ struct BackupDirectory::Impl {
     std::string bytes;
     std::uint64_t tag = 0;
     std::uint64_t part = 0;
+    std::uint64_t offset = 0;  // of a copy's piece
+    bool is_last = false;
   };
 
   std::string base, key_directory, claim;
@@ -56,6 +83,7 @@ struct BackupDirectory::Impl {
   bool ending = false;
   std::uint64_t part = 0;  // how many were begun
   Failure why;             // why the last one of them cannot be written
+  Failure uncopied;        // the same for the last piece of a copy
   std::atomic<std::size_t> backlog{0};
   std::atomic<std::uint64_t> written{0};
 
@@ -96,6 +124,7 @@ struct BackupDirectory::Impl {
   Failure append(Bytes bytes);
   Failure write();
   Failure finish();
+  Failure write_copy(const Order& o);
   Failure remove(const std::string& where, const feed::PartName& name);
   void abandon() {
     if (file) (void)remove_file(path + kUnfinished);
@@ -115,8 +144,13 @@ void BackupDirectory::Impl::work() {
     Failure f = carry_out(o);
     backlog -= o.bytes.size();
     lock.lock();
-    if (f && !why && o.part == part) why = std::move(f);
-    if (o.kind != Order::Kind::finish) continue;
+    const bool copies = o.kind == Order::Kind::copy;
+    if (copies) {
+      uncopied = std::move(f);
+    } else if (f && !why && o.part == part) {
+      why = std::move(f);
+    }
+    if (o.kind != Order::Kind::finish && !copies) continue;
     const int status = why ? 1 : 0;
     lock.unlock();
     stored(o.tag, status);
@@ -150,6 +184,11 @@ Failure BackupDirectory::Impl::carry_out(const Order& o) {
       for (feed::PartName name = o.name; name.worker < limits::kWorkersMax; name.worker += workers)
         (void)remove(folder(o.directory, name.backup), name);
       return {};
+    case Order::Kind::copy: {
+      Failure f = write_copy(o);
+      if (f) (void)remove_file(folder({}, o.name.backup) + "/" + feed::file_of(o.name) + kUnfinished);
+      return f;
+    }
   }
   return {};
 }
@@ -212,6 +251,32 @@ Failure BackupDirectory::Impl::finish() {
   encoder.reset();
   if (::rename((path + kUnfinished).c_str(), path.c_str()) != 0) return os_failure("rename", path, errno);
   return sync_directory(path.substr(0, path.rfind('/')));
+}
+
+// Two tools that copy a part at once write the same bytes, so the first piece does not empty the file.
+Failure BackupDirectory::Impl::write_copy(const Order& o) {
+  const std::string where = folder({}, o.name.backup);
+  const std::string copy = where + "/" + feed::file_of(o.name), unfinished = copy + kUnfinished;
+  if (o.offset == 0) {
+    if (Failure f = make_directories(where)) return f;
+    if (Failure f = take(where)) return f;
+  }
+  const Fd target(::open(unfinished.c_str(), O_WRONLY | O_CLOEXEC | (o.offset == 0 ? O_CREAT : 0), 0640));
+  if (!target) return os_failure("create", copy, errno);
+  const auto offset = static_cast<off_t>(o.offset);
+  if (::lseek(target.get(), 0, SEEK_END) < offset) return {Error::bad_message, "a piece of '" + copy + "' is missing"};
+  if (::lseek(target.get(), offset, SEEK_SET) < 0) return os_failure("write", copy, errno);
+  if (Failure f = write_all(target.get(), o.bytes, copy)) return f;
+  // Unwritten pages would pile up, and their sync would then delay the redo log.
+  constexpr unsigned kWriteBehind = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+  if (::sync_file_range(target.get(), 0, 0, kWriteBehind) != 0 && errno != ENOSYS)
+    return os_failure("write", copy, errno);
+  if (!o.is_last) return {};
+  if (holds_intact_part(copy, o.name)) return remove_file(unfinished);
+  if (::ftruncate(target.get(), offset + std::ssize(o.bytes)) != 0) return os_failure("write", copy, errno);
+  if (::fsync(target.get()) != 0) return os_failure("sync", copy, errno);
+  if (::rename(unfinished.c_str(), copy.c_str()) != 0) return os_failure("rename", copy, errno);
+  return sync_directory(where);
 }
 
 Failure BackupDirectory::Impl::remove(const std::string& where, const feed::PartName& name) {
@@ -292,6 +357,23 @@ void BackupDirectory::read_back(const feed::PartName& name, const std::string& d
 Result<Bytes> BackupDirectory::read_result(std::uint64_t* part_bytes) {
   *part_bytes = impl_->reader.file_bytes();
   return impl_->reader.result();
+}
+
+void BackupDirectory::write_copy(const feed::PartName& name, std::uint64_t offset, Bytes piece, bool is_last,
+                                 std::uint64_t tag) {
+  Impl::Order o;
+  o.kind = Impl::Order::Kind::copy;
+  o.name = name;
+  o.bytes.assign(piece);
+  o.tag = tag;
+  o.offset = offset;
+  o.is_last = is_last;
+  impl_->order(std::move(o));
+}
+
+Failure BackupDirectory::copy_failure() const {
+  std::lock_guard lock(impl_->mutex);
+  return impl_->uncopied;
 }
 
 void BackupDirectory::encrypt_like(std::string directory) { impl_->key_directory = std::move(directory); }

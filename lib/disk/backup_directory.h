@@ -33,6 +33,9 @@ class BackupDirectory : public feed::BackupFiles {
   void read_back(const feed::PartName& name, const std::string& directory, std::uint64_t offset, std::size_t bytes,
                  std::uint64_t tag) override;
   Result<Bytes> read_result(std::uint64_t* part_bytes) override;
+  void write_copy(const feed::PartName& name, std::uint64_t offset, Bytes piece, bool is_last,
+                  std::uint64_t tag) override;
+  Failure copy_failure() const override;
 
   // `directory`: a shared one; empty: the one in `base`, which is BackupDataDir.
   static std::string folder_of(const std::string& base, const std::string& directory, std::uint64_t backup);

@@ -14,22 +14,22 @@ namespace ndb::os {
 
 class BackupFinder {
  public:
-  BackupFinder(std::string base, NodeId node) : base_(std::move(base)), node_(node) {}  // `base`: BackupDataDir
+  using Sizes = std::map<std::string, std::uint64_t>;  // of the files in a backup's folder, by their names
+
+  explicit BackupFinder(std::string base) : base_(std::move(base)) {}  // BackupDataDir
 
   // The first call begins a search on a thread, and a later one with the same arguments gets its result, once.
-  // `directory`: a shared one, or empty. `own`: only the parts of this node count.
-  // The result is the size of the files, in which an empty one counts as a byte.
-  std::optional<std::uint64_t> find(std::uint64_t backup, const std::string& directory, bool own);
+  // `directory`: a shared one, or empty.
+  std::optional<Sizes> find(std::uint64_t backup, const std::string& directory);
 
  private:
   struct Search {
     std::atomic<Time> ended{kNever};
-    std::uint64_t bytes = 0;  // valid once it has ended
+    Sizes sizes;  // valid once it has ended
   };
 
   std::string base_;
-  NodeId node_;
-  std::map<std::string, std::shared_ptr<Search>> searches_;  // by the start of the paths that count
+  std::map<std::string, std::shared_ptr<Search>> searches_;  // by folder
 };
 
 }  // namespace ndb::os

@@ -23,7 +23,7 @@ class BackupFiles {
   virtual void finish(std::uint64_t tag) = 0;
   // The part that is being written, if any, and what has been written of this backup before are removed.
   virtual void remove(std::uint64_t backup, const std::string& directory) = 0;
-  // This worker's share of the parts that another node has left in a shared directory.
+  // This worker's share of another node's parts: of their copies, or of those left in a shared directory.
   virtual void remove_parts_of(NodeId /*writer*/, std::uint64_t /*backup*/, const std::string& /*directory*/) {}
   // Why the present part cannot be written; ok: nothing has gone wrong.
   virtual Failure failure() const = 0;
@@ -31,6 +31,10 @@ class BackupFiles {
   virtual void read_back(const PartName& name, const std::string& directory, std::uint64_t offset, std::size_t bytes,
                          std::uint64_t tag) = 0;
   virtual Result<Bytes> read_result(std::uint64_t* part_bytes) = 0;
+  // Writes a piece of a copy of any node's part into this node's own directory, in the place of a read. Pieces come in
+  // order, and the copy has its name when the last one is durable. copy_failure() is valid once the tag has ended.
+  virtual void write_copy(const PartName& name, std::uint64_t offset, Bytes piece, bool is_last, std::uint64_t tag) = 0;
+  virtual Failure copy_failure() const = 0;
 };
 
 }  // namespace ndb::feed

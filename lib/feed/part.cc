@@ -124,6 +124,12 @@ Result<std::uint64_t> PartReader::written_ms() {
 }
 
 Failure PartReader::check_blocks() {
+  Failure failure = check_blocks_here();
+  while (failure && source_.turn_to_copy()) failure = check_blocks_here();
+  return failure;
+}
+
+Failure PartReader::check_blocks_here() {
   if (Failure f = written_ms().failure()) return f;
   const auto index = find_index();
   if (!index) return index.failure();
@@ -132,7 +138,7 @@ Failure PartReader::check_blocks() {
     const auto head = source_.read(offset, sizeof(BlockHead));
     if (!head) return head.failure();
     const auto h = load<BlockHead>(head->data());
-    if (Failure f = fetch({offset, h.kind, 0}).failure()) return f;
+    if (Failure f = fetch_here({offset, h.kind, 0}).failure()) return f;
     if (h.number != number) return damaged(offset, "a block is out of place");
     offset += h.bytes;
   }
@@ -167,6 +173,12 @@ Failure PartReader::read_index() {
 }
 
 Result<Bytes> PartReader::fetch(const BlockPlace& place) {
+  Result<Bytes> block = fetch_here(place);
+  while (!block && source_.turn_to_copy()) block = fetch_here(place);
+  return block;
+}
+
+Result<Bytes> PartReader::fetch_here(const BlockPlace& place) {
   const std::uint64_t left = place.offset <= source_.size() ? source_.size() - place.offset : 0;
   if (left < sizeof(BlockHead)) return damaged(place.offset, "a block begins behind its end");
   auto head = source_.read(place.offset, sizeof(BlockHead));

@@ -91,6 +91,8 @@ class PartSource {
   virtual std::uint64_t size() const = 0;
   // Exactly n bytes; valid until the next call.
   virtual Result<Bytes> read(std::uint64_t offset, std::size_t n) = 0;
+  // After a bad block: reads from another copy of the same bytes from now on. False: there is none left.
+  virtual bool turn_to_copy() { return false; }
 };
 
 class MemoryPart final : public PartSource {
@@ -130,7 +132,9 @@ class PartReader {
   Result<Bytes> read(const BlockPlace& place, std::uint64_t* when_ms = nullptr);
 
  private:
-  Result<Bytes> fetch(const BlockPlace& place);  // with its head
+  Result<Bytes> fetch(const BlockPlace& place);  // with its head, from any copy
+  Result<Bytes> fetch_here(const BlockPlace& place);
+  Failure check_blocks_here();
   Failure damaged(std::uint64_t offset, const std::string& what) const;
   Result<BlockPlace> find_index();
   Failure read_index();

@@ -12,6 +12,13 @@ bool have_known_states(const std::vector<Copy>& copies) {
   return std::ranges::all_of(copies, [](const Copy& copy) { return copy.state <= CopyState::damaged; });
 }
 
+// The first members of a record. Without a rehearsal, the bytes are thus those of feature level 12.
+void put_record_of(Writer& w, const auto&... members) {
+  Writer record;
+  (wire::put_field(record, members), ...);
+  w.bytes32(record.view());
+}
+
 }  // namespace
 
 const Span* Archive::span_of(Epoch backup) const {
@@ -47,18 +54,24 @@ const Protection& protection_of(const Catalog& c) {
   return c.protection ? *c.protection : none;
 }
 
-void encode(Writer& w, const Protection& protection) { wire::put_field(w, protection); }
+void encode(Writer& w, const Protection& protection) {
+  if (protection.rehearsal != Rehearsal{}) return wire::put_field(w, protection);
+  put_record_of(w, protection.expectation, protection.archivers, protection.archives, protection.copies);
+}
 
 void decode(Reader& r, Protection* protection) {
   wire::get_field(r, *protection);
   if (!have_known_states(protection->copies)) r.fail();
 }
 
-void encode(Writer& w, const ProtectionNote& note) { wire::put_field(w, note); }
+void encode(Writer& w, const ProtectionNote& note) {
+  if (note.rehearsal != Rehearsal{}) return wire::put_field(w, note);
+  put_record_of(w, note.kind, note.expectation, note.archiver, note.inspection);
+}
 
 void decode(Reader& r, ProtectionNote* note) {
   wire::get_field(r, *note);
-  if (note->kind > ProtectionNote::Kind::inspection) r.fail();
+  if (note->kind > ProtectionNote::Kind::rehearsal) r.fail();
   if (!have_known_states(note->inspection.listed) || !have_known_states(note->inspection.judged)) r.fail();
 }
 

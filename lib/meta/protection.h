@@ -13,7 +13,7 @@
 
 namespace ndb::meta {
 
-inline constexpr std::uint8_t kLevelWithProtection = 12;
+inline constexpr std::uint8_t kLevelWithProtection = 12, kLevelWithRehearsals = 13;
 inline constexpr std::size_t kArchiversMax = 16;
 // Beyond these bounds, the catalog forgets the oldest.
 inline constexpr std::size_t kArchivesMax = 2 * kArchiversMax, kSpansMax = 16;
@@ -101,12 +101,23 @@ struct Copy {
   bool is_good() const { return state == CopyState::stored || state == CopyState::verified; }
 };
 
+// A trial restore into a sandbox that has failed.
+struct Rehearsal {
+  std::uint64_t backup = 0;  // 0: it has found none
+  std::string place{};       // empty: the data nodes' own directories
+  std::int64_t time_s = 0;
+  std::string trouble{};  // empty: none has failed, or a later one has succeeded
+  NDB_FIELDS(backup, place, time_s, trouble)
+  friend bool operator==(const Rehearsal&, const Rehearsal&) = default;
+};
+
 struct Protection {
   Expectation expectation;
   std::vector<Archiver> archivers;
   std::vector<Archive> archives;  // also those of archivers that were stopped
   std::vector<Copy> copies;       // in the order of their backups; only those that a tool has told of
-  NDB_FIELDS(expectation, archivers, archives, copies)
+  Rehearsal rehearsal{};
+  NDB_FIELDS(expectation, archivers, archives, copies, rehearsal)
   friend bool operator==(const Protection&, const Protection&) = default;
 
   const Archive* archive(const std::string& place, bool is_remote) const;   // null: unknown
@@ -128,11 +139,12 @@ struct Inspection {
 };
 
 struct ProtectionNote {
-  enum class Kind : std::uint8_t { expectation = 0, archiver_runs, archiver_stops, inspection } kind{};
+  enum class Kind : std::uint8_t { expectation = 0, archiver_runs, archiver_stops, inspection, rehearsal } kind{};
   Expectation expectation{};
   Archiver archiver{};
   Inspection inspection{};
-  NDB_FIELDS(kind, expectation, archiver, inspection)
+  Rehearsal rehearsal{};
+  NDB_FIELDS(kind, expectation, archiver, inspection, rehearsal)
 };
 
 // The name under which the catalog knows a place, which is the place itself unless that is too long.

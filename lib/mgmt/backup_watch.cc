@@ -2,6 +2,8 @@
 
 #include "base/text.h"
 #include "meta/backup_order.h"
+#include "meta/members.h"
+#include "meta/protection.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -9,6 +11,19 @@ namespace {
 
 constexpr Time kWatchEvery = 5 * kSecond;
 constexpr Time kWatchAsksAgain = 200 * kMillisecond;  // a node keeps the result of its search for 500 ms
+
+// "1:700 2:690"
+std::map<NodeId, std::uint64_t> parse_part_sizes(std::string_view text) {
+  std::map<NodeId, std::uint64_t> sizes;
+  const std::vector<std::string_view> words = split_words(text, ": ");
+  for (std::size_t i = 0; i + 1 < words.size(); i += 2) {
+    std::int64_t writer = 0, bytes = 0;
+    if (!parse_number(words[i], &writer) || !parse_number(words[i + 1], &bytes)) continue;
+    if (writer > 0 && writer <= limits::kNodeIdMax && bytes > 0)
+      sizes[static_cast<NodeId>(writer)] = static_cast<std::uint64_t>(bytes);
+  }
+  return sizes;
+}
 
 }  // namespace
 
@@ -21,56 +36,76 @@ void BackupWatch::choose_backup(Context& context) {
     const bool has_full = newest != &none && newest->tables.empty();
     if (b->tables.empty() || !has_full) newest = b;
   }
-  if (*newest == backup_) return;
+  const bool asks_for_all_parts = context.seen->feature_level >= meta::kLevelWithCopiedParts;
+  goes_to_remote_ = std::ranges::any_of(protection_of(*context.seen).copies, [&](const meta::Copy& copy) {
+    if (copy.remote.empty() || copy.backup != newest->id) return false;
+    return copy.is_good() || copy.state == meta::CopyState::awaited;
+  });
+  if (view_ != context.seen->view) ask_at_.clear();
+  view_ = context.seen->view;
+  if (*newest == backup_ && asks_for_all_parts == asks_for_all_parts_) return;
   backup_ = *newest;
+  asks_for_all_parts_ = asks_for_all_parts;
   request_ = context.orders.next_request++;
-  holders_.clear();
-  for (const auto& [id, incarnation] : backup_.writers) holders_[id] = {};
+  patient_until_ = context.now + kWatchEvery;
+  holdings_.clear();
+  ask_at_.clear();
+}
+
+void BackupWatch::ask(Context& context, const meta::Node& node) {
+  Holding& holding = holdings_[node.id];
+  const bool is_in_sync = node.state == meta::NodeState::in_sync;
+  holding.serves = is_in_sync && node.group != kNoGroup && !is_leaving(*context.seen, node);
+  holding.is_awaited = is_in_sync && !holding.bytes && context.now < patient_until_;
+  if (!is_in_sync) return;
+  Time& ask_at = ask_at_[node.id];
+  if (context.now >= ask_at) {
+    const char* question = asks_for_all_parts_ ? "parts" : "size";
+    const std::string order = fmt::format("backup {} {} {}", backup_.id, question, backup_.options.directory);
+    order_report(context, node.id, request_, order);
+    ask_at = context.now + kWatchAsksAgain;
+  }
+  context.out->wake_at(ask_at);
 }
 
 void BackupWatch::step(Context& context) {
-  if (context.seen->feature_level < meta::kLevelWithAnyBackupIds) return;  // older nodes do not know the question
-  if (version_ != context.seen->version) choose_backup(context);
-  for (auto& [id, holder] : holders_) {
-    const meta::Node* node = context.seen->node(id);
-    if (node == nullptr || node->disabled) {
-      holder = {0, backup_.options.directory.empty()};  // other nodes serve its parts in a shared directory
-    } else if (node->state != meta::NodeState::in_sync) {
-      holder.ask_at = 0;
-    } else {
-      if (context.now >= holder.ask_at) {
-        order_report(context, id, request_, fmt::format("backup {} size {}", backup_.id, backup_.options.directory));
-        holder.ask_at = context.now + kWatchAsksAgain;
-      }
-      context.out->wake_at(holder.ask_at);
-    }
+  const meta::Catalog& catalog = *context.seen;
+  if (catalog.feature_level < meta::kLevelWithAnyBackupIds) return;  // older nodes do not know the question
+  if (version_ != catalog.version) choose_backup(context);
+  if (backup_.id == 0) return;
+  const auto has_left = [&](NodeId id) { return catalog.node(id) == nullptr || catalog.node(id)->disabled; };
+  std::erase_if(holdings_, [&](const auto& holding) { return has_left(holding.first); });
+  for (const auto& [writer, incarnation] : backup_.writers) {
+    // Other nodes serve its parts in a shared directory.
+    if (has_left(writer) && backup_.options.directory.empty()) holdings_[writer].bytes.emplace();
+  }
+  for (const auto& [id, node] : catalog.nodes) {
+    if (node.type != meta::NodeType::data || node.disabled) continue;
+    if (asks_for_all_parts_ || backup_.writers.contains(id)) ask(context, node);
   }
 }
 
 void BackupWatch::on_report(Time now, NodeId node, std::uint32_t request, std::string_view text) {
-  if (request != request_ || !holders_.contains(node)) return;
-  constexpr std::string_view kSize = "backup_bytes=";
-  if (std::int64_t bytes = 0; text.starts_with(kSize) && parse_number(text.substr(kSize.size()), &bytes)) {
-    holders_[node] = {now + kWatchEvery, bytes == 0, static_cast<std::uint64_t>(bytes)};
-  } else if (text.starts_with("backup_files=")) {  // from release 1.2
-    holders_[node] = {now + kWatchEvery, text == "backup_files=0\n"};
+  if (request != request_ || !holdings_.contains(node)) return;
+  constexpr std::string_view kParts = "backup_parts=", kSize = "backup_bytes=";
+  Holding& holding = holdings_[node];
+  if (text.starts_with(kParts)) {
+    holding.bytes = parse_part_sizes(text.substr(kParts.size()));
+  } else if (text.starts_with(kSize)) {
+    holding.bytes = parse_part_sizes(fmt::format("{}:{}", node, text.substr(kSize.size())));
+  } else if (text.starts_with("backup_files=")) {  // from release 1.2, which tells no size
+    holding.bytes.reset();
+    if (text == "backup_files=0\n") holding.bytes.emplace();
+  } else {
+    return;
   }
+  holding.is_awaited = false;
+  ask_at_[node] = now + kWatchEvery;
 }
 
 std::vector<NodeId> BackupWatch::missing_parts() const {
-  std::vector<NodeId> nodes;
-  for (const auto& [id, holder] : holders_) {
-    if (holder.lacks_files) nodes.push_back(id);
-  }
-  if (!nodes.empty()) return nodes;
-  std::uint64_t bytes = 0;  // the catalog knows only the sum, so any writer may be the one
-  for (const auto& [id, holder] : holders_) {
-    if (holder.bytes == 0) return {};
-    bytes += holder.bytes;
-    nodes.push_back(id);
-  }
-  if (bytes >= backup_.bytes) nodes.clear();
-  return nodes;
+  const bool needs_one_view = asks_for_all_parts_ && !backup_.options.directory.empty() && !goes_to_remote_;
+  return needs_one_view ? unseen_writers(backup_, holdings_) : lost_writers(backup_, holdings_);
 }
 
 }  // namespace ndb::mgmt

@@ -25,6 +25,9 @@ Result<meta::ProtectionNote> parse_note(const Context& context, const Request& r
   const auto told = view::parse_record<view::ClusterNote>(r.bulk);
   if (!told) return unreadable;
   if (told->cluster != hex(context.seen->cluster_id)) return {Error::wrong_cluster, "this concerns another cluster"};
+  if (told->note.kind == NoteKind::rehearsal) {  // an older member could not decode the entry
+    if (Failure failure = level_needed(*context.seen, meta::kLevelWithRehearsals)) return failure;
+  }
   Writer encoded;  // every member of the log must be able to decode it
   meta::encode(encoded, told->note);
   Reader reader(encoded.view());
@@ -36,6 +39,7 @@ Result<meta::ProtectionNote> parse_note(const Context& context, const Request& r
 
 void propose_note(Context& context, Session& s, const Request& r, meta::ProtectionNote note) {
   note.archiver.reported_s = context.now_s();
+  if (note.kind == NoteKind::rehearsal) note.rehearsal.time_s = context.now_s();
   change(context, s, r, meta::NoteProtection{std::make_shared<const meta::ProtectionNote>(std::move(note))});
 }
 
@@ -64,9 +68,9 @@ meta::ProtectionNote note_of(const Context& context, const view::ArchiverState& 
 }  // namespace
 
 view::Recovery recovery_of(const Context& context) {
-  return judge_recovery(
-      *context.seen, context.now_s(),
-      {context.archivers.states(context.now), context.backups.backup(), context.backups.missing_parts()});
+  view::Recovery seen{context.archivers.states(context.now), context.backups.backup(), context.backups.missing_parts()};
+  seen.copied_parts = context.backups.copied_parts();
+  return judge_recovery(*context.seen, context.now_s(), std::move(seen));
 }
 
 // From archivers of release 1.3 or earlier, from all archivers below feature level 12, and from `archive stop`.

@@ -30,6 +30,7 @@ class Judge {
 
   view::Recovery run() {
     recovery_.expectation = protection_.expectation;
+    recovery_.rehearsal = protection_.rehearsal;
     shelve_own_files();
     shelve_remote_copies();
     for (const Shelf& shelf : shelves_) {
@@ -79,9 +80,10 @@ class Judge {
     return meta::name_of_place(fmt::format("/{}", fmt::join(folders, "/")));
   }
 
-  // Without a shared directory, each part is on the host of its writer.
+  // Without a shared directory, each part is on the host of its writer. Only the newest backup's copies are known.
   bool lacks_a_writer(const meta::Backup& backup) const {
     const auto is_away = [&](const auto& writer) {
+      if (backup.id == recovery_.backup && std::ranges::contains(recovery_.copied_parts, writer.first)) return false;
       const meta::Node* node = catalog_.node(writer.first);
       return node == nullptr || node->state == meta::NodeState::down;
     };

@@ -63,6 +63,16 @@ class MemoryBackups : public feed::BackupFiles {
     *part_bytes = read_size_;
     return Bytes(read_);
   }
+  // All simulated nodes have one directory, so the copy replaces the part.
+  void write_copy(const feed::PartName& name, std::uint64_t offset, Bytes piece, bool is_last,
+                  std::uint64_t tag) override {
+    copy_.resize(offset);
+    copy_ += piece;
+    if (is_last) parts_[feed::directory_of(name.backup) + "/" + feed::file_of(name)] = std::exchange(copy_, {});
+    world_.after(world_.draw_store_delay(process_),
+                 [this, tag, start = world_.start_number(process_)] { world_.stored_now(process_, start, tag, 0); });
+  }
+  Failure copy_failure() const override { return {}; }
   void drop() {  // what is being written; also when the process dies
     round_++;
     encoder_.reset();
@@ -79,7 +89,7 @@ class MemoryBackups : public feed::BackupFiles {
   const WorkerId worker_;
   ProcessId process_ = 0;
   std::optional<feed::PartEncoder> encoder_;
-  std::string name_, bytes_, read_;
+  std::string name_, bytes_, read_, copy_;
   std::uint64_t written_ = 0, round_ = 0, read_size_ = 0;
 };
 

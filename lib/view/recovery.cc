@@ -49,7 +49,7 @@ class RecoveryFindings {
     if (recovery_.missing_parts.empty()) return;
     warn(fmt::format("backup {} lacks parts; check the files of {}", recovery_.backup,
                      node_list(recovery_.missing_parts)),
-         "make a new backup; with --remote, it survives the loss of a host");
+         "make a new one with 'ndb-mgm backup run'; with --to, every host needs the mount");
   }
 
   void expectation() {
@@ -77,6 +77,15 @@ class RecoveryFindings {
     found_->push_back({recovery_.is_wanted() ? Severity::warning : Severity::info, 0,
                        fmt::format("the archive in '{}' lacks a change of accounts", point->archive),
                        "give the archiver's certificate --read=mysql.ndb_accounts, and make a new backup", true});
+  }
+
+  void rehearsal() {
+    const meta::Rehearsal& failed = recovery_.rehearsal;
+    if (failed.trouble.empty()) return;
+    const std::string backup = failed.backup == 0 ? "a restore" : fmt::format("backup {}", failed.backup);
+    warn(fmt::format("the rehearsal of {} from {} failed at {} UTC: {}", backup, words_for_place(failed.place),
+                     show_when(failed.time_s), failed.trouble),
+         "remove the cause, and repeat 'ndb-mgm backup rehearse'");
   }
 
  private:
@@ -113,7 +122,8 @@ bool Recovery::lacks_expected_archiver() const {
 }
 
 bool Recovery::is_overdue() const {
-  return expectation.max_age_s != 0 && (verified_backup == 0 || verified_age_s > expectation.max_age_s);
+  if (verified_backup == 0) return expectation.is_stated;
+  return expectation.max_age_s != 0 && verified_age_s > expectation.max_age_s;
 }
 
 void add_recovery_findings(const Recovery& recovery, std::vector<Finding>* found) {
@@ -123,6 +133,7 @@ void add_recovery_findings(const Recovery& recovery, std::vector<Finding>* found
   findings.missing_parts();
   findings.expectation();
   findings.accounts();
+  findings.rehearsal();
 }
 
 }  // namespace ndb::view

@@ -59,8 +59,10 @@ struct Recovery {
   std::vector<BadCopy> bad_copies{};
   std::uint64_t good_backup = 0;  // the newest one of all tables that is neither damaged nor kept from its remote
   std::uint64_t verified_backup = 0, verified_age_s = 0;  // the newest one in the expected place, if one is expected
+  std::vector<NodeId> copied_parts{};  // writers of `backup` whose files another running member has, too
+  meta::Rehearsal rehearsal{};
   NDB_FIELDS(archivers, backup, missing_parts, expectation, points, bad_copies, good_backup, verified_backup,
-             verified_age_s)
+             verified_age_s, copied_parts, rehearsal)
 
   // Otherwise nobody has asked for protection, and a lack of it is no warning.
   bool is_wanted() const { return expectation.is_stated || !archivers.empty(); }

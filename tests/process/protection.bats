@@ -3,6 +3,7 @@
 load ../cli/cluster
 load live
 load remote
+load hosts
 
 teardown() { finish_with_remote; }
 
@@ -83,13 +84,65 @@ lose_certificate() {
 }
 client_cannot_write() { NDB_TLS_SEARCH_PATH=$CA/client write_fails; }
 
+lose_mount() {
+  start_on_hosts 1 2
+  mount_on 1 2
+  ndb-mgm backup expect --to="$MOUNT" --keep=1
+  ndb-mgm backup run
+  rm "$HOSTS/2/backups"
+  ends_with 1 'has every host mounted' ndb-mgm backup run
+  ends_with 0 'backup 2 does not count' ndb-mgm backup prune --keep=1 --to="$MOUNT"
+  kept_are '1 2'
+}
+only_the_first_restores() {
+  ends_with 1 'is not complete' ndb-restore "$MOUNT" --backupid=2 --dry-run
+  hosts_restore "$MOUNT" --backupid=1
+}
+lose_node_disk() {
+  start_on_hosts 1 2
+  ndb-mgm backup expect --max-age=1h
+  ndb-mgm backup run
+  lose_host 2
+  until_true check_says 'node 2 is down'
+  until_true check_says 'a restore could reach'
+  ndb-mgm backup verify
+  start_on_host 2 --initial
+  await_sync
+}
+# The backup has one copy of each part, and is not made again: it keeps the rows that are deleted after it.
+lose_node_group() {
+  start_on_hosts 1 2 3 4
+  ndb-mgm backup expect --max-age=1h
+  ndb-mgm backup start --wait
+  ndb-mgm backup verify
+  ndb-sql -e 'DELETE FROM t WHERE id > 900'
+  ndb-config --print-config-ini | awk -v RS= -v ORS='\n\n' '!/NodeId=[34]\n/' >"$DIR/config.ini.new"
+  mv "$DIR/config.ini.new" "$DIR/config.ini"
+  ndb-converge "$DIR/config.ini" --allow-shrink
+  for id in 3 4; do lose_host $id; done
+  [ "$(holders_of BACKUP-1/part.3.0)" = '1 2' ]
+  await_sync
+}
+lose_rehearsal() {
+  protect
+  archive stop
+  ndb-mgm backup rehearse --format=json | jq -e '.archive and .rows == 900'
+  flip "$(echo "$REMOTE"/*/backups/*-1.tar)" 700
+  ends_with 1 'the rehearsal has failed' ndb-mgm backup rehearse
+}
+restore_fails() { ! restore --to-epoch=latest --dry-run; }
+
 # A row: what is lost, the status and the words of the check, and what a real restore or write shows.
 LOSSES='
 archiver    | 1 | has not reported for                | restore_agrees
 remote      | 1 | no backup of all tables could be    | restore_agrees
 backup      | 1 | backup 2 is damaged                 | restore_agrees
 disk        | 2 | cannot take writes                  | write_fails
-certificate | 1 | has expired                         | client_cannot_write'
+certificate | 1 | has expired                         | client_cannot_write
+mount       | 1 | backup 2 lacks parts                | only_the_first_restores
+node_disk   | 0 | a restore could reach               | hosts_restore
+node_group  | 0 | a restore could reach               | hosts_restore
+rehearsal   | 1 | the rehearsal of backup 1           | restore_fails'
 
 cross() {
   local status words proof
@@ -107,6 +160,10 @@ cross() {
 @test "every management server knows of a damaged backup" { cross backup; }
 @test "every management server knows of full disks" { cross disk; }
 @test "every management server knows of a connected client whose certificate has expired" { cross certificate; }
+@test "every management server knows of a host without the mount, and the last good backup stays" { cross mount; }
+@test "every management server knows that the nightly backup has survived a node's disk" { cross node_disk; }
+@test "every management server knows that the newest backup has survived a shrink" { cross node_group; }
+@test "every management server knows of a failed rehearsal" { cross rehearsal; }
 
 steps() { python3 -B "$BATS_TEST_DIRNAME/protection_steps.py" "$1" "$2" "$REMOTE" "$SPOOL" 3>&-; }
 
@@ -347,7 +404,6 @@ END
   [ "$(backup list --format=json | jq -c '[.backups[].id]')" = '[6]' ]
 }
 
-kept_are() { [ "$(ndb-mgm backup list --format=json | jq -r '[.backups[] | select(.state == "done").id] | sort | join(" ")')" = "$1" ]; }
 nightly() { NDB_BACKUP_PASSPHRASE=$1 ndb-mgm backup run --encrypt --keep=1 "${@:2}"; }
 
 @test "without an archive, the nightly job prunes nothing unless its passphrase opens every backup" {

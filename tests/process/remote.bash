@@ -22,6 +22,7 @@ archive() { ndb-mgm backup archive "$@" --to="$SPOOL" --remote="$REMOTE" 3>&-; }
 restore() { ndb-restore --quiet --remote="$REMOTE" "$@"; }
 rows() { ndb-sql --format=csv -e "SELECT * FROM $1" | sort; }
 check_says() { [[ $(ndb-mgm check) == *"$1"* ]]; }
+kept_are() { [ "$(ndb-mgm backup list --format=json | jq -r '[.backups[] | select(.state == "done").id] | sort | join(" ")')" = "$1" ]; }
 kill_archiver() {
   end_ours KILL "$SPOOL/ARCHIVE/archiver.pid"
   until_true flock -n "$SPOOL/ARCHIVE/archiver.pid" true

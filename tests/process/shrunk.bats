@@ -41,6 +41,8 @@ deletes() { ndb-changes --table=t --timeout=20 "$@" | grep -c '"delete"'; }
   ndb-mgm backup verify 1
   ndb-mgm backup fetch 1 --to=- | ndb-restore --table=t --rename=t:back -
   [ "$(ndb-sql --format=tsv -e 'SELECT sum(n) FROM back' | tail -n 1)" -eq 20100 ]
+  ndb-mgm backup verify 2
+  rm "$DIR/BACKUP/BACKUP-2/part.3.0"
   run ndb-mgm backup verify 2
   [[ $status -eq 1 && $output == *'node 3 wrote a part of backup 2 and has left the cluster'* ]]
   run ndb-mgm backup prune --keep=1 --to="$DIR/shared" --dry-run

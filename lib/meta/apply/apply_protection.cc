@@ -155,6 +155,7 @@ CommandResult run(Change& change, const NoteProtection& x) {
   switch (note.kind) {
     case ProtectionNote::Kind::expectation:
       p.expectation = note.expectation;
+      if (!p.expectation.is_stated) p.rehearsal = {};
       break;
     case ProtectionNote::Kind::archiver_runs:
       if (Failure failure = note_archiver(&p, note.archiver)) return refuse(std::move(failure));
@@ -164,6 +165,10 @@ CommandResult run(Change& change, const NoteProtection& x) {
       break;
     case ProtectionNote::Kind::inspection:
       note_inspection(change, &p, note.inspection);
+      break;
+    case ProtectionNote::Kind::rehearsal:
+      if (Failure failure = level_needed(change.c, kLevelWithRehearsals)) return refuse(std::move(failure));
+      p.rehearsal = note.rehearsal.trouble.empty() ? Rehearsal{} : note.rehearsal;
       break;
   }
   if (p == before) return nothing_to_do("nothing to do");

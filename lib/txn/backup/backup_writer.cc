@@ -57,6 +57,12 @@ void BackupWriter::remove_old_files() {
   for (const auto& [id, b] : c.backup_jobs) {
     const bool gone = b.state == meta::BackupState::failed || b.state == meta::BackupState::removed;
     if (b.changed <= removed_) continue;
+    // Copies go first, because `backup remove` waits only for a node's own parts.
+    if (b.state == meta::BackupState::removed && b.options.directory.empty()) {
+      for (const auto& [writer, incarnation] : b.writers) {
+        if (writer != context_.node) files_->remove_parts_of(writer, id, {});
+      }
+    }
     if (gone || !b.writers.contains(context_.node)) files_->remove(id, b.options.directory);
     if (!gone || b.options.directory.empty()) continue;
     for (const auto& [writer, incarnation] : b.writers) {

@@ -64,8 +64,44 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
     too_old_.insert(link);
     return refuse_old(call);
   }
+  enqueue(std::move(call));
+}
+
+void FileServer::on_copy(const wire::Message& m, env::LinkId link) {
+  const Clients::Client* client = clients_.find(link);
+  if (client == nullptr) return;
+  Reader r(m.body);
+  Call call{.link = link, .request = r.u32()};
+  if (constexpr env::Right right = right_for(wire::Type::backup_write); !clients_.allows(*client, right, 0))
+    return refuse(call, {Error::not_authorised, client->restricted->lacks(right)});
+  call.position = r.u64();
+  call.part.backup = r.u64();
+  call.part.worker = r.u8();
+  call.part.node = r.u16();
+  call.is_last = r.u8() != 0;
+  if (r.bad() || r.left() == 0 || r.left() > limits::kFileReadBytes) return refuse(call, {Error::bad_message, {}});
+  call.piece = r.raw(r.left());
+  enqueue(std::move(call));
+}
+
+// The worker that writes a copy is the one that removes it, so no piece can follow the removal.
+Failure FileServer::check_copy(const Call& call) const {
+  const meta::Catalog& c = *context_.catalog;
+  if (c.feature_level < meta::kLevelWithCopiedParts) return {Error::illegal_change, "copies need feature level 13"};
+  const meta::Backup& b = c.backup_jobs.at(call.part.backup);
+  if (b.running()) return {Error::not_ready, {}};  // as far as this worker knows
+  if (b.state != meta::BackupState::done) return {Error::no_such_backup, fmt::format("backup {} is gone", b.id)};
+  const meta::Node* self = c.node(context_.node);
+  const bool is_its_share = self != nullptr && call.part.worker % self->workers == context_.worker;
+  const bool is_a_part = b.writers.contains(call.part.node) && call.part.worker < limits::kWorkersMax;
+  const bool fits = call.position <= b.bytes && call.piece.size() <= b.bytes - call.position;
+  if (is_its_share && is_a_part && fits && b.options.directory.empty()) return {};
+  return {Error::bad_message, fmt::format("this is no piece of backup {}", b.id)};
+}
+
+void FileServer::enqueue(Call call) {
   if (reads_.size() >= limits::kFileReadsMax) return refuse(call, {Error::too_many_open, {}});
-  reads_.push_back(call);
+  reads_.push_back(std::move(call));
   if (reads_.size() == 1) next_read();
 }
 
@@ -128,7 +164,16 @@ bool FileServer::begin_read(Call& call) {
     refuse(call, {Error::no_such_backup, fmt::format("there is no backup {}", call.part.backup)});
     return false;
   }
-  backup_.files()->read_back(call.part, b->second.options.directory, call.position, call.bytes, tag);
+  if (call.piece.empty()) {
+    backup_.files()->read_back(call.part, b->second.options.directory, call.position, call.bytes, tag);
+    return true;
+  }
+  if (const Failure failure = check_copy(call)) {
+    refuse(call, failure);
+    return false;
+  }
+  call.part.attempt = b->second.attempt;
+  backup_.files()->write_copy(call.part, call.position, call.piece, call.is_last, tag);
   return true;
 }
 
@@ -160,6 +205,14 @@ void FileServer::on_disk() {
   if (first.redo && first.from != persistence_.file_with(first.position)) return next_read();  // overtaken: once more
   Call call = std::move(reads_.front());
   reads_.pop_front();
+  if (!call.piece.empty()) {
+    if (const Failure failure = backup_.files()->copy_failure()) {
+      refuse(call, failure);
+    } else if (call.link != 0) {
+      context_.answer_call(call.link, call.request, Error::ok);
+    }
+    return next_read();
+  }
   std::uint64_t size = 0;
   const Result<Bytes> bytes = call.redo ? persistence_.disk().read_result() : backup_.files()->read_result(&size);
   if (!bytes) {

@@ -1,5 +1,6 @@
 // Serves pieces of this worker's files to clients: the redo log to change feeds (docs/internals/FEED.md), and parts of
-// backups. It keeps no redo for a reader, so no reader can hold up a writer.
+// backups. It keeps no redo for a reader, so no reader can hold up a writer. It also stores the copies of other nodes'
+// parts that an operator's tool sends.
 #pragma once
 #include <deque>
 #include <map>
@@ -21,6 +22,7 @@ class FileServer {
       : context_(context), clients_(clients), persistence_(persistence), backup_(backup), dropped_(dropped) {}
 
   void on_call(const wire::Message& m, env::LinkId link);  // feed_state, redo_read, backup_read, journal_read
+  void on_copy(const wire::Message& m, env::LinkId link);  // backup_write
   void on_disk();
   void client_down(env::LinkId link);
   // Of the slowest feed that has asked this worker within the last minute; 0 = there is none.
@@ -40,12 +42,16 @@ class FileServer {
     store::RedoFile from = store::RedoFile::none;
     bool is_redacted = false;
     std::string gathered{};  // of a redacted read: the bytes before `position`
+    std::string piece{};     // of a copy; empty: the call reads
+    bool is_last = false;
   };
   void refuse_old(const Call& call);
   void tell_state(const Call& call, Reader& r);
   void tell_journal(const Call& call, Reader& r);
+  void enqueue(Call call);
   void next_read();
   bool begin_read(Call& call);  // false: it is answered
+  Failure check_copy(const Call& call) const;
   void reply_redo(const Call& call, Bytes bytes);
   void gather(Call call, Bytes bytes);
   template <class Head>

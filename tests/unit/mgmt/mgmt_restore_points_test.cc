@@ -134,3 +134,31 @@ TEST_CASE("an archiver on another host, with the same directory and another remo
   p.note({Kind::archiver_stops, {}, second});
   CHECK_THAT(p.warnings(), Catch::Contains("on host has not reported"));
 }
+
+TEST_CASE("a failed rehearsal is a warning until one succeeds, and needs feature level 13") {
+  Protected p;
+  const meta::ProtectionNote failed{.kind = Kind::rehearsal, .rehearsal = {3, "/backups", 60, "a row is cut off"}};
+  CHECK(p.story.apply(meta::NoteProtection{std::make_shared<meta::ProtectionNote>(failed)}).error != Error::ok);
+  p.story.ok(meta::RaiseLevel{meta::kLevelWithRehearsals});
+  p.note(failed);
+  CHECK_THAT(p.warnings(), Catch::Contains("backup 3 from '/backups' failed") && Catch::Contains("a row is cut off"));
+
+  Writer encoded;
+  meta::encode(encoded, protection_of(p.story.c));
+  Reader reader(encoded.view());
+  meta::Protection decoded;
+  meta::decode(reader, &decoded);
+  CHECK(decoded.rehearsal == failed.rehearsal);
+
+  p.note({.kind = Kind::rehearsal, .rehearsal = {.backup = 4}});
+  CHECK(p.warnings().empty());
+}
+
+TEST_CASE("a backup that nobody has read does not meet an expectation") {
+  Protected p;
+  p.expect(0);
+  p.judge(1, CopyState::stored);
+  CHECK_THAT(p.warnings(), Catch::Contains("has been verified"));
+  p.judge(1, CopyState::verified);
+  CHECK(p.warnings().empty());
+}

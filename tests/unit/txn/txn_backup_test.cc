@@ -19,6 +19,8 @@ struct Definitions final : feed::BackupFiles {
   Failure failure() const override { return {}; }
   void read_back(const feed::PartName&, const std::string&, std::uint64_t, std::size_t, std::uint64_t) override {}
   Result<Bytes> read_result(std::uint64_t*) override { return Bytes(); }
+  void write_copy(const feed::PartName&, std::uint64_t, Bytes, bool, std::uint64_t) override {}
+  Failure copy_failure() const override { return {}; }
 };
 
 TEST_CASE("the definitions in a backup are those of one moment, although they take several steps") {
