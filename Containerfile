@@ -18,7 +18,7 @@ RUN groupadd --system --gid 999 ndb && useradd --system --uid 999 --gid ndb --ho
     rm -rf /packages /var/lib/apt/lists/* && \
     install -d -m 1777 /run/mysqld && install -d /docker-entrypoint-initdb.d
 COPY container/container.cnf /etc/mysql/mariadb.conf.d/ndb_container.cnf
-COPY container/ndb-container container/first-start.bash /usr/local/bin/
+COPY container/ndb-container container/*.bash /usr/local/bin/
 
 ENV LANG=C.UTF-8 NDB_SANDBOX=/var/lib/ndb/sandbox
 USER ndb

@@ -20,7 +20,8 @@ x-sql: &sql
     MARIADB_ROOT_PASSWORD: ${MARIADB_ROOT_PASSWORD:?choose a password}
 
 services:
-  # Each service gets only its own key, and one for its health check. The authority stays in the volume of the tools.
+  # Each service gets only its own key, and one for its health check. The authority stays in the volume of the tools;
+  # docs/CONTAINERS.md says how to give its key to the management server, so that the certificates renew themselves.
   certificates:
     <<: *image
     volumes: [tools:/var/lib/ndb, mgm:/to/49, node1:/to/1, node2:/to/2, node3:/to/3, node4:/to/4, sql1:/to/sql1, sql2:/to/sql2]

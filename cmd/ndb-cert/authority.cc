@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "env/limits.h"
+#include "os/successor.h"
 #include "os/waiting.h"
 
 namespace ndb::cert {
@@ -14,31 +15,12 @@ using namespace os;
 namespace {
 
 constexpr const char* kIssued = "/.issued";
-constexpr long kClockSlack_s = 3600;
 // The other messages of a handshake, and the headers of their records, take about 500 bytes.
 constexpr std::size_t kCertificateBytesMax = limits::kHandshakeBytesMax - 576;
 
-template <class Write>
-std::string pem(const Write& write) {
-  const std::shared_ptr<BIO> out(BIO_new(BIO_s_mem()), BIO_free);
-  NDB_CHECK(write(out.get()) == 1);
-  char* text = nullptr;
-  const auto bytes = static_cast<std::size_t>(BIO_get_mem_data(out.get(), &text));
-  return {text, bytes};
-}
-std::string pem_of(const Certificate& c) {
-  return pem([&](BIO* out) { return PEM_write_bio_X509(out, c.get()); });
-}
-std::string pem_of(const RevocationList& l) {
-  return pem([&](BIO* out) { return PEM_write_bio_X509_CRL(out, l.get()); });
-}
-
 Result<PrivateKey> make_key(const std::string& path) {
   const PrivateKey key(EVP_EC_gen("P-256"), EVP_PKEY_free);
-  const auto write = [&](BIO* out) {
-    return PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
-  };
-  const Failure f = write_file_atomically(path, pem(write), 0600);
+  const Failure f = write_file_atomically(path, pem_of(key), 0600);
   return f ? Result<PrivateKey>(f) : key;
 }
 
@@ -68,15 +50,14 @@ std::vector<std::string> attributes(const env::Identity& who) {
 }  // namespace
 
 // Without a certificate of its own yet, the authority signs that.
-Certificate Authority::sign(const Holder& holder, EVP_PKEY* key, std::uint64_t days) const {
+Certificate Authority::sign(const Holder& holder, EVP_PKEY* key, std::int64_t lifetime_s) const {
   const Certificate made(X509_new(), X509_free);
   X509 *c = made.get(), *issuer = certificate_ ? certificate_.get() : c;
   X509_set_version(c, X509_VERSION_3);
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(c), random_seed() >> 1);
-  X509_gmtime_adj(X509_getm_notBefore(c), -kClockSlack_s);
-  X509_gmtime_adj(X509_getm_notAfter(c), static_cast<long>(days) * env::kDay_s);
-  if (issuer != c && ASN1_TIME_compare(X509_get0_notAfter(c), X509_get0_notAfter(issuer)) > 0)
-    X509_set1_notAfter(c, X509_get0_notAfter(issuer));
+  if (holder.certificate) continue_line(holder.certificate.get(), c);
+  const std::int64_t now_s = unix_now_ns() / kSecond;
+  set_term(c, now_s, now_s + lifetime_s, issuer);
   X509_set_pubkey(c, key);
   const auto name = [&](int kind, const std::string& text) {
     X509_NAME_add_entry_by_NID(X509_get_subject_name(c), kind, V_ASN1_UTF8STRING,
@@ -119,7 +100,7 @@ Failure Authority::check_size(const Holder& holder) const {
                       holder.identity.role == env::Role::node ? "hosts" : "tables, or use patterns such as 'shop_*'")};
 }
 
-Result<bool> Authority::create(const std::string& cluster, std::uint64_t days) {
+Result<bool> Authority::create(const std::string& cluster, std::int64_t lifetime_s) {
   const std::string stem = directory_ + kAuthorityFile;
   if (Failure f = make_directories(directory_)) return f;
   const auto lock = lock_authority(directory_);
@@ -138,7 +119,7 @@ Result<bool> Authority::create(const std::string& cluster, std::uint64_t days) {
   key_ = *key;
   Holder self;
   self.identity.name = name;
-  const Failure f = write_file_atomically(stem + kCertificateSuffix, pem_of(sign(self, key_.get(), days)));
+  const Failure f = write_file_atomically(stem + kCertificateSuffix, pem_of(sign(self, key_.get(), lifetime_s)));
   return f ? Result<bool>(f) : true;
 }
 
@@ -168,26 +149,26 @@ std::vector<Holder> Authority::holders() const {
       X509* c = chain ? chain->front().get() : nullptr;
       // Only what this authority has signed may be renewed.
       if (c != nullptr && X509_verify(c, key_.get()) == 1)
-        all.push_back({identity_of(c), hosts_of(c), is_revoked({revoked_}, c)});
+        all.push_back({identity_of(c), hosts_of(c), is_revoked({revoked_}, c), chain->front()});
     }
   }
   return all;
 }
 
-Failure Authority::issue(const Holder& holder, std::uint64_t days, bool new_key) {
+Failure Authority::issue(const Holder& holder, std::int64_t lifetime_s, bool new_key) {
   const std::string folder = directory_ + "/" + holder.identity.name;
   const std::string stem = folder + (holder.identity.role == env::Role::node ? kNodeFile : kClientFile);
   ::mkdir(folder.c_str(), 0700);
   const auto key = new_key ? make_key(stem + kKeySuffix) : read_private_key(stem + kKeySuffix);
   if (!key) return key.failure();
-  const Certificate made = sign(holder, key->get(), days);
+  const Certificate made = sign(holder, key->get(), lifetime_s);
   Failure f = write_file_atomically(directory_ + kIssued + "/" + identity_of(made.get()).serial, pem_of(made));
   if (!f) f = write_file_atomically(folder + kAuthorityFile + kCertificateSuffix, trusted_);
   if (!f && revoked_) f = write_file_atomically(folder + kRevokedFile, pem_of(revoked_));
   return f ? f : write_file_atomically(stem + kCertificateSuffix, pem_of(made) + pem_of(certificate_));
 }
 
-Result<bool> Authority::grant(Holder wanted, std::uint64_t days) {
+Result<bool> Authority::grant(Holder wanted, std::int64_t lifetime_s) {
   bool new_key = true;
   for (const Holder& h : holders()) {
     if (h.identity.name != wanted.identity.name || h.revoked) continue;
@@ -201,11 +182,11 @@ Result<bool> Authority::grant(Holder wanted, std::uint64_t days) {
     new_key = false;
   }
   if (Failure f = check_size(wanted)) return f;
-  const Failure f = issue(wanted, days, new_key);
+  const Failure f = issue(wanted, lifetime_s, new_key);
   return f ? Result<bool>(f) : true;
 }
 
-// Also the certificates that renewals have replaced.
+// Also the certificates that renewals have replaced. Those that a server has renewed are in their lines.
 Result<bool> Authority::revoke(const std::string& name) {
   if (!revoked_) revoked_.reset(X509_CRL_new(), X509_CRL_free);
   X509_CRL* list = revoked_.get();
@@ -219,7 +200,7 @@ Result<bool> Authority::revoke(const std::string& name) {
     if (!issued) return issued.failure();
     if (identity_of(issued->front().get()).name != name) continue;
     known = true;
-    if (is_revoked({revoked_}, issued->front().get())) continue;
+    if (X509_CRL_get0_by_cert(list, nullptr, issued->front().get()) == 1) continue;
     X509_REVOKED* entry = X509_REVOKED_new();
     X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(issued->front().get()));
     X509_REVOKED_set_revocationDate(entry, now.get());

@@ -1,14 +1,18 @@
-// ndb-cert: certificates of a cluster, and the password of a server's files. It works on files, never on a cluster.
+// ndb-cert: certificates of a cluster, and the password of a server's files.
 #include <iostream>
 
 #include "authority.h"
 #include "base/utf8.h"
 #include "cli/dispatch.h"
+#include "cli/duration.h"
 #include "meta/listed.h"
 #include "os/file_key.h"
 #include "os/resolver.h"
+#include "outcome.h"
+#include "refresh.h"
 #include "text/commands.h"
 #include "text/json.h"
+#include "view/certificates.h"
 #include "wire/inspection.h"
 
 namespace ndb::cert {
@@ -18,17 +22,6 @@ using cli::Options;
 using cli::Tool;
 
 constexpr std::uint64_t kDaysMax = 36500;
-
-int say(Tool& tool, const Result<bool>& changed, const std::string& done) {
-  if (!changed) return tool.fail(changed.failure());
-  const std::string text = *changed ? done : "nothing to do";
-  text::Json j;
-  cli::print_line(
-      tool.json()
-          ? j.object().member("format_version", 1).member("changed", *changed).member("text", text).end_object().text()
-          : text);
-  return cli::kExitDone;
-}
 
 bool is_name(const std::string& name) {
   return !name.empty() && name.size() <= 253 && name[0] != '.' &&
@@ -55,14 +48,21 @@ Failure add_hosts(const std::vector<std::string>& words, os::Hosts* hosts) {
 struct AuthorityCommand : cli::Command {
   std::string directory = "ndb-ca";
   std::uint64_t days = 365;
+  std::string lifetime;
+  std::int64_t lifetime_s = 0;  // by either option
   void declare(Options& o) override { o.text("--dir", &directory, "the directory of the authority (ndb-ca)", "DIR"); }
   void declare_with_days(Options& o) {
     AuthorityCommand::declare(o);
     o.number("--days", &days, "how long it is valid (365; init: 3650)");
+    o.text("--lifetime", &lifetime, "the same as a duration, such as 12h; it overrides --days", "DURATION");
   }
   int run(Tool& tool) final {
     if (days > kDaysMax) return tool.usage(fmt::format("--days is at most {}", kDaysMax));
-    if (days == 0) tool.note("warning: with --days=0, a certificate expires at once");
+    const auto seconds = lifetime.empty() ? days * env::kDay_s : cli::seconds_in(lifetime);
+    if (!seconds || *seconds > kDaysMax * env::kDay_s)
+      return tool.usage(fmt::format("--lifetime is a duration such as 90s, 12h or 30d, of at most {} days", kDaysMax));
+    lifetime_s = static_cast<std::int64_t>(*seconds);
+    if (lifetime_s == 0) tool.note("warning: with --days=0, a certificate expires at once");
     Authority authority(directory);
     if (Failure f = open(authority)) return tool.fail(f);
     return act(tool, authority);
@@ -81,8 +81,7 @@ struct Init final : AuthorityCommand {
   Failure open(Authority&) override { return {}; }
   int act(Tool& tool, Authority& a) override {
     if (!cluster.empty() && !is_name(cluster)) return tool.usage("a name has letters, digits and - _ . @");
-    return say(tool, a.create(cluster, days),
-               "created an authority in '" + directory + "'; keep its key away from the servers");
+    return say(tool, a.create(cluster, lifetime_s), "created an authority in '" + directory + "'; protect its key");
   }
 };
 
@@ -103,7 +102,7 @@ struct Node final : AuthorityCommand {
     std::vector<std::string> issued;
     for (const NodeId id : *nodes) {
       h.identity = {fmt::format("node-{}", id), {}, env::Role::node, id, {}};
-      const auto changed = a.grant(h, days);
+      const auto changed = a.grant(h, lifetime_s);
       if (!changed) return tool.fail(changed.failure());
       if (*changed) issued.push_back(directory + "/" + h.identity.name);
     }
@@ -155,7 +154,7 @@ struct Client final : AuthorityCommand {
       return tool.usage("an application needs --read, --write or --schema");
     who.lacks_passwords = reads_passwords_in_passing(who);
     if (Failure f = add_hosts(hosts, &h.hosts)) return tool.usage(f.sentence());
-    return say(tool, a.grant(h, days),
+    return say(tool, a.grant(h, lifetime_s),
                fmt::format("issued {}/{}; that directory is its --ndb-tls-search-path", directory, who.name));
   }
 };
@@ -167,7 +166,7 @@ struct List final : AuthorityCommand {
     j.object().member("format_version", 1).member("changed", false).name("certificates").array();
     std::vector<Holder> all = a.holders();
     all.insert(all.begin(), {a.own(), {}});
-    for (const auto& [who, hosts, revoked] : all) {
+    for (const auto& [who, hosts, revoked, certificate] : all) {
       const std::int64_t left = who.expires_s - os::unix_now_ns() / kSecond;
       const char *state = revoked                        ? "revoked"
                           : left <= 0                    ? "expired"
@@ -214,7 +213,7 @@ struct Renew final : AuthorityCommand {
     for (const Holder& h : all) {
       if (!within_days(h.identity, within)) continue;
       if (h.identity.expires_s >= a.own().expires_s && within_days(a.own(), kAuthorityWarningDays)) continue;
-      if (Failure f = a.issue(h, days, false)) return tool.fail(f);
+      if (Failure f = a.issue(h, lifetime_s, false)) return tool.fail(f);
       if (Failure f = a.check_size(h)) tool.note("warning: " + f.sentence());
       renewed.push_back(h.identity.name);
     }
@@ -229,7 +228,7 @@ struct Renew final : AuthorityCommand {
   }
 
  private:
-  static constexpr std::uint64_t kAuthorityWarningDays = 60;
+  static constexpr std::uint64_t kAuthorityWarningDays = view::kAuthorityNoticeDays;
   static bool within_days(const env::Identity& who, std::uint64_t n) {
     return who.expires_s <=
            os::unix_now_ns() / kSecond + static_cast<std::int64_t>(std::min(n, kDaysMax)) * env::kDay_s;
@@ -298,6 +297,7 @@ constexpr cli::Subcommand kTable[] = {
     {"client", "issue a certificate to a person or a program", cli::make_command<Client>},
     {"list", "list who has which role, and until when", cli::make_command<List>},
     {"renew", "renew the certificates that expire soon", cli::make_command<Renew>},
+    {"refresh", "have the cluster renew the certificates of this host", make_refresh},
     {"revoke", "revoke all certificates of one holder", cli::make_command<Revoke>},
     {"password", "change the password of a server's encrypted files", cli::make_command<Password>},
     {"rights", "list the right that each request needs", cli::make_command<Rights>},

@@ -3,21 +3,12 @@
 #include "meta/rights.h"
 #include "mgmt/commands.h"
 #include "text/table.h"
-#include "view/findings.h"
-#include "wire/certificates.h"
 
 namespace ndb::mgmt {
 
 namespace {
 constexpr std::size_t kAuditedBytesMax = 1024;  // of a request, and of its result
 constexpr int kRefusalsAudited = 60;            // of one certificate, in a minute
-
-bool is_of_retired_node(const std::string& certificate, const meta::Catalog* catalog) {
-  if (!certificate.starts_with("node-") || catalog == nullptr || catalog->nodes.empty()) return false;
-  return std::ranges::none_of(catalog->nodes, [&](const auto& node) {
-    return !node.second.disabled && certificate == fmt::format("node-{}", node.first);
-  });
-}
 }  // namespace
 
 // Also those that a change gives a name to, or constrains with a new foreign key.
@@ -122,53 +113,6 @@ bool Access::audits_refusal(const std::string& name) {
     forget_refusals_ = context_.now + 60 * kSecond;
   }
   return ++refusals_[name] <= kRefusalsAudited;
-}
-
-void Access::saw_certificate(const std::string& name, std::int64_t expires_s) {
-  const auto known = expires_.find(name);
-  if (known == expires_.end() && expires_.size() >= limits::kLinksMax) return;
-  if (in_use_until_.contains(name) && known != expires_.end() && known->second < expires_s) return;
-  expires_[name] = expires_s;
-}
-
-void Access::on_certificates(NodeId node, Bytes message) {
-  constexpr Time kReportsLast = 3 * limits::kStatisticsEvery;
-  Reader r(message);
-  saw_certificate(fmt::format("node-{}", node), r.get<std::int64_t>());
-  wire::ClientCertificates clients;
-  if (r.left() != 0) wire::get_field(r, clients);
-  if (r.bad()) return;
-  for (const wire::ClientCertificates::Item& client : clients.items) {
-    if (client.is_current || !expires_.contains(client.name)) saw_certificate(client.name, client.expires_s);
-    const auto known = expires_.find(client.name);
-    if (client.is_current && known != expires_.end() && known->second == client.expires_s)
-      in_use_until_[client.name] = context_.now + kReportsLast;
-  }
-}
-
-void Access::step() {
-  if (context_.out->certificate_expires_s == 0 || context_.now < next_look_) return;
-  next_look_ = context_.now + kSecond;
-  const std::int64_t now = context_.now_s();
-  std::erase_if(in_use_until_, [&](const auto& use) { return use.second < context_.now; });
-  // Any of them may be revoked now. The others return when they are used.
-  const std::uint32_t read = context_.out->certificates_read;
-  const bool may_be_revoked = std::exchange(certificates_read_, read) != read && read > 1;
-  std::erase_if(expires_, [&](const auto& c) {
-    if (may_be_revoked && !c.first.starts_with("node-")) return true;
-    if (is_of_retired_node(c.first, context_.seen.get())) return true;
-    return c.second < now - env::kDay_s && !in_use_until_.contains(c.first);
-  });
-  saw_certificate(fmt::format("node-{}", context_.options.node), context_.out->certificate_expires_s);
-  Writer own;
-  own.put(context_.out->certificate_expires_s);
-  for (const env::LinkId link : context_.peers.links(wire::PeerKind::mgm))
-    context_.plane.send(link, wire::Type::certificate, own.view());
-  for (const auto& [name, end] : expires_) {
-    if (end - now > env::kExpiryNotice_s || now - announced_[name] < env::kDay_s) continue;
-    announced_[name] = now;
-    context_.log.add(env::Severity::warning, kInfo, 0, view::expiry_sentence(name, end - now));
-  }
 }
 
 void ndb_audit(Context& context, Session& s, const Request& r) {

@@ -4,23 +4,48 @@
 #include <openssl/err.h>
 #include <sys/stat.h>
 
+#include <ctime>
+
+#include "base/check.h"
 #include "env/limits.h"
 #include "os/files.h"
+#include "os/successor.h"
 
 namespace ndb::os {
 
 namespace {
 
+constexpr std::int64_t kClockSlack_s = 3600;
+
 template <class T>
-Result<std::vector<std::shared_ptr<T>>> read_pem(const std::string& path, const char* what,
-                                                 T* (*read)(BIO*, T**, pem_password_cb*, void*), void (*free)(T*)) {
-  auto text = read_file(path, std::size_t{16} << 20);
-  if (!text) return text.failure();
-  const std::shared_ptr<BIO> in(BIO_new_mem_buf(text->data(), static_cast<int>(text->size())), BIO_free);
+using ReadPem = T* (*)(BIO*, T**, pem_password_cb*, void*);
+
+template <class T>
+std::vector<std::shared_ptr<T>> parse_pem(std::string_view text, ReadPem<T> read, void (*free)(T*)) {
   std::vector<std::shared_ptr<T>> all;
+  if (text.empty()) return all;
+  const std::shared_ptr<BIO> in(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free);
   char no_passphrase[] = "";
   while (T* item = read(in.get(), nullptr, nullptr, no_passphrase)) all.emplace_back(item, free);
   ERR_clear_error();
+  return all;
+}
+
+template <class Write>
+std::string written_by(const Write& write) {
+  const std::shared_ptr<BIO> out(BIO_new(BIO_s_mem()), BIO_free);
+  NDB_CHECK(write(out.get()) == 1);
+  char* text = nullptr;
+  const auto bytes = static_cast<std::size_t>(BIO_get_mem_data(out.get(), &text));
+  return {text, bytes};
+}
+
+template <class T>
+Result<std::vector<std::shared_ptr<T>>> read_pem(const std::string& path, const char* what, ReadPem<T> read,
+                                                 void (*free)(T*)) {
+  auto text = read_file(path, std::size_t{16} << 20);
+  if (!text) return text.failure();
+  auto all = parse_pem(*text, read, free);
   OPENSSL_cleanse(text->data(), text->size());
   if (all.empty()) return {Error::tls_failed, fmt::format("'{}' holds no {}", path, what)};
   return all;
@@ -69,8 +94,41 @@ Result<std::vector<RevocationList>> read_revoked(const std::string& directory) {
 
 bool is_revoked(const std::vector<RevocationList>& lists, X509* certificate) {
   return std::ranges::any_of(lists, [&](const RevocationList& list) {
-    return list && X509_CRL_get0_by_cert(list.get(), nullptr, certificate) == 1;
+    if (!list) return false;
+    // The search comes first: it sorts the list under a lock, and then other threads may walk through it.
+    return X509_CRL_get0_by_cert(list.get(), nullptr, certificate) == 1 || has_line_of(list.get(), certificate);
   });
+}
+
+std::vector<Certificate> certificates_in(std::string_view pem) { return parse_pem(pem, PEM_read_bio_X509, X509_free); }
+
+std::string pem_of(const Certificate& certificate) {
+  return written_by([&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); });
+}
+
+std::string pem_of(const RevocationList& list) {
+  return written_by([&](BIO* out) { return PEM_write_bio_X509_CRL(out, list.get()); });
+}
+
+std::string pem_of(const PrivateKey& key) {
+  return written_by(
+      [&](BIO* out) { return PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0, nullptr, nullptr); });
+}
+
+std::string der_of(X509* certificate) {
+  return written_by([&](BIO* out) { return i2d_X509_bio(out, certificate); });
+}
+
+std::int64_t seconds_of(const ASN1_TIME* time) {
+  std::tm parts{};
+  ASN1_TIME_to_tm(time, &parts);
+  return ::timegm(&parts);
+}
+
+void set_term(X509* certificate, std::int64_t now_s, std::int64_t expires_s, X509* issuer) {
+  if (issuer != certificate) expires_s = std::min(expires_s, seconds_of(X509_get0_notAfter(issuer)));
+  ASN1_TIME_set(X509_getm_notBefore(certificate), now_s - kClockSlack_s);
+  ASN1_TIME_set(X509_getm_notAfter(certificate), expires_s);
 }
 
 env::Identity identity_of(X509* certificate) {
@@ -89,9 +147,9 @@ env::Identity identity_of(X509* certificate) {
   }
   const ASN1_INTEGER* serial = X509_get0_serialNumber(certificate);
   put_hex_digits({reinterpret_cast<const char*>(serial->data), static_cast<std::size_t>(serial->length)}, &who.serial);
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
-  who.expires_s = ::timegm(&end);
+  who.expires_s = seconds_of(X509_get0_notAfter(certificate));
+  who.lifetime_s = who.expires_s - seconds_of(X509_get0_notBefore(certificate));
+  if (who.lifetime_s > kClockSlack_s) who.lifetime_s -= kClockSlack_s;  // else another tool has issued it
   return who;
 }
 

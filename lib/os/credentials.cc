@@ -1,5 +1,6 @@
 #include "os/credentials.h"
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
@@ -14,10 +15,8 @@ namespace {
 
 std::shared_ptr<Credentials> find_credentials(const std::string& subdirectory, std::initializer_list<const char*> names,
                                               NodeId node = 0) {
-  const char *given = std::getenv(kSearchPathVariable), *home = std::getenv("HOME");
-  const std::string path = given != nullptr ? given : home != nullptr ? std::string(home) + "/ndb-tls" : "";
-  for (const std::string_view entry : split_words(path, ":")) {
-    for (const std::string& directory : {std::string(entry) + subdirectory, std::string(entry)}) {
+  for (const std::string& entry : Credentials::search_path()) {
+    for (const std::string& directory : {entry + subdirectory, entry}) {
       for (const char* name : names) {
         if (exists(directory + name + kCertificateSuffix)) return std::make_shared<Credentials>(directory, name, node);
       }
@@ -54,7 +53,19 @@ std::shared_ptr<Credentials> Credentials::of_process() { return process_credenti
 
 std::shared_ptr<Credentials> Credentials::for_server(NodeId id, bool management) {
   return process_credentials() = find_credentials(fmt::format("/node-{}", id),
-                                                  {kNodeFile, management ? "/ndb-mgm-server" : "/ndb-data-node"}, id);
+                                                  {kNodeFile, management ? kManagementFile : kDataNodeFile}, id);
+}
+
+std::shared_ptr<Credentials> Credentials::use(const std::string& directory, const std::string& name) {
+  return process_credentials() = std::make_shared<Credentials>(directory, name);
+}
+
+std::vector<std::string> Credentials::search_path() {
+  const char *given = std::getenv(kSearchPathVariable), *home = std::getenv("HOME");
+  const std::string path = given != nullptr ? given : home != nullptr ? std::string(home) + "/ndb-tls" : "";
+  std::vector<std::string> entries;
+  for (const std::string_view entry : split_words(path, ":")) entries.emplace_back(entry);
+  return entries;
 }
 
 std::shared_ptr<const Credentials::Loaded> Credentials::current() {
@@ -84,13 +95,30 @@ static bool includes(X509_CRL* list, X509_CRL* other) {
   return true;
 }
 
-static bool trusts(SSL_CTX* judge, SSL_CTX* holder) {
+// From the holder's certificate up to one that the judge trusts. Empty: there is no such chain.
+static std::vector<Certificate> trusted_chain(SSL_CTX* judge, SSL_CTX* holder) {
   STACK_OF(X509)* issuers = nullptr;
   SSL_CTX_get0_chain_certs(holder, &issuers);
   const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> c(X509_STORE_CTX_new(), X509_STORE_CTX_free);
   X509_STORE_CTX_init(c.get(), SSL_CTX_get_cert_store(judge), SSL_CTX_get0_certificate(holder), issuers);
   X509_STORE_CTX_set_flags(c.get(), X509_V_FLAG_NO_CHECK_TIME);
-  return X509_verify_cert(c.get()) == 1;
+  std::vector<Certificate> chain;
+  const auto* found = X509_verify_cert(c.get()) == 1 ? X509_STORE_CTX_get0_chain(c.get()) : nullptr;
+  for (int i = 0; i < sk_X509_num(found); i++) {
+    X509_up_ref(sk_X509_value(found, i));
+    chain.emplace_back(sk_X509_value(found, i), X509_free);
+  }
+  ERR_clear_error();
+  return chain;
+}
+
+static bool trusts(SSL_CTX* judge, SSL_CTX* holder) { return !trusted_chain(judge, holder).empty(); }
+
+static std::size_t count_entries(const std::vector<RevocationList>& lists) {
+  std::size_t count = 0;
+  for (const RevocationList& list : lists)
+    count += static_cast<std::size_t>(std::max(0, sk_X509_REVOKED_num(X509_CRL_get_REVOKED(list.get()))));
+  return count;
 }
 
 // A running server keeps its links, so nobody would notice new files that lock out everyone else.
@@ -113,6 +141,7 @@ Failure Credentials::load(Loaded* into) const {
   });
   into->revoked = kept;
   into->revoked.insert(into->revoked.end(), revoked->begin(), revoked->end());
+  into->revocations = count_entries(into->revoked);
   const auto chain = read_certificates(stem_ + kCertificateSuffix);
   const auto key = chain ? read_private_key(stem_ + kKeySuffix) : chain.failure();
   if (!key) return key.failure();
@@ -138,6 +167,8 @@ Failure Credentials::load(Loaded* into) const {
   if (Failure f = node_ != 0 ? check_successor(*into, c, own) : Failure{}) return f;
   into->context = context;
   into->own = own;
+  into->authorities = trusted_chain(c, c);
+  if (!into->authorities.empty()) into->authorities.erase(into->authorities.begin());
   into->addresses = hosts_of(chain->front().get()).addresses;
   for (const RevocationList& list : kept) {
     const auto issued = [&](const Certificate& a) {

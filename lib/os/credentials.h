@@ -12,6 +12,7 @@
 #include "env/identity.h"
 
 struct ssl_ctx_st;
+struct x509_st;
 struct X509_crl_st;
 
 namespace ndb::os {
@@ -24,6 +25,9 @@ class Credentials {
   static std::shared_ptr<Credentials> of_process();
   // Also looks in the subdirectory "node-ID". REQUIRES: no other thread runs.
   static std::shared_ptr<Credentials> for_server(NodeId id, bool management);
+  // The certificate `directory` + `name` + "-cert", whatever the search path has. REQUIRES: no other thread runs.
+  static std::shared_ptr<Credentials> use(const std::string& directory, const std::string& name);
+  static std::vector<std::string> search_path();
 
   Credentials(std::string directory, std::string name, NodeId node = 0)
       : directory_(std::move(directory)), stem_(directory_ + name), node_(node) {}
@@ -31,11 +35,14 @@ class Credentials {
   struct Loaded {
     std::shared_ptr<ssl_ctx_st> context;  // null: nothing could ever be loaded
     std::vector<std::shared_ptr<X509_crl_st>> revoked;
+    std::size_t revocations = 0;  // the entries of these lists
     env::Identity own;
-    std::vector<std::string> addresses;  // from which the certificate is valid; none: from all
-    Failure trouble;                     // with the newest files
+    std::vector<std::shared_ptr<x509_st>> authorities;  // from the certificate's issuer up to a trusted one
+    std::vector<std::string> addresses;                 // from which the certificate is valid; none: from all
+    Failure trouble;                                    // with the newest files
   };
   std::shared_ptr<const Loaded> current();  // another object after each change of the files
+  const std::string& directory() const { return directory_; }
 
  private:
   Failure load(Loaded* into) const;

@@ -136,8 +136,9 @@ void Loop::Impl::follow_credentials(Time now) {
   next_credentials = now + kSecond / 2;
   const auto before = std::exchange(loaded, credentials->current());
   outbox.certificate_expires_s = loaded->own.expires_s;
+  outbox.certificate_lifetime_s = loaded->own.lifetime_s;
   if (loaded == before) return;
-  outbox.certificates_read++;
+  if (before && before->revocations != loaded->revocations) outbox.revocations_read++;
   if (before && upstream == nullptr) {
     log.add(loaded->trouble ? env::Severity::warning : env::Severity::info,
             loaded->trouble ? "could not use all files of its certificate: " + loaded->trouble.sentence()

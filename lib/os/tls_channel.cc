@@ -222,7 +222,10 @@ Io TlsChannel::handshake() {
   if (sent == Io::broken || session_->state == Io::broken || session_->state == Io::ended)
     return fail(session_->trouble);
   if (session_->state == Io::blocked || holds_output()) return Io::blocked;
-  identity = std::make_shared<env::Identity>(identity_of(SSL_get0_peer_certificate(session_->ssl.get())));
+  X509* shown = SSL_get0_peer_certificate(session_->ssl.get());
+  env::Identity peer = identity_of(shown);
+  peer.certificate = der_of(shown);
+  identity = std::make_shared<env::Identity>(std::move(peer));
   socket.call_again();
   return Io::done;
 }

@@ -37,6 +37,19 @@ teardown_file() { stop_sql; }
   fails 1 'LOCK TABLES staff.rooms READ' 1296
 }
 
+@test "a running server takes the successor of its certificate" {
+  warns() { [[ $(ndb-mgm check) == *"'sql' expires"* ]]; }
+  is_quiet() { ! warns; }
+  mkdir "$DIR/shim"
+  touch -d '355 days ago' "$DIR/shim/date"
+  LD_PRELOAD=$BIN/tests/ndb_shim.so NDB_SHIM=$DIR/shim ndb-cert renew sql --within=800 --dir="$CA"
+  cp -p "$CA/NDB-Cluster-private-key" "$CA/node-49"
+  until_true warns
+  [ "$(ndb-cert refresh "$CA/sql")" = 'renewed sql' ]
+  until_true is_quiet
+  gives 1 'SELECT node_id FROM ndbinfo.nodes' 1
+}
+
 @test "a server that may write nothing pretends no named lock" {
   ndb-cert client viewer --role=reader --read='*' --dir="$CA"
   use_certificate() { ndb-sandbox stop && echo "ndb_tls_search_path = $CA/$1" >>"$DIR/box/sql/servers.cnf" && ndb-sandbox start; }

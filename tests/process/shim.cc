@@ -3,12 +3,14 @@
 // files concerned.
 //
 //   fsync    fsync() and fdatasync() fail with EIO; each call is noted in the file `fsync.calls`
+//   slow     fsync() and fdatasync() take half a second longer
 //   full     pwrite() fails with ENOSPC
 //   hold     pwrite() waits until the file is gone
 //   scarce   statvfs() finds 1 MiB free, on any path
 //   names    a look-up of a host name takes five seconds, as if the first name server were down
 //   twice    a host name has two addresses: 127.0.0.2, then 127.0.0.1
 //   clock    the time of day (CLOCK_REALTIME) lies ten days back
+//   date     the time of day stands still, at the time of this file's last modification
 //   resumed  the host was suspended for an hour: CLOCK_BOOTTIME has gone on, and CLOCK_MONOTONIC has not
 #include <cerrno>
 #include <cstdio>
@@ -18,11 +20,22 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 namespace {
+
+void take_date(timespec* t) {
+  const char* dir = std::getenv("NDB_SHIM");
+  if (dir == nullptr) return;
+  char path[512];
+  std::snprintf(path, sizeof path, "%s/date", dir);
+  const int error = errno;
+  if (struct stat file{}; ::stat(path, &file) == 0) *t = file.st_mtim;
+  errno = error;
+}
 
 // True: the fault is on for this file. Uses system calls only, so that it does not meet itself.
 bool fault(const char* name, int fd) {
@@ -55,6 +68,7 @@ void note(const char* what, int fd) {
 }
 
 int failing_sync(const char* what, int fd, long number) {
+  if (fault("slow", fd)) ::usleep(500'000);
   if (!fault("fsync", fd)) return static_cast<int>(::syscall(number, fd));
   note(what, fd);
   errno = EIO;
@@ -96,6 +110,14 @@ int clock_gettime(clockid_t clock, struct timespec* t) noexcept {
   const int r = static_cast<int>(::syscall(SYS_clock_gettime, clock, t));
   if (r == 0 && clock == CLOCK_REALTIME && fault("clock", -1)) t->tv_sec -= 10 * 86400;
   if (r == 0 && clock == CLOCK_BOOTTIME && fault("resumed", -1)) t->tv_sec += 3600;
+  if (r == 0 && clock == CLOCK_REALTIME) take_date(t);
   return r;
+}
+time_t time(time_t* to) noexcept {
+  timespec t{};
+  ::syscall(SYS_clock_gettime, CLOCK_REALTIME, &t);
+  take_date(&t);
+  if (to != nullptr) *to = t.tv_sec;
+  return t.tv_sec;
 }
 }
