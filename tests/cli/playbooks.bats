@@ -71,6 +71,9 @@ module() { ansible localhost -m "ndb.cluster.$1" -a "$2" "${@:3}"; }
   cmp ca/NDB-Cluster-private-key $key
   grep -x "NDB_CERT_DIRECTORIES=$HERE/h2/root:$HERE/h2/tls/node-1" h2/default
   [[ $(certificates) == *changed=0*changed=0* ]]
+  rm $key
+  certificates -e ndb_renewing_hosts=h1 -e ndb_ca_host=h2
+  cmp ca/NDB-Cluster-private-key $key
   certificates -e '{"ndb_renewing_hosts": []}'
   [ ! -e $key ]
   touch h2/mark

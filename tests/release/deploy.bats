@@ -31,8 +31,7 @@ ndb_package_files: "{{ query('fileglob', '${NDB_PACKAGES:-$ROOT/build/packages}/
 ndb_backup_dir: /mnt/backups
 END
   hosts up 3
-  for host in h1 h2 h3; do at $host 'mkdir -p /mnt/backups'; done
-  for host in h1 h2; do at $host "mount --bind $SHARED /mnt/backups"; done
+  for host in h1 h2 h3; do at $host "mount --mkdir --bind $SHARED /mnt/backups"; done
   at h2 'adduser --system --quiet --no-create-home other' # the package would now give ndb another uid than on h1
 }
 teardown_file() {
@@ -47,7 +46,8 @@ teardown() { [ -n "${BATS_TEST_COMPLETED:-}" ] || at h1 'ndb-mgm why || true; jo
   at h1 'nft "table inet wall { chain in { type filter hook input priority 0; tcp dport 1186 drop; }; }"'
   at h2 'systemd-run --unit=squatter python3 -m http.server 2202 --directory=/var/empty'
   until_true at h2 ': </dev/tcp/h2/2202'
-  at h3 'sed -i "s/^10.77.0.3 h3/10.77.0.8 h3/" /etc/hosts
+  at h3 'umount /mnt/backups
+         sed -i "s/^10.77.0.3 h3/10.77.0.8 h3/" /etc/hosts
          printf "#!/bin/sh\nexec /bin/date -d \"1 hour ago\" \"\$@\"\n" | install /dev/stdin /usr/local/bin/date'
   before=$(traces)
   play deploy -e '{"ndb_parameters": {"DataMemory": "16T"}}'

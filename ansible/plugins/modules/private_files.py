@@ -6,7 +6,11 @@ description: >-
   Puts all new contents on the disk before it replaces the first file, so that an interruption hardly ever separates
   them. Only their owners may read the files. A certificate that has renewed itself is not replaced by its original.
 options:
-  files: {description: "Each has I(path), I(owner), and I(content) in base64.", type: list, elements: dict, required: true}
+  files:
+    description: Each has I(path), I(owner), and either I(content) in base64 or I(source), a file on the same host.
+    type: list
+    elements: dict
+    required: true
 """
 EXAMPLES = """
 - ndb.cluster.private_files: {files: [{path: /etc/ndb/password, owner: ndb, content: c2VjcmV0}]}
@@ -21,6 +25,13 @@ import stat
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ndb.cluster.plugins.module_utils.x509 import succeeds
+
+
+def content_of(file: dict[str, str]) -> bytes:
+    if "source" not in file:
+        return base64.b64decode(file["content"])
+    with open(os.path.expanduser(file["source"]), "rb") as source:
+        return source.read()
 
 
 def newest(path, content):
@@ -51,7 +62,7 @@ def stage(path, owner, content):
 
 def main():
     module = AnsibleModule({"files": {"type": "list", "elements": "dict", "required": True}}, supports_check_mode=True)
-    files = [(os.path.expanduser(f["path"]), f["owner"], base64.b64decode(f["content"])) for f in module.params["files"]]
+    files = [(os.path.expanduser(f["path"]), f["owner"], content_of(f)) for f in module.params["files"]]
     directories = {path: os.open(path, os.O_RDONLY)
                    for path in sorted({os.path.realpath(os.path.dirname(f[0])) for f in files}) if os.path.isdir(path)}
     for descriptor in directories.values():  # another run would stage its files under the same names

@@ -12,7 +12,10 @@
     backs_up: "{{ ndb_nightly_backup | bool and inventory_hostname == ndb_backup_host }}"
     backup: {name: "backup@{{ inventory_hostname }}", role: operator}
     key: NDB-Cluster-private-key
-    renews: "{{ inventory_hostname in ndb_renewers }}"
+    key_copy: "{{ ndb_tls_dir }}/node-{{ ndb_mgmd_id }}/{{ key }}"
+    renews: "{{ inventory_hostname in ndb_renewers and ndb_mgmd_id is defined }}"
+    gets_key: "{{ renews and ndb_issued.files | length > 0 }}"  # in check mode, the authority may not exist
+    has_key: "{{ inventory_hostname == ndb_ca_host }}"  # then it need not pass through the control machine
     places: >-
       {%- set found = {operator: [ndb_operator_tls_dir, 'root']} -%}
       {%- set _ = found.update({archiver.name: [ndb_archiver_tls_dir, ndb_user]} if archives else {}) -%}
@@ -27,7 +30,7 @@
       {%- set place = places[file.item | dirname or 'node-' ~ ndb_mgmd_id] -%}
       {%- set _ = found.append({'path': place[0] ~ '/' ~ file.item | basename, 'owner': place[1], 'content': file.content}) -%}
       {%- endfor -%}
-      {{ found }}
+      {{ found + ([{'path': key_copy, 'owner': ndb_user, 'source': ndb_ca_dir ~ '/' ~ key}] if gets_key and has_key else []) }}
   block:
     - name: Refuse to revoke a certificate that a host needs
       ansible.builtin.assert:
@@ -94,7 +97,7 @@
       ansible.builtin.slurp:
         src: "{{ ndb_ca_dir }}/{{ item }}"
       delegate_to: "{{ ndb_ca_host }}"
-      loop: "{{ ndb_issued.files + ([key] if renews and ndb_mgmd_id is defined and ndb_issued.files else []) }}"
+      loop: "{{ ndb_issued.files + ([key] if gets_key and not has_key else []) }}"
       register: ndb_files
       no_log: true
 
@@ -114,7 +117,7 @@
 
     - name: Take the authority's key from a server that is not to renew
       ansible.builtin.file:
-        path: "{{ ndb_tls_dir }}/node-{{ ndb_mgmd_id }}/{{ key }}"
+        path: "{{ key_copy }}"
         state: absent
       when: ndb_mgmd_id is defined and ndb_renewing_hosts is defined and not renews
 
