@@ -206,7 +206,7 @@ class Restoration {
   RoomWatch room_{tool_};
   PostponedIndexes indexes_{tool_};
   bool only_compares_ = false;  // the loader
-  View restart_ = 0;  // client::last_restart() before the first row
+  View restart_ = 0;            // client::last_restart() before the first row
 };
 
 }  // namespace ndb::restore

@@ -53,7 +53,8 @@ void ValueHeads::take_part(Bytes part) {
   for (auto i = references_.lower_bound({id, 0}); i != references_.end() && i->first.first == id; ++i) {
     const auto [column, length] = indexed_[i->first.second];
     Result<std::string>& reference = i->second;
-    if (reference) reference = store::headed(target_.columns[column], *reference, side_.stored(part, kSideData), length);
+    if (reference)
+      reference = store::headed(target_.columns[column], *reference, side_.stored(part, kSideData), length);
   }
 }
 

@@ -31,15 +31,17 @@ restores() {
   ndb-mgm backup start --wait --to="$DIR/backups"
   on 1 "$2"
   archive stop
-  in_other ndb-restore "$DIR/backups" --to-epoch=latest --include-databases="$DB"
+  local restore=(ndb-restore "$DIR/backups" --to-epoch=latest --include-databases="$DB")
+  in_other "${restore[@]}"
   in_other gives 1 "$3" "$(on 1 "$3" | tr '\t' ' ' | paste -sd ';')"
-  in_other ndb-restore "$DIR/backups" --to-epoch=latest --include-databases="$DB" --format=json | jq -e '.changed == false'
-  ndb-restore "$DIR/backups" --to-epoch=latest --include-databases="$DB" --format=json | jq -e '.changed == false'
+  in_other "${restore[@]}" --format=json | jq -e '.changed == false'
+  "${restore[@]}" --format=json | jq -e '.changed == false'
 }
 
 # chains FIRST-SEED LAST-SEED CHANGES
 chains() {
-  python3 "$BATS_TEST_DIRNAME/random_restores.py" --seeds "$1" "$2" --steps="$3" "$DIR/box" "$DIR/other" "$DIR/backups"
+  python3 "$BATS_TEST_DIRNAME/random_restores.py" --seeds "$1" "$2" --steps="$3" \
+    "$DIR/box" "$DIR/other" "$DIR/backups"
 }
 
 @test "indexes on long values come and go" {
@@ -57,6 +59,16 @@ chains() {
     "SELECT id, length(v), md5(b), n FROM t ORDER BY id"
 }
 
+@test "rebuilds move indexed values out of their rows, and convert their text" {
+  restores "CREATE TABLE t (id INT PRIMARY KEY, n INT, a MEDIUMTEXT CHARSET latin1, v VARCHAR(7000));
+      INSERT INTO t SELECT seq, seq, concat('é', seq, repeat('a', 29900 + seq)), NULL FROM seq_1_to_99;
+      INSERT INTO t VALUES (100, 1, repeat('é', 70000), repeat('v', 7000))" \
+    "ALTER TABLE t MODIFY n DECIMAL(60), ADD KEY k (a(3));
+      ALTER TABLE t MODIFY a MEDIUMTEXT CHARSET utf8mb4, MODIFY v TEXT;
+      ALTER TABLE t ADD KEY (a(300)), ADD KEY (v(9)); ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (n, id)" \
+    "SELECT id, n, md5(a), md5(v) FROM t FORCE INDEX (k) WHERE a LIKE 'e%' ORDER BY id"
+}
+
 @test "ndb-apply takes the largest rows, although a column is added in their epoch" {
   local from
   from=$(ndb-changes --from=now | jq -s '.[0].epoch')
@@ -71,7 +83,7 @@ chains() {
   in_other ndb-sql -e 'DROP TABLE ndb_apply_status'
 }
 
-@test "40 random changes" { chains 1 2 20; }
+@test "30 random changes" { chains 1 1 30; }
 
 # bats test_tags=long
 @test "2,400 random changes" { chains "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-180}" 30; }

@@ -197,7 +197,8 @@ class Chain:
         self.script.append(f"-- archive {verb}")
 
     def draw(self, steps):
-        ways = {self.change: 6, self.change_beside_writer: 3, self.change_between_points: 1, self.change_beside_backup: 0.5}
+        ways = {self.change: 6, self.change_beside_writer: 3, self.change_between_points: 1,
+                self.change_beside_backup: 0.5}
         pause = self.r.randrange(3 * steps)  # the archiver may miss the changes from this one on, and catch up
         self.archive("start")
         self.create()

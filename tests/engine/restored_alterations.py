@@ -128,7 +128,8 @@ def whole_table_change(r, table):
         "ALTER TABLE t REORGANIZE PARTITION", "ALTER TABLE t REBUILD PARTITION ALL", "ALTER TABLE t ORDER BY n",
         "ALTER TABLE t RENAME TO aside; ALTER TABLE aside RENAME TO t, FORCE",
         "ALTER TABLE t ENGINE = InnoDB; ALTER TABLE t ENGINE = NDB",
-        "ALTER TABLE t CONVERT PARTITION low TO TABLE aside; RENAME TABLE spare TO gone, aside TO spare; DROP TABLE gone",
+        "ALTER TABLE t CONVERT PARTITION low TO TABLE aside; "
+        "RENAME TABLE spare TO gone, aside TO spare; DROP TABLE gone",
         *(f"ALTER TABLE t {alterations.partition_change(r, table)}" for _ in range(3))])
 
 

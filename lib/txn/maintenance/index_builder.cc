@@ -114,7 +114,7 @@ void IndexBuilder::postpone(TableId table) {
     if (r && r->rows.rows() <= kRowsBeforeLoad && r->rows.ordered().complete()) postpone(*r);
   }
   if (loading_.insert_or_assign(table, UINT64_MAX).second)
-    context_.log(env::Severity::info, "table '" + t->table->name + "' is being filled; its indexes are built afterwards");
+    context_.log(env::Severity::info, "table '" + t->table->name + "' is being filled; its indexes follow the rows");
   next_look_ = std::min(next_look_, context_.now + kLookAtLoads);
 }
 
