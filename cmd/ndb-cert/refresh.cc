@@ -6,13 +6,15 @@
 #include <array>
 #include <set>
 
-#include "admin/status.h"
+#include "admin/client.h"
+#include "admin/config.h"
 #include "meta/listed.h"
 #include "os/credentials.h"
 #include "os/files.h"
 #include "os/successor.h"
 #include "outcome.h"
 #include "owner.h"
+#include "view/certificates.h"
 
 namespace ndb::cert {
 
@@ -53,20 +55,19 @@ ConnectString only(const ConnectString& given, const client::Endpoint& server) {
 
 // The given ones, and then the others of their cluster: the one with the authority's key may be among those.
 Result<std::vector<ConnectString>> find_managers(const ConnectString& given) {
-  const auto reply = Management(given).ask("ndb status");
+  const auto reply = Management(given).ask("ndb get config");
   if (!reply) return reply.failure();
-  const auto status = admin::parse_status(reply->bulk);
-  if (!status) return status.failure();
+  const config::Config cluster = config::parse_running(reply->bulk).config;
   std::vector<ConnectString> all;
   const auto add = [&](const client::Endpoint& server) {
     const ConnectString one = only(given, server);
     if (!std::ranges::contains(all, one.text, &ConnectString::text)) all.push_back(one);
   };
   std::ranges::for_each(given.servers, add);
-  for (const admin::NodeStatus& node : status->nodes) {
-    const std::string& host = node.host.empty() ? node.address : node.host;
-    if (node.type != "mgm" || !node.up() || host.empty() || node.port == 0) continue;
-    add({host, static_cast<std::uint16_t>(node.port)});
+  for (const config::Node& node : cluster.nodes) {
+    if (node.kind != config::Kind::ndb_mgmd || config::is_inactive(cluster, node)) continue;
+    const std::string host = config::effective(cluster, node, "HostName");
+    if (!host.empty()) add({host, static_cast<std::uint16_t>(config::effective_number(cluster, node, "PortNumber"))});
   }
   return all;
 }
