@@ -83,7 +83,7 @@ chains() {
   in_other ndb-sql -e 'DROP TABLE ndb_apply_status'
 }
 
-@test "30 random changes" { chains 1 1 30; }
+@test "40 random changes, in MariaDB and in ndb-sql" { chains 105 105 40; }
 
 # bats test_tags=long
 @test "2,400 random changes" { chains "${NDB_FIRST_SEED:-101}" "${NDB_LAST_SEED:-180}" 30; }
