@@ -11,8 +11,9 @@
       {%- set found = {} -%}
       {%- for name in ansible_play_hosts -%}
       {%- set own = hostvars[name] -%}
-      {%- set _ = found.update({name: {'wish': own.ndb_wish, 'survey': own.ndb_survey, 'opened': own.ndb_opened | default({}),
-                                       'visited': own.ndb_visited | default({}), 'remote': own.ndb_remote | default({})}}) -%}
+      {%- set _ = found.update({name: {'wish': own.ndb_wish, 'survey': own.ndb_survey, 'clock': own.ndb_clock | default({}),
+                                       'opened': own.ndb_opened | default({}), 'visited': own.ndb_visited | default({}),
+                                       'remote': own.ndb_remote | default({})}}) -%}
       {%- endfor -%}
       {{ found }}
     left_out: "{{ groups['ndb'] | difference(ansible_play_hosts_all) }}"
@@ -89,6 +90,11 @@
           ndb.cluster.host_probe:
             step: close
             host: "{{ inventory_hostname }}"
+
+    - name: Read the clocks
+      tags: preflight
+      ndb.cluster.host_clock:
+      register: ndb_clock
 
     - name: Try the remote
       tags: preflight

@@ -1,7 +1,8 @@
 """The control machine's part of the preflight: it plans the probes, and turns their results into sentences.
 
 Each filter takes `hosts`, which maps the name of every host that has answered to what is known about it so far:
-`wish` (from the inventory), `survey` (host_survey), `opened` and `visited` (host_probe), and `remote` (remote_probe).
+`wish` (from the inventory), `survey` (host_survey), `clock` (host_clock), `opened` and `visited` (host_probe), and
+`remote` (remote_probe).
 """
 import re
 from collections import Counter
@@ -157,7 +158,7 @@ def port_findings(hosts: Hosts) -> Iterator[str]:
 
 def clock_findings(hosts: Hosts, tolerance_s: float) -> Iterator[str]:
     """The median clock counts as right. Of two, it is the one that is closer to the control machine's."""
-    clocks = {name: host["survey"]["clock"] for name, host in hosts.items()}
+    clocks: dict[str, list[float]] = {name: host["clock"]["lead"] for name, host in hosts.items()}
     ordered = sorted(clocks, key=lambda name: sum(clocks[name]))
     middle = [ordered[(len(ordered) - 1) // 2], ordered[len(ordered) // 2]]
     right = min(middle, key=lambda name: abs(sum(clocks[name])))
@@ -247,5 +248,6 @@ def findings(hosts: Hosts, cluster: dict[str, Any]) -> list[str]:
 
 class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
-        offered = (mgmd_port, servers_of, known_as, calls_of, destination, writers, backup_user, findings)
+        offered: list[Callable[..., Any]] = [mgmd_port, servers_of, known_as, calls_of, destination, writers,
+                                             backup_user, findings]
         return {f.__name__: f for f in offered}

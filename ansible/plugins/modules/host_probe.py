@@ -18,15 +18,15 @@ module: host_probe
 short_description: Try the servers' ports and the backups' directory between hosts
 description:
   - Part of the playbook C(preflight). Needs none of the packages.
-  - C(open) listens on the free ports, and writes a file into I(directory). C(visit) calls the other hosts, and reads their files.
-    C(close) undoes C(open), which also happens by itself after ten minutes.
+  - C(open) listens on the free ports, and writes a file into I(directory). C(visit) calls the other hosts, and reads
+    their files. C(close) undoes C(open), which also happens by itself after ten minutes.
 options:
   step: {description: What to do., type: str, choices: [open, visit, close], required: true}
   host: {description: The host's name in the inventory., type: str, required: true}
   run: {description: A word that all hosts share during one run., type: str}
   address: {description: "C(open): the host's name in the cluster.", type: str}
   known_as: {description: "C(open): the addresses that the hosts find for that name.", type: list, elements: str, default: []}
-  servers: {description: "C(open): each has I(program), I(id), and I(port), or 0 for any.", type: list, elements: dict, default: []}
+  servers: {description: "C(open): I(program), I(id), and I(port) or 0 for any.", type: list, elements: dict, default: []}
   data_dir: {description: "C(open): the directory of the servers.", type: path}
   calls: {description: "C(visit): each has I(host), I(address) and I(port).", type: list, elements: dict, default: []}
   writers: {description: "C(visit): the hosts that have written a file.", type: list, elements: str, default: []}

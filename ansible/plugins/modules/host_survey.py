@@ -11,7 +11,7 @@ from ansible_collections.ndb.cluster.plugins.module_utils import network, probe 
 
 DOCUMENTATION = r"""
 module: host_survey
-short_description: Read a host's names, clock, memory and users
+short_description: Read a host's names, memory and users
 description: Part of the playbook C(preflight). Changes nothing, and needs none of the packages.
 options:
   names: {description: The names to resolve., type: list, elements: str, required: true}
@@ -25,7 +25,6 @@ EXAMPLES = r"""
 """
 RETURN = r"""
 addresses: {description: Those of each name., type: dict, returned: always}
-clock: {description: "The least and the most that it is ahead of the control machine, in s.", type: list, returned: always}
 memory: {description: In bytes., type: int, returned: always}
 is_bare: {description: No server has ever run here., type: bool, returned: always}
 uid: {description: That of I(user); null if there is none., type: int, returned: always}
