@@ -8,7 +8,7 @@
 namespace ndb::mgmt {
 namespace {
 
-constexpr Time kInTouchAfter = 2 * kSecond;     // right after a snapshot, a server may only seem to have caught up
+constexpr Time kInTouchAfter = 2 * kSecond;      // right after a snapshot, a server may only seem to have caught up
 constexpr Time kOutOfTouchAfter = 10 * kSecond;  // an election takes less
 
 // A node that is down remembers the servers of its last generation. If the catalog has forgotten that one, it is older

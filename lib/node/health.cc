@@ -38,7 +38,8 @@ void Health::remember_servers() {
 void Health::report(const ServerDesk& desk, bool repeats) {
   wire::NodeHealth health{.stalls = stalls_.size(), .stranded = stranded_, .sql_servers = desk.stranded_servers()};
   for (const Stall& stall : stalls_)
-    health.longest_stall_ms = std::max(health.longest_stall_ms, static_cast<std::uint64_t>(stall.lasted / kMillisecond));
+    health.longest_stall_ms =
+        std::max(health.longest_stall_ms, static_cast<std::uint64_t>(stall.lasted / kMillisecond));
   const bool has_changed = std::exchange(told_, health) != health;
   if (!has_changed && health == wire::NodeHealth{}) return;
   const std::vector<env::LinkId> links = context_.plane.peers().links(wire::PeerKind::mgm);

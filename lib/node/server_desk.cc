@@ -48,7 +48,8 @@ std::vector<servers::Address> management_addresses(const meta::Catalog& c) {
 
 // Clients have chosen parts of it.
 void make_printable(std::string* text) {
-  std::ranges::replace_if(*text, [](unsigned char c) { return c < ' '; }, '?');
+  std::ranges::replace_if(
+      *text, [](unsigned char c) { return c < ' '; }, '?');
 }
 
 }  // namespace
@@ -194,8 +195,7 @@ std::vector<wire::ServerNote> ServerDesk::notes() const {
     if (!probe.second.trouble.empty()) notes.push_back({true, probe.second.trouble});
   }
   if (office_) {
-    for (auto& hold : office_->registrar().long_holds())
-      notes.push_back({hold.stops_all, std::move(hold.sentence)});
+    for (auto& hold : office_->registrar().long_holds()) notes.push_back({hold.stops_all, std::move(hold.sentence)});
     for (std::string& sentence : office_->registrar().waits()) notes.push_back({false, std::move(sentence)});
   }
   for (const auto& [link, probe] : probes_) {

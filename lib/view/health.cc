@@ -69,9 +69,10 @@ void add_node_health(const NodeStatus& n, std::vector<Finding>* found) {
 
 Finding finding_of(const BlockedTable& blocked) {
   const std::string others = blocked.others == 0 ? "" : fmt::format(" (and {} more)", blocked.others);
-  return {Severity::warning, 0,
-          fmt::format("table '{}'{} waits behind job {}, which is paused", blocked.table, others, blocked.paused_job),
-          fmt::format("'ndb-reorg resume --job={0}' or 'ndb-reorg cancel --job={0}' ends the wait", blocked.paused_job)};
+  return {
+      Severity::warning, 0,
+      fmt::format("table '{}'{} waits behind job {}, which is paused", blocked.table, others, blocked.paused_job),
+      fmt::format("'ndb-reorg resume --job={0}' or 'ndb-reorg cancel --job={0}' ends the wait", blocked.paused_job)};
 }
 
 }  // namespace

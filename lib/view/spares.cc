@@ -90,11 +90,11 @@ void add_cover_findings(const ClusterStatus& status, std::vector<Finding>* found
   }
   if (std::ssize(cover.useless) == std::ranges::count_if(status.nodes, is_ready_spare)) return;
   for (const auto& [id, gap] : cover.gaps) {
-    found->push_back({gap.is_serious ? Severity::warning : Severity::info, 0,
-                      fmt::format("no spare could step in for {} of node group {}: {}", node_list(gap.members), id,
-                                  is_about_zones(gap.why) ? "none is in a zone that the other members lack"
-                                                          : gap.why.sentence()),
-                      "", true});
+    found->push_back(
+        {gap.is_serious ? Severity::warning : Severity::info, 0,
+         fmt::format("no spare could step in for {} of node group {}: {}", node_list(gap.members), id,
+                     is_about_zones(gap.why) ? "none is in a zone that the other members lack" : gap.why.sentence()),
+         "", true});
   }
 }
 

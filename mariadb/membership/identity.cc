@@ -60,7 +60,9 @@ bool share_address(const std::vector<servers::Address>& a, const std::vector<ser
 bool leads_to_cluster(const ClusterMemory& stored, const ClusterMemory& present) {
   const auto given = admin::find_connectstring(settings::connectstring());
   if (!given || present.management.empty()) return true;  // there is no telling
-  const auto is_present = [&](const client::Endpoint& e) { return share_address({{e.host, e.port}}, present.management); };
+  const auto is_present = [&](const client::Endpoint& e) {
+    return share_address({{e.host, e.port}}, present.management);
+  };
   if (std::ranges::any_of(given->servers, is_present)) return true;
   if (stored.cluster != present.cluster) return false;
   return share_address(stored.management, present.management) || share_address(stored.data_nodes, present.data_nodes);

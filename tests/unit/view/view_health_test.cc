@@ -87,8 +87,8 @@ TEST_CASE("health: a spare is named exactly when no repair could use it") {
 TEST_CASE("health: one spare for two zones is mentioned, and is no warning") {
   ClusterStatus s = two_groups_and_spare();
   for (NodeStatus& n : s.nodes) n.zone = 1 + n.id % 2U;
-  CHECK_THAT(health_in_words(s), Contains("info: no spare could step in for node 2 of node group 0") &&
-                                     !Contains("warning"));
+  CHECK_THAT(health_in_words(s),
+             Contains("info: no spare could step in for node 2 of node group 0") && !Contains("warning"));
   CHECK(choose_spare(s, s.nodes[0], 0).ok());
   CHECK_FALSE(choose_spare(s, s.nodes[1], 0).ok());
 }
