@@ -126,7 +126,7 @@ def whole_table_change(r, table):
         "CREATE OR REPLACE TABLE spare SELECT * FROM t", "CREATE OR REPLACE TABLE spare LIKE t",
         "ALTER TABLE t EXCHANGE PARTITION low WITH TABLE spare", f"ALTER TABLE t PARTITION BY {r.choice(PARTITIONS)}",
         "ALTER TABLE t REORGANIZE PARTITION", "ALTER TABLE t REBUILD PARTITION ALL", "ALTER TABLE t ORDER BY n",
-        "ALTER TABLE t RENAME TO aside; ALTER TABLE aside RENAME TO t, FORCE",
+        "ALTER TABLE t RENAME TO aside; ALTER TABLE aside RENAME TO t",
         "ALTER TABLE t ENGINE = InnoDB; ALTER TABLE t ENGINE = NDB",
         "ALTER TABLE t CONVERT PARTITION low TO TABLE aside; "
         "RENAME TABLE spare TO gone, aside TO spare; DROP TABLE gone",
@@ -147,4 +147,7 @@ def change_for_ndb_sql(r, table, number):
     if r.random() < 0.15:
         return r.choice([f"ALTER TABLE t {r.choice(PLACES)}", "ALTER TABLE t PARTITION BY KEY (id)", "TRUNCATE TABLE t",
                          "ALTER TABLE t DROP SERVER DEFINITION", "OPTIMIZE TABLE t"])
-    return re.sub(r" FIRST| AFTER \w+", "", change(r, table, number))
+    statement = change(r, table, number)
+    if "; " in statement:  # it might refuse a later step
+        return "OPTIMIZE TABLE t"
+    return re.sub(r" FIRST| AFTER \w+", "", statement)
