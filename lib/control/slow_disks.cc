@@ -50,8 +50,8 @@ wire::DiskVerdict SlowDisks::judge(Time now, const meta::Catalog& catalog, NodeI
     keep_score(record, passed, comparison);
   }
   // A cluster that restarts from its disks may need this one.
-  const bool is_needed = is_in_sync ? !comparison.is_in_group
-                                    : !has_member_in_sync(catalog, node->group) || has_lost_group(catalog);
+  const bool is_needed =
+      is_in_sync ? !comparison.is_in_group : !has_member_in_sync(catalog, node->group) || has_lost_group(catalog);
   if (record.is_out && (is_needed || timeout_ == kNever)) end_probation(record);
   const bool is_due = is_in_sync && record.score >= timeout_ && comparison.is_in_group;
   return {.is_slow = record.is_named || record.is_out,

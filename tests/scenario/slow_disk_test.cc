@@ -246,10 +246,10 @@ TEST_CASE("slow disk: a node whose peer fails or stops while it prepares to leav
   s.slow(1, kSecond);
   REQUIRE(s.run.world.run_until([&] { return s.log.contains("leaving its node group"); }, 2 * kImpatientRelief));
   is_planned ? s.run.world.stop(s.node(2)) : s.run.world.pause(s.node(2));
-  CHECK_FALSE(s.leaves_within(1, kImpatientRelief));
+  CHECK(s.returns_within(1, kImpatientRelief));
   CHECK_THAT(s.log, Catch::Contains("node 1: not stopping after all"));
   const std::uint64_t commits = s.clerk.commits;
-  s.run.world.run_for(5 * kSecond);
+  CHECK_FALSE(s.leaves_within(1, kImpatientRelief));
   CHECK(s.clerk.commits > commits);
   if (!is_planned) s.run.world.resume(s.node(2));
   s.finish(true);

@@ -36,7 +36,7 @@ bool says(const std::string& text, const std::string& part) { return problems(te
 }  // namespace
 
 TEST_CASE("the table of parameters is consistent") {
-  CHECK(parameters().size() == 283);
+  CHECK(parameters().size() == 284);
   for (const Parameter& p : parameters()) {
     INFO(p.name);
     CHECK(find_parameter(p.kind, p.name) == &p);

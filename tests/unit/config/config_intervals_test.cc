@@ -10,7 +10,8 @@ using namespace ndb;
 namespace {
 
 meta::StoredConfig image_with_lines(const std::string& lines) {
-  const std::string text = "[ndbd default]\nNoOfReplicas=1\n" + lines + "[ndbd]\nNodeId=1\n[ndb_mgmd]\nNodeId=9\n[api]\n";
+  const std::string text =
+      "[ndbd default]\nNoOfReplicas=1\n" + lines + "[ndbd]\nNodeId=1\n[ndb_mgmd]\nNodeId=9\n[api]\n";
   return config::to_image(config::parse_running(text).config, text, "c");
 }
 
