@@ -352,7 +352,8 @@ struct BackupCommand final : Command {
   int run_nightly(Tool& tool) {
     is_quiet = ::isatty(STDERR_FILENO) == 0;
     if (is_quiet) os::Waiting::tell_with(nullptr);
-    if (wait) await_cluster(tool, deadline());
+    const Time patient_until = wait ? deadline() : 0;
+    await_cluster(tool, patient_until);
     if (tool.is_stock()) return tool.refuse_stock("backup run");
     if (const auto all = read_backups(tool); !all) return tool.fail(all.failure());
     tool.set_timeout(timeout_s);
@@ -366,7 +367,12 @@ struct BackupCommand final : Command {
     if (change.dry_run) return preview_run(tool, seal);
     if (!remote.empty()) keep_files_private();
     bool is_new = false;
-    o.make = [&](bool again) { return make_for_run(tool, seal, again, &is_new); };
+    o.make = [&, wanted = id](bool again) {
+      return make_when_serving(tool, patient_until, [&] {
+        id = wanted;
+        return make_for_run(tool, seal, again, &is_new);
+      });
+    };
     const auto done = run_backup(tool, *notebook, o);
     if (!done) return tool.fail(done.failure());
     std::string text = fmt::format("backup {} is intact", done->backup.id);

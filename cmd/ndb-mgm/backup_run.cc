@@ -323,6 +323,19 @@ void await_cluster(Tool& tool, Time deadline) {
   }
 }
 
+Result<BackupRow> make_when_serving(Tool& tool, Time deadline, const std::function<Result<BackupRow>()>& make) {
+  constexpr int kAttemptsMax = 30;
+  constexpr Error kTooEarly[] = {Error::not_ready, Error::not_leader, Error::node_failure, Error::unreachable};
+  Result<BackupRow> backup = make();
+  for (int attempt = 1; attempt < kAttemptsMax && os::monotonic_now() < deadline; attempt++) {
+    if (!std::ranges::contains(kTooEarly, backup.error())) break;
+    os::Waiting::sleep(2 * kSecond);
+    await_cluster(tool, deadline);
+    backup = make();
+  }
+  return backup;
+}
+
 Result<RunResult> run_backup(Tool& tool, Notebook& notebook, const RunOptions& options) {
   return NightlyJob(tool, notebook, options).run();
 }

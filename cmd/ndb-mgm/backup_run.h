@@ -25,6 +25,8 @@ struct RunResult {
 
 // After a boot: until every node group serves. What still stands in the way afterwards is left to the job to report.
 void await_cluster(Tool& tool, Time deadline);
+// After a power cut, nodes count as running until their leases end, so `make` may still come too early.
+Result<BackupRow> make_when_serving(Tool& tool, Time deadline, const std::function<Result<BackupRow>()>& make);
 Result<RunResult> run_backup(Tool& tool, Notebook& notebook, const RunOptions& options);
 
 }  // namespace ndb::cli

@@ -146,7 +146,8 @@ class SandboxRun {
     SandboxOutcome outcome;
     const std::string errors = sandbox.errors();
     for (const std::string_view line : split_words(errors, "\n")) {
-      if (const std::size_t at = line.find("warning: "); at != line.npos) outcome.warnings.emplace_back(line.substr(at));
+      const std::size_t at = line.find("warning: ");
+      if (at != line.npos) outcome.warnings.emplace_back(line.substr(at));
     }
     if (auto report = view::JsonValue::parse(sandbox.output())) outcome.report = std::move(*report);
     if (sandbox.status() == 0) return outcome;

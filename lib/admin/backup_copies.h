@@ -22,7 +22,7 @@ std::vector<NodeId> choose_holders(const meta::Catalog& catalog, NodeId writer, 
 Failure copy_parts(client::Cluster& cluster, const BackupRow& backup);
 
 // Before these nodes leave their group: copies their parts of the newest backup to nodes that stay. `is_allowed` is
-// asked first whether they may leave. It fails if a running node has the only copy of a part, and that cannot be copied.
+// asked first whether they may leave. It fails if a running node has a part that cannot be copied.
 Failure keep_newest_backup(Client& tool, const std::set<NodeId>& leaving, const std::function<bool()>& is_allowed);
 
 }  // namespace ndb::admin

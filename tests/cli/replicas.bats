@@ -56,7 +56,7 @@ rows() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '\
   ndb-mgm check
 }
 
-@test "a removal waits for a feed that is behind, and names the backups that need the node" {
+@test "a removal waits for a feed that is behind, and keeps the newest backup" {
   mkfifo "$DIR/changes"
   ndb-changes --follow --from=now >"$DIR/changes" 3>&- &
   echo $! >"$DIR/feed.started"
@@ -74,12 +74,13 @@ rows() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '\
   cat <&5 >/dev/null 3>&- &
   run ndb-nodegroup remove 0 --node=1 --wait
   kill "$(cat "$DIR/feed.started")"
-  [[ $status -eq 0 && $output == *"its machine can be switched off, but backup 1 cannot be read without it"* ]]
+  [[ $status -eq 0 && $output == *"its machine can be switched off"* ]]
   ndb-mgm backup fetch 1 --to="$DIR/1.tar"
 }
 
 @test "the removed node leaves the configuration, and the rest restarts from its files" {
   ndb-mgm stop 1 --wait
+  ndb-mgm backup verify 1
   ndb-config --print-config-ini | python3 -c 'import re, sys
 print("".join(s for s in re.split(r"(?m)^(?=\[)", sys.stdin.read()) if not re.search(r"(?m)^NodeId=1$", s)))' >"$DIR/without.ini"
   ndb-config apply "$DIR/without.ini"

@@ -41,7 +41,7 @@ teardown() { finish_with_remote; }
   kept_are '1 2'
   ends_with 1 'backup 2 would be lost' ndb-nodegroup remove 0 --node=2
   rm -r "$HOSTS"/1/BACKUP/BACKUP-*/part.2.0.new
-  ndb-nodegroup remove 0 --node=2 --wait
+  ends_with 0 'cannot be read without it' ndb-nodegroup remove 0 --node=2 --wait # backup 1
   lose_host 2
   NDB_BACKUP_PASSPHRASE=secret hosts_restore "$HOSTS" --backupid=2
 }
