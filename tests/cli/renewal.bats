@@ -165,19 +165,20 @@ teardown_file() { stop_cluster; }
 @test "a refresh that is killed at any write leaves files that work" {
   trace() { strace -f -o /dev/null -E LD_PRELOAD="$BIN/tests/ndb_shim.so" "$@"; }
   trace true || skip "strace cannot run here"
+  issue frail --role=reader
   for call in write:when=1 fsync:when=1 /^rename fsync:when=2 /chown /chmod; do
-    run trace -e "inject=$call:signal=KILL" ndb-cert refresh --now "$HOSTS/shop"
+    run trace -e "inject=$call:signal=KILL" ndb-cert refresh --now "$HOSTS/frail"
     [ "$status" -ne 0 ]
-    as shop ndb-sql -e 'SELECT * FROM shop_a'
+    as frail ndb-sql -e 'SELECT * FROM shop_a'
   done
-  ndb-cert refresh --now "$HOSTS/shop"
+  ndb-cert refresh --now "$HOSTS/frail"
 }
 
 @test "root renews as the owner of a directory, and keeps the owner and the mode of the file" {
   [ "$UID" -eq 0 ] && chown 65534 "$BATS_TEST_TMPDIR" || skip "this needs root and a second user"
   chmod o+x "$DIR"
   for name in own lent linked; do issue $name --role=monitor; done
-  chown -R 65534 "$HOSTS"/{own,lent/*,linked}
+  chown -R 65534:65534 "$HOSTS"/{own,lent/*,linked}
   chmod 640 "$HOSTS"/{own,lent}/ndb-api-cert
   pass 1
   ndb-cert refresh --now "$HOSTS"/{own,lent}
