@@ -124,7 +124,7 @@ struct Show final : Command {
     for (const ClusterStatus::Group& g : s.groups) {
       if (const std::string differs = view::replica_difference(s, g); !differs.empty()) text += "\n" + differs;
     }
-    for (const std::string& expiry : s.expiries) text += "\n" + expiry;
+    for (const view::Expiry& expiry : s.expiries) text += "\n" + expiry.sentence;
     print_line(text + "\n");
   }
 };

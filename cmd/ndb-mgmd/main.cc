@@ -37,6 +37,7 @@
 #include "text/http.h"
 #include "wire/access.h"
 #include "earlier_log.h"
+#include "issuer.h"
 #include "plan.h"
 
 namespace {
@@ -307,6 +308,8 @@ int serve(const Options& o, Plan& p, os::Daemon& daemon, std::optional<mgmt::Rej
   options.audit_log = &audit;
   KeptFile archivers(fmt::format("{}/ndb_{}_archivers.json", p.directory, p.node));
   options.archivers = &archivers;
+  FileIssuer issuer;
+  if (options.has_certificate) options.issuer = &issuer;
   options.host_names = &names;
   options.event_log = cluster_log.file ? &cluster_log : nullptr;
   machine.server = std::make_unique<mgmt::Server>(store, files, std::move(options));

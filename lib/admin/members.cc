@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/backup_copies.h"
 #include "base/text.h"
 #include "os/files.h"
 #include "os/waiting.h"
@@ -43,9 +44,17 @@ Result<std::string> removal_awaits(const ClusterStatus& s, const NodeStatus& n, 
 }  // namespace
 
 Result<bool> change_member(Client& tool, const MemberChange& change, const ChangeOptions& options) {
+  if (!change.adds && !options.dry_run) {
+    const auto would_leave = [&] {
+      const Result<bool> trial = change_member(tool, change, {true, options.if_version});
+      return trial && *trial;
+    };
+    if (Failure f = keep_newest_backup(tool, {change.node}, would_leave)) return f;
+  }
   Client::Keys keys{{"group", std::to_string(change.group)}, {"node", std::to_string(change.node)}};
   if (change.force) keys.emplace_back("force", "1");
   if (change.replaces != 0) keys.emplace_back("replaces", std::to_string(change.replaces));
+  if (change.replaces_running) keys.emplace_back("running", "1");
   const auto r = tool.change(change.adds ? "ndb add member" : "ndb remove member", keys, options);
   if (r) return r->value(options.dry_run ? "would_change" : "changed") == "1";
   if (!Client::unknown_command(r.failure())) return r.failure();

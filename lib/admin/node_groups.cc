@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "admin/backup_copies.h"
 #include "admin/status.h"
 #include "view/numbers.h"
 
@@ -99,7 +100,16 @@ Result<GroupChange> create_groups(Client& tool, std::vector<std::vector<NodeId>>
   }
 }
 
+static Failure keep_backup_without_group(Client& tool, GroupId group, const ChangeOptions& options) {
+  const auto status = read_status(tool);
+  if (!status || status->stock || status->group(group) == nullptr) return {};
+  const std::set<NodeId> members(std::from_range, status->group(group)->members);
+  const auto would_drop = [&] { return !drop_group(tool, group, {true, options.if_version}).failure(); };
+  return keep_newest_backup(tool, members, would_drop);
+}
+
 Result<GroupChange> drop_group(Client& tool, GroupId group, const ChangeOptions& options) {
+  if (Failure f = options.dry_run ? Failure{} : keep_backup_without_group(tool, group, options)) return f;
   const std::string number = std::to_string(group);
   auto r = tool.change("ndb drop nodegroup", {{"group", number}}, options);
   const bool stock = !r && Client::unknown_command(r.failure());

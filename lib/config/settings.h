@@ -50,6 +50,7 @@ struct Settings {
   // --- at once, and one value for the whole cluster: that of its first data node
   Time heartbeat_interval = 0;
   Time drain_timeout = 0;
+  Time slow_disk_timeout = kNever;
   Time between_epochs = 0;
   Time between_durable_epochs = 0;
   Time start_no_group = kNever, start_partial = kNever, start_partitioned = kNever;

@@ -209,6 +209,7 @@ void Leader::restart_cluster(Time now, Member& member, env::Outbox& out) {
   if (!suffices(now, *catalog, nodes, *epoch, out)) return;
   meta::RestartCluster x;
   x.epoch = *epoch;
+  if (catalog->feature_level >= meta::kLevelWithReplacements) x.now_s = (now + out.unix_offset) / kSecond;
   for (const NodeId id : nodes.ready) x.nodes.push_back({id, catalog->node(id)->incarnation});
   out.log(env::Severity::info,
           fmt::format("restart of the cluster from {} data nodes' disks, epoch {}", x.nodes.size(), x.epoch));

@@ -39,6 +39,8 @@ struct Identity {
   // A dot in `tables` may follow the name of a database. In certificates from before there were any, it never does.
   bool qualified = false;
   bool lacks_passwords = false;  // no pattern in `tables` stands for the table of accounts
+  std::int64_t lifetime_s = 0;   // from its issue to its expiry
+  std::string certificate{};     // of a link's peer: what it has shown, in DER
 
   bool restricted() const { return role < Role::operator_; }
   bool has(Right right) const { return role >= kLeastRole[static_cast<int>(right)]; }

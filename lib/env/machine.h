@@ -90,7 +90,8 @@ class Outbox {
   // Of the link's peer. Null: the cluster has no certificates, and everybody may do everything.
   std::shared_ptr<const Identity> identity(LinkId id) const { return id < out_.size() ? out_[id].identity : nullptr; }
   std::int64_t certificate_expires_s = 0;  // of this process; 0: it has none
-  std::uint32_t certificates_read = 0;     // how often its files have changed, as after a revocation
+  std::int64_t certificate_lifetime_s = 0;
+  std::uint32_t revocations_read = 0;  // how often its lists of revoked certificates have changed
   std::uint64_t handshakes_failed = 0;
   std::string tls_trouble;  // the last of them, in words
   Time tls_trouble_at = 0;

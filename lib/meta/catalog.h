@@ -34,6 +34,15 @@ enum class NodeState : std::uint8_t {
   in_sync,   // holds every acknowledged write of its group (a node without a group: simply up)
 };
 
+// The unplanned end of a data node's process.
+struct Outage {
+  std::int64_t when_s = 0;  // since 1970
+  std::uint32_t incarnation = 0;
+  bool is_crash = false;  // otherwise it ran, but was declared dead
+  friend bool operator==(const Outage&, const Outage&) = default;
+};
+inline constexpr std::size_t kOutagesKept = 10;
+
 struct Node {
   NodeId id = 0;
   NodeType type = NodeType::data;
@@ -54,6 +63,9 @@ struct Node {
   std::int64_t failed_s = 0;  // when it was declared dead, in seconds since 1970; 0 = it runs, or may have been stopped
   NodeId replaces = 0;        // the failed member for which it has entered its group; outside one: the reverse
   std::uint64_t host_memory = 0;  // its DataMemory, if its host decides that and the configuration does not say it
+  // From kLevelWithOutages on; clients are not told.
+  std::vector<Outage> outages{};      // the last ones, oldest first
+  std::uint64_t last_generation = 0;  // of the configuration when it went down; 0 = it runs, or that is not known
   friend bool operator==(const Node&, const Node&) = default;
 };
 

@@ -43,6 +43,9 @@ struct NodeJoins {
   bool empty_disk = false;
   std::uint64_t backup = 0;       // the highest id of the backups in its directory; 0 = none
   std::uint64_t host_memory = 0;  // as in Node
+  // From kLevelWithOutages on:
+  std::int64_t now_s = 0;
+  bool follows_stop = false;  // its last process has ended in good order, which the log may have missed
 };
 // Before the cluster's first start: all of `nodes` (joining) become members of groups (filled in the order of node ids,
 // explicit wishes first) and in_sync at once, with empty tables. Refused when started already.
@@ -153,6 +156,7 @@ struct RestartCluster {
   };
   std::vector<RestoredNode> nodes;
   Epoch epoch = 0;
+  std::int64_t now_s = 0;  // from kLevelWithReplacements on: Node::failed_s of the members that are down
 };
 
 // From now on leaders may give leases of up to `ms` (Leader, leader_lease.cc): written before the first longer lease is

@@ -99,6 +99,13 @@ inline constexpr std::uint8_t kLevelWithMarkedRewrites = 12;  // feed::BlockKind
 
 inline constexpr std::uint8_t kLevelWithAwaitedAborts = 12;  // txn::kBranchAwaited
 
+inline constexpr std::uint8_t kLevelWithCopiedParts = 13;  // of backups: wire::Type::backup_write
+
+inline constexpr std::uint8_t kLevelWithRenewal = 13;  // os/successor.h
+
+inline constexpr std::uint8_t kLevelWithOutages = 13;       // Node::outages, Node::last_generation
+inline constexpr std::uint8_t kLevelWithReplacements = 13;  // of members that run, or that have missed a restart
+
 inline constexpr std::uint8_t kNewestLevel = 13;
 
 }  // namespace ndb::meta

@@ -94,6 +94,7 @@ const Handlers kHandlers = {
     {"ndb remove member", ndb_change_member},
     {"ndb create table", ndb_create_table},
     {"ndb audit", ndb_audit},
+    {"ndb renew certificate", ndb_renew_certificate},
     {"ndb alter table", ndb_alter_table},
     {"ndb redefine table", ndb_redefine_table},
     {"ndb rename tables", ndb_rename_tables},

@@ -109,6 +109,7 @@ void enter_single_user(Context&, Session&, const Request&);
 void exit_single_user(Context&, Session&, const Request&);
 void ndb_create_table(Context&, Session&, const Request&);
 void ndb_audit(Context&, Session&, const Request&);
+void ndb_renew_certificate(Context&, Session&, const Request&);
 void ndb_alter_table(Context&, Session&, const Request&);
 void ndb_redefine_table(Context&, Session&, const Request&);
 void ndb_rename_tables(Context&, Session&, const Request&);

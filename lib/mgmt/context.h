@@ -15,6 +15,7 @@
 #include "mgmt/cluster_log.h"
 #include "mgmt/drain_board.h"
 #include "mgmt/guest_claims.h"
+#include "mgmt/health_board.h"
 #include "mgmt/monitor.h"
 #include "mgmt/node_ids.h"
 #include "mgmt/options.h"
@@ -78,6 +79,7 @@ struct Context {
   const DrainBoard& drain_board;
   ArchiverBoard& archivers;
   BackupWatch& backups;
+  const HealthBoard& health;
 
   std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }

@@ -37,7 +37,7 @@ Server::Server(log::Store& store, ConfigFiles& files, ServerOptions options)
                peers_,     leader_,   file_,  stored_catalog_, stored_config_, stored_cluster_, current_at_latest_,
                *this,      sessions_, log_,   node_ids_,       orders_,        ports_,          monitor_,
                passes_,    access_,   sizes_, load_,           surveys_,       claims_,         drain_board_,
-               archivers_, backups_} {
+               archivers_, backups_,  health_} {
   load();
 }
 
@@ -125,6 +125,7 @@ void Server::act() {
   const std::uint64_t p99_us = monitor_.samples().empty() ? 0 : monitor_.samples().back().transaction_p99_us;
   if (plane_.started() && !member_.failed) passes_.step(now_, member_, runs_passes(), p99_us, *out_);
   if (plane_.started() && runs_passes()) passes_.watch_jobs(now_, *member_.catalog(), plane_.drains());
+  health_.step(now_, context_.now_s(), *seen_, has_caught_up_ && caught_up());
   surveys_.step(context_);
   archivers_.load(now_, seen_->cluster_id);
   for (const meta::Archiver& archiver : protection_of(*seen_).archivers) (void)archivers_.forget(archiver.directory);
@@ -133,7 +134,7 @@ void Server::act() {
   claims_.step(now_, plane_, *out_);
   if (options_.has_pages) sizes_.step(context_);
   web_.step();
-  access_.step();
+  access_.certificates().step();
   log_.ping();
   if (member_.failed && leave_status_ < 0 && !replaces_failed_log()) {
     die(context_, "the metadata log failed: " + member_.failure);
@@ -237,6 +238,9 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
     case wire::Type::sql_servers:
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) load_.on_message(now_, *seen_, peers_.node_of(link), m);
       break;
+    case wire::Type::node_health:
+      if (ours && peers_.kind_of(link) == wire::PeerKind::data) health_.on_report(peers_.node_of(link), m.body);
+      break;
     case wire::Type::worker_survey:
     case wire::Type::node_survey:
     case wire::Type::killed:
@@ -257,7 +261,7 @@ void Server::on_message(env::LinkId link, const wire::Message& m) {
       if (ours && peers_.kind_of(link) == wire::PeerKind::data) passes_.on_report(m.body);
       break;
     case wire::Type::certificate:
-      if (ours) access_.on_certificates(peers_.node_of(link), m.body);
+      if (ours) access_.certificates().on_message(peers_.node_of(link), m.body);
       break;
     case wire::Type::node_report:
       if (ours && peers_.kind_of(link) == wire::PeerKind::mgm) return on_started_with(context_, link, m.body);
@@ -280,6 +284,7 @@ void Server::on_peer_change(const control::Peers::Change& c) {
   if (c.kind == What::up && c.peer != wire::PeerKind::api && peers_.known(c.link)) on_hello(*peers_.hello_of(c.link));
   if (c.kind == What::down) forget_orders(context_, c.node);
   if (c.kind == What::down) load_.forget(c.node);
+  if (c.kind == What::down) health_.forget(c.node);
   if (c.kind == What::down) orders_.started_with.erase(c.node);
   if (c.kind == What::up && c.peer == wire::PeerKind::mgm) tell_started_with(context_, c.link);
   if (c.kind == What::up) node_ids_.release(c.node);  // it is used

@@ -144,6 +144,7 @@ class Server final : public env::Machine, private ServerCore, private control::P
   DrainBoard drain_board_;
   ArchiverBoard archivers_{options_.archivers};
   BackupWatch backups_;
+  HealthBoard health_;
   GuestClaims claims_{options_.seed};
   Context context_;
   Sessions sessions_{context_};

@@ -57,7 +57,7 @@ void Sessions::open(env::LinkId link, std::string address) {
   s.identity = context_.out->identity(link);
   if (!s.identity) return;
   s.client_version = text::kTextVersion;  // it was said before TLS began
-  if (s.identity->role != env::Role::node) context_.access.saw_certificate(s.identity->name, s.identity->expires_s);
+  context_.access.certificates().saw(*s.identity);
 }
 
 void Sessions::on_text(const env::Event& event) {

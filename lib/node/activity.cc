@@ -30,7 +30,7 @@ void Activity::on_peer_change(const control::Peers::Change& c) {
   if (c.kind != Kind::down || !clients_.contains(c.link)) return;
   sql_servers_changed_ |= sql_servers_.erase(c.link) != 0;
   old_sql_servers_.erase(c.link);
-  expiries_.erase(c.link);
+  terms_.erase(c.link);
   departed_.emplace_back(std::move(clients_.extract(c.link).mapped())).connected = false;
   if (departed_.size() > kDepartedClientsKept) departed_.pop_front();
 }
@@ -40,7 +40,8 @@ void Activity::on_message(const wire::Message& m, env::LinkId link) {
   if (type == wire::Type::client_name) {
     const auto introduction = wire::read_record<wire::Introduction>(m.body);
     if (!introduction || !clients_.contains(link)) return;
-    if (introduction->certificate_expires_s > 0) expiries_[link] = introduction->certificate_expires_s;
+    if (introduction->certificate_expires_s > 0)
+      terms_[link] = {introduction->certificate_expires_s, introduction->certificate_lifetime_s};
     if (sql_servers_.contains(link)) return;
     const wire::ClientName* const name = &introduction->name;
     clients_[link].name = *name;
@@ -80,22 +81,23 @@ void Activity::report(const ServerDesk& desk) {
 
 void Activity::report_certificates() const {
   if (context_.out->certificate_expires_s == 0 || !context_.admitted()) return;
-  using Item = wire::ClientCertificates::Item;
+  using Item = wire::CertificateReport::Item;
   std::map<std::string, Item> by_name;
   for (const auto& [link, client] : clients_) {
     const auto who = context_.out->identity(link);
     if (!who || who->role == env::Role::node) continue;
-    const auto told = expiries_.find(link);
-    const Item item =
-        told == expiries_.end() ? Item{who->name, who->expires_s, false} : Item{who->name, told->second, true};
+    const auto told = terms_.find(link);
+    const bool is_current = told != terms_.end();
+    const Term term = is_current ? told->second : Term{who->expires_s, who->lifetime_s};
+    const Item item{who->name, term.expires_s, is_current, term.lifetime_s};
     Item& first = by_name.try_emplace(who->name, item).first->second;
     if (std::pair(!item.is_current, item.expires_s) < std::pair(!first.is_current, first.expires_s)) first = item;
   }
   work::add(clients_.size() / 4);
-  wire::ClientCertificates certificates;
-  for (auto& [name, item] : by_name) certificates.items.push_back(std::move(item));
-  std::ranges::stable_sort(certificates.items, {}, &Item::expires_s);
-  certificates.items.resize(std::min(certificates.items.size(), wire::ClientCertificates::kMax));
+  wire::CertificateReport certificates{.lifetime_s = context_.out->certificate_lifetime_s};
+  for (auto& [name, item] : by_name) certificates.clients.push_back(std::move(item));
+  std::ranges::stable_sort(certificates.clients, {}, &Item::expires_s);
+  certificates.clients.resize(std::min(certificates.clients.size(), wire::CertificateReport::kClientsMax));
   Writer body;
   body.put(context_.out->certificate_expires_s);
   wire::put_field(body, certificates);

@@ -33,8 +33,11 @@ class Activity {
   const StartProgress& start_;
   const control::Peers& peers_ = context_.plane.peers();
   std::map<env::LinkId, wire::ClientInfo> clients_;
-  std::map<env::LinkId, std::int64_t> expiries_;  // of the clients that have told them
-  std::deque<wire::ClientInfo> departed_;         // the last ones, since past deadlocks name them
+  struct Term {
+    std::int64_t expires_s = 0, lifetime_s = 0;
+  };
+  std::map<env::LinkId, Term> terms_;      // of the certificates of the clients that have told them
+  std::deque<wire::ClientInfo> departed_;  // the last ones, since past deadlocks name them
   std::set<env::LinkId> sql_servers_, old_sql_servers_;
   std::map<NodeId, std::uint64_t> connects_;
   bool sql_servers_changed_ = false;

@@ -153,7 +153,10 @@ void Node::check_own_state() {
     }
     return;
   }
-  if (stop_ == Stop::no) NDB_PROBE("node.declared_dead");
+  if (stop_ == Stop::no) {
+    NDB_PROBE("node.declared_dead");
+    was_expelled_ = true;
+  }
   leave_now(env::Severity::error, "declared dead by the cluster, restarting");
 }
 
@@ -196,6 +199,10 @@ void Node::join() {
       const std::uint64_t memory = plane_.live().data_memory(*context_.catalog, j.node, options_.host_memory());
       if (memory != plane_.live().settings(*context_.catalog, j.node).data_memory) j.host_memory = memory;
     }
+    if (context_.catalog->feature_level >= meta::kLevelWithOutages) {
+      j.now_s = (context_.now + context_.out->unix_offset) / kSecond;
+      j.follows_stop = options_.follows_stop;
+    }
     c.body = j;
     start_ = StartStage::asking;
     join_request_ = member_.draw_request_id();
@@ -210,7 +217,7 @@ void Node::join() {
 void Node::ask_for_sync(const meta::Node& self) {
   const meta::Catalog& catalog = *context_.catalog;
   // Beside a disk that does not answer, it would hold up the epochs at once.
-  if (disk_watch_.disk_is_late() || reason_to_leave() != nullptr) return;
+  if (disk_watch_.disk_is_late() || disk_speed_.must_be_out() || reason_to_leave() != nullptr) return;
   if (!epoch_orders_.is_applicant() && workers_.any([](const Status& s) { return s.flush_awaited != 0; })) return;
   meta::NodeInSync wish{options_.node, context_.incarnation};
   if (self.group != kNoGroup) {
@@ -323,6 +330,7 @@ void Node::heartbeat() {
   told_used_ = memory_used_by(workers_);
   next_heartbeat_ = limits::next_beat(context_.now);
   disk_watch_.look(epoch_orders_.closing(), context_.now < serve_until_);
+  watch_disk_speed();
   told_version_ = shown;
   told_open_ = open;
   told_indexing_ = indexing;

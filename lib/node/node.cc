@@ -156,6 +156,7 @@ void Node::step_fully() {
   epoch_orders_.report_if_done(epoch_);
   give_up_start();
   continue_stop();
+  health_.tick(server_desk_);
   heartbeat();
   reports_.send_due(server_desk_);
   activity_.tick(server_desk_);
@@ -210,6 +211,7 @@ void Node::on_control(const wire::Message& m, env::LinkId link) {
   if (static_cast<wire::Type>(m.type) == wire::Type::peer_progress)
     return peer_rounds_.on_progress(sender(link), m.body);
   control_due_ = 0;
+  if (disk_speed_.on_message(link, m)) return;
   if (worker_links_.on_message(link, m) || plane_.on_message(link, m) || on_read_lease_message(m, link)) return;
   switch (static_cast<wire::Type>(m.type)) {
     case wire::Type::heartbeat_ok: {
@@ -315,6 +317,7 @@ void Node::tell_state() {
   if (in_sync()) s |= kInSync;
   if (damaged_) s |= kDamaged;
   if (disk_watch_.refuses_writes()) s |= kStalled;
+  if (disk_speed_.is_doubted()) s |= kTimesDisk;
   if (s == state_told_) return;
   state_told_ = s;
   workers_.tell_all({.kind = Directive::Kind::state, .a = s});

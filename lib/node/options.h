@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,7 +51,12 @@ struct NodeOptions {
   std::uint32_t tables_at_once = limits::kMetaTablesAtOnce;  // for tests, too (txn::WorkerOptions)
   std::uint32_t slice_rows = limits::kSliceRowsMin;          // the same
   // As os::BackupFinder::find(). Empty: there are no files.
-  std::function<std::optional<std::uint64_t>(std::uint64_t id, const std::string& directory, bool own)> backup_bytes;
+  using FileSizes = std::map<std::string, std::uint64_t>;
+  std::function<std::optional<FileSizes>(std::uint64_t id, const std::string& directory)> backup_sizes;
+  // Keeps the management servers for the next start, without waiting. Returns why its last attempt has failed, if so.
+  std::function<std::string(const std::vector<control::Peers::Server>& all, bool are_named)> remember_servers;
+  bool follows_stop = false;  // as in meta::NodeJoins
+
   wire::Process process;  // for ndbinfo
 
   std::uint64_t memory_each() const {  // of a worker, until the configuration is known

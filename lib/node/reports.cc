@@ -23,7 +23,20 @@ std::vector<TableId> tables_named(std::string_view text) {
   return ids;
 }
 
-// `order`: "backup <id> any|own|size <directory>". Empty: not known yet.
+// "backup_parts=1:700 2:690": the bytes of the finished parts of each writer.
+std::string backup_parts_report(const NodeOptions::FileSizes& files) {
+  std::map<std::int64_t, std::uint64_t> by_writer;
+  for (const auto& [name, bytes] : files) {
+    const std::vector<std::string_view> words = split_words(name, ".");  // feed::file_of()
+    if (std::int64_t writer = 0; words.size() == 3 && words[0] == "part" && parse_number(words[1], &writer))
+      by_writer[writer] += bytes;
+  }
+  std::string report = "backup_parts=";
+  for (const auto& [writer, bytes] : by_writer) report += fmt::format("{}:{} ", writer, bytes);
+  return report;
+}
+
+// `order`: "backup <id> any|own|size|parts <directory>". Empty: not known yet.
 std::string backup_files_report(const NodeOptions& options, std::string_view order) {
   const auto next_word = [&] {
     const std::string_view word = order.substr(0, order.find(' '));
@@ -34,11 +47,16 @@ std::string backup_files_report(const NodeOptions& options, std::string_view ord
   std::int64_t id = 0;
   if (!parse_number(next_word(), &id)) return {};
   const std::string_view question = next_word();
-  std::optional<std::uint64_t> bytes = 0;
-  if (options.backup_bytes)
-    bytes = options.backup_bytes(static_cast<std::uint64_t>(id), std::string(order), question != "any");
-  if (!bytes) return {};
-  return question == "size" ? fmt::format("backup_bytes={}", *bytes) : fmt::format("backup_files={:d}\n", *bytes != 0);
+  std::optional<NodeOptions::FileSizes> files(std::in_place);
+  if (options.backup_sizes) files = options.backup_sizes(static_cast<std::uint64_t>(id), std::string(order));
+  if (!files) return {};
+  if (question == "parts") return backup_parts_report(*files);
+  const std::string prefix = question == "any" ? "" : fmt::format("part.{}.", options.node);
+  std::uint64_t bytes = 0;
+  for (const auto& [name, size] : *files) {
+    if (name.starts_with(prefix)) bytes += std::max<std::uint64_t>(size, 1);
+  }
+  return question == "size" ? fmt::format("backup_bytes={}", bytes) : fmt::format("backup_files={:d}\n", bytes != 0);
 }
 }  // namespace
 

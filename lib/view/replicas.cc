@@ -105,9 +105,9 @@ std::string departure_sentence(const NodeStatus& n) {
   if (n.vote) return fmt::format("node {} holds no rows, but still has a vote; keep its machine running", n.id);
   std::string text = fmt::format("node {} holds no rows; its machine can be switched off", n.id);
   if (n.backups.empty()) return text;
-  return text +
-         fmt::format(", but {} {} cannot be read without it: take a new backup, or use 'ndb-mgm backup fetch' first",
-                     n.backups.size() == 1 ? "backup" : "backups", join_ids(n.backups, ", "));
+  return fmt::format(
+      "{}, but {} {} cannot be read without it, unless another node has a copy; 'ndb-mgm backup fetch' saves one", text,
+      n.backups.size() == 1 ? "backup" : "backups", join_ids(n.backups, ", "));
 }
 
 }  // namespace ndb::view

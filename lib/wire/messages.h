@@ -66,6 +66,7 @@ enum class Type : std::uint16_t {
   snapshot = 42,      // wire/snapshot.h
   journal_read = 44,  // u64 event, u32 table, [u8 level]: a JournalPage, then events or identities (meta/journal.h)
   lookup = 45,        // wire/lookup.h
+  backup_write = 46,  // u64 offset, u64 backup, u8 worker, u16 node, u8 last, bytes of a copy of that part: empty
   counter = 48,       // wire/counter.h
   table_users = 49,   // wire/table_lock.h
   // --- coordinator <-> participant
@@ -146,6 +147,8 @@ enum class Type : std::uint16_t {
   // --- between the workers of a node group: txn/reads/settled_epochs.h
   settled_wanted,
   settled,
+  // --- data node -> management servers
+  node_health = 198,  // wire/node_health.h
   // --- client -> worker; calls
   row_lease = 200,  // wire/row_lease.h
   store_epoch,      // u64 the client's view: empty, when no restart can undo the present epoch
@@ -176,6 +179,7 @@ inline constexpr ClientMessage kClientMessages[] = {
     {Type::feed_state, "feed_state", env::Right::read, "on all tables"},
     {Type::redo_read, "redo_read", env::Right::read, "on all tables"},
     {Type::backup_read, "backup_read", env::Right::read, "on all tables"},
+    {Type::backup_write, "backup_write", env::Right::operate, ""},
     {Type::snapshot, "snapshot", env::Right::read, "on each table that it reads"},
     {Type::journal_read, "journal_read", env::Right::read, "on all tables"},
     {Type::client_name, "client_name", env::Right::observe, ""},

@@ -142,6 +142,7 @@ certificate_rows() {
   changes 'ndb-cert renew' 'certificate_is ann ".state == \"valid\""'
   changes 'ndb-cert revoke ann' 'certificate_is ann ".state == \"revoked\""'
   reads 'ndb-cert list'
+  reads 'ndb-cert refresh ndb-ca/node-1' # it is not due; renewal.bats has the rest
   prints 'ndb-cert rights'
 }
 

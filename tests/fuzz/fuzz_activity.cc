@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "mgmt/activity.h"
 #include "view/activity_tables.h"
+#include "wire/disk_speed.h"
 #include "wire/drain.h"
 
 using namespace ndb;
@@ -35,6 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   read_and_write<wire::ClientName, wire::TransactionUser, wire::SnapshotUsers, wire::LoadReport, wire::SqlServers,
                  wire::Survey, wire::WorkerSurvey, wire::NodeSurvey, wire::Kill, wire::Killed>(record.view());
   read_and_write<wire::DrainOrders, wire::DrainReports, wire::DrainNotes>(record.view());
+  read_and_write<wire::DiskSpeed, wire::DiskVerdict>(record.view());
   show(input);
   if (const auto survey = wire::read_record<wire::WorkerSurvey>(record.view())) {
     mgmt::Answers answers;

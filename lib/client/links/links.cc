@@ -161,7 +161,7 @@ void Links::greet(Writer& w, std::uint8_t worker_link) const {
 void Links::introduce(const Peer& p, env::Outbox& out) const {
   const wire::ClientName& name = context_.options.name;
   if (p.feature_level < wire::kLevelWithActivity || name.program.empty()) return;
-  wire::write_record(out.link(p.link), wire::Introduction{name, out.certificate_expires_s});
+  wire::write_record(out.link(p.link), wire::Introduction{name, out.certificate_expires_s, out.certificate_lifetime_s});
 }
 
 void Links::introduce_again(env::Outbox& out) {

@@ -181,6 +181,9 @@ CommandResult run(Change& change, const DropGroup& x) {
     c.nodes[id].replaces = record;
   }
   c.groups.erase(x.group);
+  if (c.feature_level >= kLevelWithCopiedParts) {  // they would take their parts of a running backup along
+    for (const auto& [id, record] : records) replace_backup_writer(change, id);
+  }
   for (auto& [id, job] : c.jobs) {  // a later group may take its id; members of older releases leave it in the job
     if (job.active() && c.feature_level >= kLevelWithStateRests) std::erase(job.drain, x.group);
   }

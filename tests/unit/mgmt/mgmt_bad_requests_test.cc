@@ -125,6 +125,7 @@ const Command kCommands[] = {
      "Content-Type,Content-Transfer-Encoding,request,lock"},
     {"ndb release table", "", "name", "expect_version,dry_run,lease,connection", "request,lock"},
     {"ndb audit", "", "", "", ""},
+    {"ndb renew certificate", "", "", "", ""},
     {"ndb activity", "", "", "brief", ""},
     {"ndb usage", "", "", "", ""},
     {"ndb kill", "id", "", "dry_run", "request"},
