@@ -31,7 +31,7 @@ struct ConnectString {
 };
 Result<ConnectString> parse_connectstring(std::string_view text);
 Result<ConnectString> find_connectstring(const std::string& option);  // refuses a bind-address of another computer
-std::string text_of(const std::vector<client::Endpoint>& servers);     // as a connect string
+std::string text_of(const std::vector<client::Endpoint>& servers);    // as a connect string
 
 // A conversation with a management server: the first of the list that answers. Every call blocks.
 class Management {

@@ -12,8 +12,8 @@ struct MemberChange {
   bool adds = false;
   GroupId group = 0;
   NodeId node = 0;
-  bool force = false;   // without the checks of memory, disk and clients
-  NodeId replaces = 0;  // an addition: the failed member for which the node steps in
+  bool force = false;             // without the checks of memory, disk and clients
+  NodeId replaces = 0;            // an addition: the failed member for which the node steps in
   bool replaces_running = false;  // that member need not be down
 };
 

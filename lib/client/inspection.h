@@ -33,8 +33,8 @@ Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster);  // on the tab
 // wait.
 Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const std::function<bool()>& interrupted);
 
-// For a client that is filling an empty table: the data nodes keep no ordered indexes of it meanwhile, and sort the rows
-// afterwards. They do so by themselves if the rows pause or somebody reads an index, who then waits for it.
+// For a client that is filling an empty table: the data nodes keep no ordered indexes of it meanwhile, and sort the
+// rows afterwards. They do so by themselves if the rows pause or somebody reads an index, who then waits for it.
 Failure postpone_indexes(Cluster& cluster, TableId table);
 Failure build_postponed_indexes(Cluster& cluster, TableId table);  // and waits for them
 

@@ -92,7 +92,7 @@ struct ServerOptions {
   EventLog* event_log = nullptr;      // none: the process's own log
   AuditLog* audit_log = nullptr;
   KeptText* archivers = nullptr;
-  Issuer* issuer = nullptr;  // none: there are no certificates
+  Issuer* issuer = nullptr;                       // none: there are no certificates
   std::optional<Rejoining>* rejoining = nullptr;  // set when the server ends with kExitJoin
   std::uint32_t snapshot_entries = 0;  // of the metadata log, for tests (control::MemberOptions); 0 = as many as usual
 

@@ -317,6 +317,11 @@ static std::uint64_t memory_used_by(const Workers& workers) {
 // A server that plans with the sizes in a report takes the free memory from the last heartbeat.
 bool Node::must_precede_report() const { return reports_.has_answer() && told_used_ != memory_used_by(workers_); }
 
+static void tell_of_step(const work::StepTime& longest, wire::Heartbeat* h) {
+  h->longest_step_us = static_cast<std::uint32_t>(std::min<Time>(longest.took / kMicrosecond, UINT32_MAX));
+  h->longest_step = longest.text();
+}
+
 void Node::heartbeat() {
   const View open = context_.oldest_open();
   const Version shown = context_.version();
@@ -362,9 +367,7 @@ void Node::heartbeat() {
   const bool tells_of_feed = tells_more && handover_of(workers_).feed_position != UINT64_MAX;
   if (has_leaving_member(*context_.catalog) || h.reach || tells_of_feed) h.handover = handover_of(workers_);
   if (!context_.catalog->disk.spaces().empty()) h.disk = disk_report_of(workers_);
-  const work::StepTime longest = longest_step_of(workers_, context_.out->longest_step);
-  h.longest_step_us = static_cast<std::uint32_t>(std::min<Time>(longest.took / kMicrosecond, UINT32_MAX));
-  h.longest_step = longest.text();
+  tell_of_step(longest_step_of(workers_, context_.out->longest_step), &h);
   h.phase = start_wanted_ ? 1 : 0;
   if (start_ == StartStage::joined) h.phase = workers_.recovered() || damaged_ ? 5 : 4;
   if (in_sync()) h.phase = 101;

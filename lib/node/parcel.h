@@ -75,10 +75,10 @@ struct Directive {
 };
 
 enum State : std::uint64_t {
-  kJoined = 1,   // admitted: the disk may be read
-  kInSync = 2,   // checkpoints may be written
-  kDamaged = 4,  // some worker's files are: no worker continues with its own
-  kStalled = 8,  // commits do not become durable: no new writes
+  kJoined = 1,      // admitted: the disk may be read
+  kInSync = 2,      // checkpoints may be written
+  kDamaged = 4,     // some worker's files are: no worker continues with its own
+  kStalled = 8,     // commits do not become durable: no new writes
   kTimesDisk = 16,  // it may be slow: probe it when it is idle
 };
 

@@ -1,4 +1,4 @@
-// The heads (store/long_value.h) that the rows of a backup lack, because their table has got an index on a prefix since.
+// The heads (store/long_value.h) that the rows of a backup lack, because their table has since got a prefix index.
 // The client would add them while it writes. A restore needs them earlier, to compare the table with what it has sent.
 //
 // Memory: the heads. Rows that lack none cost nothing; otherwise the table and its parts are read once more.

@@ -35,7 +35,7 @@ void Replicas::set_memory(std::uint64_t bytes) {
 
 // Versions do not count against DataMemory, so no writer fails for them. They give way as the rows grow.
 std::uint64_t Replicas::bytes_for_versions() const {
-  if (context_.slice_rows < limits::kSliceRowsMin) return 64u << 10;  // in tests, few rows play many
+  if (context_.slice_rows < limits::kSliceRowsMin) return 64u << 10;              // in tests, few rows play many
   const std::uint64_t kept = wanted() - std::min(wanted(), slab_.stale_bytes());  // a sweep is about to free those
   const std::uint64_t free = claim_.for_rows() - std::min(claim_.for_rows(), kept);
   const std::uint64_t workers = claim_.total() / std::max<std::uint64_t>(claim_.share(), 1);

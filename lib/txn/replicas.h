@@ -67,7 +67,7 @@ class Replicas {
   void remove_later(std::unique_ptr<Replica> r);
   Replica* find_departed(FragmentRef ref, View view) const;  // that the fragment had in this view; null: none
   bool has_departed() const { return !departed_.empty(); }
-  void remove_departed(View upto);  // those that had left by this view
+  void remove_departed(View upto);                           // those that had left by this view
   bool sweep_departed(const store::Compaction& compaction);  // frees rows that they have dropped. False: none is left
   // Gives it the ordered indexes of its table. Those that it had, and its table has no longer, are freed.
   void define_ordered(Replica& r);

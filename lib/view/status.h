@@ -87,10 +87,10 @@ struct ClusterStatus {
   Epoch durable_epoch = 0;
   std::uint64_t version = 0, view = 0, changed_version = 0, generation = 0, job = 0, replicas = 0;
   bool started = false;
-  std::vector<Expiry> expiries;       // of certificates
-  NodeId full_disk = 0;               // the management server that answered, if its disk is full
-  std::string tls_trouble;            // the last failed handshake of the last ten minutes
-  std::string no_quorum;              // why the leader is unknown; may be empty
+  std::vector<Expiry> expiries;  // of certificates
+  NodeId full_disk = 0;          // the management server that answered, if its disk is full
+  std::string tls_trouble;       // the last failed handshake of the last ten minutes
+  std::string no_quorum;         // why the leader is unknown; may be empty
   NodeId leader = 0, answering = 0, single_user = 0;
   std::vector<NodeStatus> nodes;  // by id
   struct Group {

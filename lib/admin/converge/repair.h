@@ -6,7 +6,7 @@ namespace ndb::admin::converge {
 
 struct Repair {
   std::optional<Step> step;
-  std::vector<std::string> unrepaired;  // without a step: why members stay that are due
+  std::vector<std::string> unrepaired;    // without a step: why members stay that are due
   std::vector<std::string> short_groups;  // without a step: the other groups that lack members that serve, and why
 };
 
