@@ -100,8 +100,7 @@ struct BackupCommand final : Command {
     if (!tables.empty() && verb != "start") return "--table";
     if (encrypt && !writes) return "--encrypt";
     if (compress != "zstd" && !writes) return "--compress";
-    if (!directory.empty() && !writes && !prunes && !expects && verb != "fetch" && verb != "rehearse")
-      return "--to";
+    if (!directory.empty() && !writes && !prunes && !expects && verb != "fetch" && verb != "rehearse") return "--to";
     if (keep != 0 && !prunes && !expects && verb != "run") return "--keep";
     if (!max_age.empty() && !expects) return "--max-age";
     if (!archive_place.empty() && !expects) return "--archive";

@@ -183,7 +183,8 @@ Failure OwnBackups::note_complete(const BackupRow& backup) {
   (void)notebook_.begin({}, false);
   if (notebook_.cluster().empty()) return {};
   if (backup.tables && backup.directory.empty()) return {};
-  return read(backup, [](const PartSources&) { return Failure{}; }, meta::CopyState::stored);
+  return read(
+      backup, [](const PartSources&) { return Failure{}; }, meta::CopyState::stored);
 }
 
 std::vector<std::string> OwnBackups::verify_archives(const BackupRow& backup, Bytes passphrases) {

@@ -122,9 +122,8 @@ class Rehearser {
     if (!status) return;
     std::uint64_t row_bytes = 0;
     for (const ClusterStatus::Group& group : status->groups) {
-      const auto member = std::ranges::find_if(group.members, [&](NodeId id) {
-        return status->node(id) != nullptr && status->node(id)->serves();
-      });
+      const auto member = std::ranges::find_if(
+          group.members, [&](NodeId id) { return status->node(id) != nullptr && status->node(id)->serves(); });
       if (member == group.members.end()) continue;
       row_bytes += status->node(*member)->memory_used.value_or(0);
     }

@@ -113,9 +113,10 @@ class NightlyJob {
   void warn_of_lone_members(const meta::Catalog& catalog) const {
     for (const auto& [id, group] : catalog.groups) {
       if (group.members.size() == 1 || meta::staying_members(catalog, group).size() != 1) continue;
-      tool_.note(fmt::format("warning: node group {0} has one member in sync, and so one copy of backup {1}; "
-                             "'ndb-mgm backup run {1}' makes the second one later",
-                             id, result_.backup.id));
+      tool_.note(
+          fmt::format("warning: node group {0} has one member in sync, and so one copy of backup {1}; "
+                      "'ndb-mgm backup run {1}' makes the second one later",
+                      id, result_.backup.id));
     }
   }
 

@@ -69,8 +69,8 @@ class SandboxRun {
     if (!sandbox) return {sandbox.failure()};
     const os::Waiting waiting("for the restore into a sandbox");
     Failure unsent;
-    const Failure unread = restore_.input ? restore_.input([&](Bytes piece) { return unsent = send(input, piece); })
-                                          : Failure{};
+    const Failure unread =
+        restore_.input ? restore_.input([&](Bytes piece) { return unsent = send(input, piece); }) : Failure{};
     if (unread && !unsent) stop_ = unread;
     await(*sandbox, &input);
     if (is_rehearsal_interrupted) (void)must_stop();  // Ctrl-C has reached the sandbox, too

@@ -224,8 +224,8 @@ Failure rescue_newest(Client& tool, const std::vector<BackupRow>& backups, const
     }
     if (trouble) {
       const char* state = outcome == Rescue::Outcome::kept ? "lacks a second copy" : "cannot be kept";
-      tool.note(fmt::format("warning: backup {} {}: {}; make a new one afterwards", backup.id, state,
-                            trouble.sentence()));
+      tool.note(
+          fmt::format("warning: backup {} {}: {}; make a new one afterwards", backup.id, state, trouble.sentence()));
     }
     if (!backup.tables && outcome != Rescue::Outcome::damaged) break;
   }
