@@ -54,7 +54,8 @@ def stage(path, owner, content):
     if os.path.lexists(path):
         os.unlink(path)
     with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-        os.fchown(file.fileno(), pwd.getpwnam(owner).pw_uid, -1)
+        user = pwd.getpwnam(owner)
+        os.fchown(file.fileno(), user.pw_uid, user.pw_gid)  # a renewal runs as the owner, who can keep no other group
         file.write(content)
         file.flush()
         os.fsync(file.fileno())
