@@ -101,7 +101,9 @@ Failure install(const std::string& path, const os::Certificate& successor, const
   for (const os::Certificate& issuer : std::span(chain).subspan(1)) text += os::pem_of(issuer);
   ::umask(0);  // a certificate is no secret, and its holder must be able to read it at every moment
   if (Failure failure = os::write_file_atomically(path, text)) return failure;
-  if (::chown(path.c_str(), before.st_uid, before.st_gid) == 0) ::chmod(path.c_str(), before.st_mode & ACCESSPERMS);
+  const bool has_group = ::chown(path.c_str(), before.st_uid, before.st_gid) == 0;
+  const bool was_private = before.st_uid == ::geteuid() && (before.st_mode & S_IRWXG) == 0;
+  if (has_group || was_private) ::chmod(path.c_str(), before.st_mode & ACCESSPERMS);
   return {};
 }
 
