@@ -26,6 +26,8 @@ struct BriskDisk : store::Disk {
   std::uint64_t durable() const override { return end; }
   std::uint64_t room() const override { return std::uint64_t{1} << 30; }
   std::size_t backlog() const override { return 0; }
+  void probe(std::uint64_t tag) override { flush(tag); }
+  store::SyncTimes sync_times() const override { return {}; }
   bool append(Bytes blocks) override {
     end += blocks.size();
     return true;
