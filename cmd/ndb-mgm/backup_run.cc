@@ -59,13 +59,13 @@ class NightlyJob {
     }
     if (failure) return failure;
     if (remote_) mend_earlier_copies(*remote_);
-    Failure uncopied = copy_to_peers();
-    if (uncopied && keep_ == 1) keep_ = 2;  // the one before may have its copies
+    const bool lacks_copies = warn_of_lone_members() || uncopied_;
+    if (lacks_copies && keep_ == 1) keep_ = 2;  // the one before may have its copies
     if (Failure unpruned = keep_ != 0 ? prune() : Failure{}) return unpruned;
-    if (uncopied && !result_.removed.backups.empty()) uncopied = copy_to_peers();  // there may be room now
-    if (uncopied) {
+    if (uncopied_ && !result_.removed.backups.empty()) uncopied_ = copy_to_peers();  // there may be room now
+    if (uncopied_) {
       tool_.note(fmt::format("warning: backup {} would not survive the loss of a node: {}", result_.backup.id,
-                             uncopied.sentence()));
+                             uncopied_.sentence()));
       result_.removed.is_held_up = true;
     }
     return result_;
@@ -92,6 +92,7 @@ class NightlyJob {
     has_backup_ = true;
     result_.backup = std::move(*backup);
     const BackupRow& made = result_.backup;
+    uncopied_ = copy_to_peers();
     // An encrypted cluster encrypts its backups without being asked, and with its own password.
     const bool may_open = !made.encrypted || !options_.passphrases.empty();
     Failure failure = may_open ? verify_backup() : Failure{};
@@ -100,24 +101,32 @@ class NightlyJob {
     return failure ? failure : verify_own_archives();
   }
 
+  bool stays_with_nodes() const { return !remote_ && result_.backup.directory.empty(); }
+
   Failure copy_to_peers() {
-    if (remote_ || !result_.backup.directory.empty()) return {};
+    if (!stays_with_nodes()) return {};
     const auto cluster = own_.cluster();
     if (!cluster) return cluster.failure();
     if ((*cluster)->catalog()->feature_level < meta::kLevelWithCopiedParts) return {};
-    if (Failure failure = copy_parts(**cluster, result_.backup)) return failure;
-    warn_of_lone_members(*(*cluster)->catalog());
-    return {};
+    return copy_parts(**cluster, result_.backup);
   }
 
-  void warn_of_lone_members(const meta::Catalog& catalog) const {
-    for (const auto& [id, group] : catalog.groups) {
-      if (group.members.size() == 1 || meta::staying_members(catalog, group).size() != 1) continue;
+  // False: there is none.
+  bool warn_of_lone_members() {
+    const auto cluster = own_.cluster();
+    if (!stays_with_nodes() || !cluster) return false;
+    const auto catalog = (*cluster)->catalog();
+    if (catalog->feature_level < meta::kLevelWithCopiedParts) return false;
+    bool has_warned = false;
+    for (const auto& [id, group] : catalog->groups) {
+      if (group.members.size() == 1 || meta::staying_members(*catalog, group).size() != 1) continue;
       tool_.note(
           fmt::format("warning: node group {0} has one member in sync, and so one copy of backup {1}; "
                       "'ndb-mgm backup run {1}' makes the second one later",
                       id, result_.backup.id));
+      has_warned = true;
     }
+    return has_warned;
   }
 
   Failure verify_backup() {
@@ -295,6 +304,7 @@ class NightlyJob {
   std::optional<RemoteStore> remote_;
   std::optional<archive::Manifest> uploaded_;  // of result_.backup
   std::set<std::string> spools_;
+  Failure uncopied_;
   bool has_backup_ = false;
   RunResult result_;
 };

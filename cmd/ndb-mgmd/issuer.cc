@@ -50,6 +50,11 @@ mgmt::Issuer::State FileIssuer::state() {
   return state;
 }
 
+bool FileIssuer::is_revoked(Bytes certificate) {
+  const os::Certificate parsed = os::certificate_from_der(certificate);
+  return !parsed || os::is_revoked(os::Credentials::of_process()->current()->revoked, parsed.get());
+}
+
 Result<std::string> FileIssuer::renew(Bytes certificate) {
   const auto loaded = os::Credentials::of_process()->current();
   const auto signer = read_signer(*loaded);

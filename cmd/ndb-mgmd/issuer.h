@@ -8,6 +8,7 @@ namespace ndb::mgmd {
 class FileIssuer final : public mgmt::Issuer {
  public:
   State state() override;
+  bool is_revoked(Bytes certificate) override;
   Result<std::string> renew(Bytes certificate) override;
 };
 

@@ -45,7 +45,7 @@ class PartCopier {
 
   bool has_file() const { return !present_.empty(); }
   bool is_about_to_lose_a_holder() const {
-    return std::ranges::any_of(leaving_, [&](NodeId node) { return node == name_.node || present_.contains(node); });
+    return std::ranges::any_of(leaving_, [&](NodeId node) { return may_hold(node); });
   }
   bool is_kept() const { return is_kept_; }  // by a node that stays
   bool has_source() const { return source_ != 0; }
@@ -67,6 +67,17 @@ class PartCopier {
   }
 
  private:
+  // A node that is down cannot say which parts of its group it has.
+  bool may_hold(NodeId id) const {
+    if (id == name_.node || present_.contains(id)) return true;
+    const auto catalog = cluster_.catalog();
+    const meta::Node* node = catalog->node(id);
+    if (node == nullptr || node->state == meta::NodeState::in_sync) return false;
+    return std::ranges::any_of(present_, [&](NodeId holder) {
+      return catalog->node(holder) != nullptr && catalog->node(holder)->group == node->group;
+    });
+  }
+
   Failure test(NodeId node) {
     RemotePart part(cluster_, name_);
     if (Failure failure = part.open(node)) return failure;

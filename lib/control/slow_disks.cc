@@ -20,11 +20,13 @@ constexpr Time kProbationGrowth = 4;
 constexpr Time kRelapseWithin = 3600 * kSecond;
 constexpr Time kCostOfSlowProbe = 4;  // in good ones
 
-bool has_member_in_sync(const meta::Catalog& catalog, GroupId id) {
+// A cluster that restarts from its disks may need those of all members.
+bool may_be_needed_for_restart(const meta::Catalog& catalog, GroupId id) {
+  if (has_lost_group(catalog)) return true;
   const meta::Group* group = catalog.group(id);
-  return group != nullptr && std::ranges::any_of(group->members, [&](NodeId member) {
-           return catalog.node(member)->state == meta::NodeState::in_sync;
-         });
+  if (group == nullptr) return false;
+  return std::ranges::none_of(group->members,
+                              [&](NodeId member) { return catalog.node(member)->state == meta::NodeState::in_sync; });
 }
 
 bool is_lasting_member(const meta::Catalog& catalog, const meta::Node& node) {
@@ -49,9 +51,7 @@ wire::DiskVerdict SlowDisks::judge(Time now, const meta::Catalog& catalog, NodeI
   } else if (is_in_sync) {
     keep_score(record, passed, comparison);
   }
-  // A cluster that restarts from its disks may need this one.
-  const bool is_needed =
-      is_in_sync ? !comparison.is_in_group : !has_member_in_sync(catalog, node->group) || has_lost_group(catalog);
+  const bool is_needed = is_in_sync ? !comparison.is_in_group : may_be_needed_for_restart(catalog, node->group);
   if (record.is_out && (is_needed || timeout_ == kNever)) end_probation(record);
   const bool is_due = is_in_sync && record.score >= timeout_ && comparison.is_in_group;
   return {.is_slow = record.is_named || record.is_out,
@@ -77,9 +77,11 @@ void SlowDisks::take(Record& record, const wire::DiskSpeed& speed, bool is_in_sy
     record.probation = record.probation_left = kFirstProbation;
 }
 
-// With the fastest sound member of its group; without one, of any group.
+// With the fastest sound member of its group; without one, of any group. A node that was replaced while it was out
+// could step in for any member, so all groups count as its own.
 SlowDisks::Comparison SlowDisks::compare(Time now, const meta::Catalog& catalog, const meta::Node& node) const {
   const auto rank = [](const Comparison& c) { return std::tuple(c.peer == 0, !c.is_in_group, c.peer_sync_us); };
+  const bool was_replaced = node.group == kNoGroup && records_.at(node.id).is_out;
   Comparison best;
   for (const auto& [id, other] : records_) {
     const meta::Node* peer = catalog.node(id);
@@ -87,11 +89,12 @@ SlowDisks::Comparison SlowDisks::compare(Time now, const meta::Catalog& catalog,
     if (peer->incarnation != other.speed.incarnation || now - other.received > kSpeedLasts) continue;
     if (!other.speed.is_sound || other.speed.sync_us == 0) continue;
     const Comparison candidate{
-        .peer = id, .peer_sync_us = other.speed.sync_us, .is_in_group = peer->group == node.group};
+        .peer = id, .peer_sync_us = other.speed.sync_us, .is_in_group = was_replaced || peer->group == node.group};
     if (rank(candidate) < rank(best)) best = candidate;
   }
   const Time limit = std::max(wire::kSlowSync, kSlowerBy * best.peer_sync_us * kMicrosecond);
-  best.is_slow = best.peer != 0 && node.group != kNoGroup && records_.at(node.id).speed.sync_us * kMicrosecond >= limit;
+  if (node.group == kNoGroup && !was_replaced) return best;
+  best.is_slow = best.peer != 0 && records_.at(node.id).speed.sync_us * kMicrosecond >= limit;
   return best;
 }
 

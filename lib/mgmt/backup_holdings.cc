@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 namespace ndb::mgmt {
 namespace {
@@ -71,6 +72,22 @@ std::vector<NodeId> copied_writers(const meta::Backup& backup, const Holdings& h
     if (whole != 0 && std::ranges::any_of(holdings, has_copy)) copied.push_back(writer);
   }
   return copied;
+}
+
+std::vector<NodeId> sole_holders(const meta::Backup& backup, const Holdings& holdings) {
+  std::set<NodeId> sole;
+  for (const auto& [writer, incarnation] : backup.writers) {
+    const std::uint64_t whole = most_bytes_held(holdings, writer);
+    const auto has_part = [&](const auto& node) { return bytes_held(node.second, writer) == whole; };
+    if (whole == 0 || std::ranges::count_if(holdings, has_part) != 1) continue;
+    const auto holder = std::ranges::find_if(holdings, has_part);
+    const auto could_have_it = [&](const auto& node) {
+      if (node.first == holder->first || node.second.group != holder->second.group) return false;
+      return node.second.serves && node.second.bytes.has_value();
+    };
+    if (std::ranges::any_of(holdings, could_have_it)) sole.insert(holder->first);
+  }
+  return {sole.begin(), sole.end()};
 }
 
 }  // namespace ndb::mgmt

@@ -41,6 +41,10 @@ void BackupWatch::choose_backup(Context& context) {
     if (copy.remote.empty() || copy.backup != newest->id) return false;
     return copy.is_good() || copy.state == meta::CopyState::awaited;
   });
+  const meta::Copy* own = protection_of(*context.seen).copy({}, newest->id);
+  const bool is_verified = own != nullptr && own->epoch == newest->epoch && own->state == meta::CopyState::verified;
+  if (!is_verified || *newest != backup_) copied_by_ = kNever;
+  if (is_verified) copied_by_ = std::min(copied_by_, context.now + 2 * kWatchEvery);
   if (view_ != context.seen->view) ask_at_.clear();
   view_ = context.seen->view;
   if (*newest == backup_ && asks_for_all_parts == asks_for_all_parts_) return;
@@ -56,6 +60,7 @@ void BackupWatch::ask(Context& context, const meta::Node& node) {
   Holding& holding = holdings_[node.id];
   const bool is_in_sync = node.state == meta::NodeState::in_sync;
   holding.serves = is_in_sync && node.group != kNoGroup && !is_leaving(*context.seen, node);
+  holding.group = node.group;
   holding.is_awaited = is_in_sync && !holding.bytes && context.now < patient_until_;
   if (!is_in_sync) return;
   Time& ask_at = ask_at_[node.id];
@@ -101,6 +106,12 @@ void BackupWatch::on_report(Time now, NodeId node, std::uint32_t request, std::s
   }
   holding.is_awaited = false;
   ask_at_[node] = now + kWatchEvery;
+}
+
+std::vector<NodeId> BackupWatch::sole_holders(Time now) const {
+  if (now < copied_by_ || !asks_for_all_parts_) return {};
+  if (goes_to_remote_ || !backup_.options.directory.empty()) return {};
+  return mgmt::sole_holders(backup_, holdings_);
 }
 
 std::vector<NodeId> BackupWatch::missing_parts() const {

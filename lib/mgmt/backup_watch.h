@@ -19,6 +19,7 @@ class BackupWatch {
   std::uint64_t backup() const { return backup_.id; }  // 0 = none
   std::vector<NodeId> missing_parts() const;
   std::vector<NodeId> copied_parts() const { return copied_writers(backup_, holdings_); }
+  std::vector<NodeId> sole_holders(Time now) const;  // of a verified backup in the nodes' own directories
 
  private:
   void choose_backup(Context& context);
@@ -31,6 +32,7 @@ class BackupWatch {
   bool asks_for_all_parts_ = false;  // else each writer tells of its own
   bool goes_to_remote_ = false;      // its parts meet there, so its directory need not be shared
   Time patient_until_ = 0;           // with nodes that have not answered yet
+  Time copied_by_ = kNever;          // `backup run` copies before it verifies; by then, all nodes were asked again
   Holdings holdings_;
   std::map<NodeId, Time> ask_at_;
 };

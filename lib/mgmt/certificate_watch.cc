@@ -24,7 +24,7 @@ bool is_of_retired_node(const std::string& certificate, const meta::Catalog* cat
 // Servers are listed by their ids, whatever names their certificates have.
 void CertificateWatch::saw(const env::Identity& peer) {
   if (peer.role == env::Role::node && peer.name != certificate_name_of(peer.node)) return;
-  note(peer.name, {peer.expires_s, peer.lifetime_s});
+  note(peer.name, {peer.expires_s, peer.lifetime_s, peer.certificate});
 }
 
 void CertificateWatch::note(const std::string& name, Term term) {
@@ -32,7 +32,9 @@ void CertificateWatch::note(const std::string& name, Term term) {
   if (known == terms_.end() && terms_.size() >= limits::kLinksMax) return;
   if (known != terms_.end() && in_use_until_.contains(name) && known->second.expires_s < term.expires_s) return;
   term.expires_s = std::max<std::int64_t>(term.expires_s, 0);
-  terms_[name] = term;
+  if (known != terms_.end() && known->second.expires_s == term.expires_s && term.certificate.empty())
+    term.certificate = known->second.certificate;
+  terms_[name] = std::move(term);
 }
 
 void CertificateWatch::on_message(NodeId node, Bytes message) {
@@ -63,14 +65,18 @@ void CertificateWatch::step() {
   announce();
 }
 
+bool CertificateWatch::may_be_revoked(const Term& term) const {
+  if (term.certificate.empty() || context_.options.issuer == nullptr) return true;  // it returns if it is in use
+  return context_.options.issuer->is_revoked(term.certificate);
+}
+
 void CertificateWatch::forget_unused() {
   std::erase_if(in_use_until_, [&](const auto& use) { return use.second < context_.now; });
-  // Any of them may be revoked now. The others return when they are used.
   const std::uint32_t read = context_.out->revocations_read;
-  const bool may_be_revoked = std::exchange(revocations_read_, read) != read;
+  const bool has_new_list = std::exchange(revocations_read_, read) != read;
   std::erase_if(terms_, [&](const auto& entry) {
     const auto& [name, term] = entry;
-    if (may_be_revoked && !name.starts_with("node-")) return true;
+    if (has_new_list && !name.starts_with("node-") && may_be_revoked(term)) return true;
     if (is_of_retired_node(name, context_.seen.get())) return true;
     return term.expires_s < context_.now_s() - env::kDay_s && !in_use_until_.contains(name);
   });

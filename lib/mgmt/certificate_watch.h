@@ -24,12 +24,14 @@ class CertificateWatch {
  private:
   struct Term {
     std::int64_t expires_s = 0, lifetime_s = 0;
+    std::string certificate{};  // in DER; empty: only a data node has seen it
   };
   struct Offer {  // of a management server
     bool renews = false;
     std::string trouble;
   };
   void note(const std::string& name, Term term);
+  bool may_be_revoked(const Term& term) const;
   void forget_unused();
   void look_at_issuer();
   void tell_servers() const;

@@ -70,6 +70,7 @@ meta::ProtectionNote note_of(const Context& context, const view::ArchiverState& 
 view::Recovery recovery_of(const Context& context) {
   view::Recovery seen{context.archivers.states(context.now), context.backups.backup(), context.backups.missing_parts()};
   seen.copied_parts = context.backups.copied_parts();
+  seen.sole_holders = context.backups.sole_holders(context.now);
   return judge_recovery(*context.seen, context.now_s(), std::move(seen));
 }
 

@@ -18,6 +18,7 @@ class Issuer {
   };
   virtual ~Issuer() = default;
   virtual State state() = 0;
+  virtual bool is_revoked(Bytes certificate) = 0;  // in DER
   // From DER to PEM. REQUIRES: a peer has proved that it holds the certificate's key.
   virtual Result<std::string> renew(Bytes certificate) = 0;
 };

@@ -101,6 +101,13 @@ bool has_line_of(X509_CRL* list, X509* certificate) {
   return false;
 }
 
+Certificate certificate_from_der(Bytes der) {
+  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+  Certificate certificate(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())), X509_free);
+  ERR_clear_error();
+  return certificate;
+}
+
 bool Signer::key_fits() const {
   const bool fits = X509_check_private_key(authority.get(), key.get()) == 1;
   ERR_clear_error();
@@ -109,9 +116,7 @@ bool Signer::key_fits() const {
 
 Result<Certificate> make_successor(Bytes der, const Signer& signer, const std::vector<RevocationList>& revoked,
                                    std::int64_t now_s) {
-  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
-  const Certificate made(d2i_X509(nullptr, &bytes, static_cast<long>(der.size())), X509_free);
-  ERR_clear_error();
+  const Certificate made = certificate_from_der(der);
   if (!made) return {Error::bad_message, "the certificate cannot be read"};
   if (Failure failure = check_renewable(made.get(), signer.authority.get(), revoked, now_s)) return failure;
   const env::Identity who = identity_of(made.get());

@@ -15,6 +15,8 @@ void continue_line(X509* predecessor, X509* successor);
 // Whether it is a successor, and the list has a certificate of its line.
 bool has_line_of(X509_CRL* list, X509* certificate);
 
+Certificate certificate_from_der(Bytes der);  // null: it is none
+
 struct Signer {
   Certificate authority;
   PrivateKey key;

@@ -52,6 +52,15 @@ class RecoveryFindings {
          "make a new one with 'ndb-mgm backup run'; with --to, every host needs the mount");
   }
 
+  void sole_holders() {
+    if (recovery_.sole_holders.empty() || !recovery_.missing_parts.empty()) return;
+    const std::uint64_t id = recovery_.backup;
+    // `backup start` makes no copies, and scripts that have stated nothing rely on the status of the check.
+    found_->push_back({recovery_.is_wanted() ? Severity::warning : Severity::info, 0,
+                       fmt::format("backup {} has parts only on {}", id, node_list(recovery_.sole_holders)),
+                       fmt::format("'ndb-mgm backup run {}' copies them", id), true});
+  }
+
   void expectation() {
     const meta::Expectation& expected = recovery_.expectation;
     if (!expected.is_stated) return;
@@ -131,6 +140,7 @@ void add_recovery_findings(const Recovery& recovery, std::vector<Finding>* found
   for (const BadCopy& copy : recovery.bad_copies) findings.bad_copy(copy);
   for (const ArchiverState& archiver : recovery.archivers) findings.archiver(archiver);
   findings.missing_parts();
+  findings.sole_holders();
   findings.expectation();
   findings.accounts();
   findings.rehearsal();

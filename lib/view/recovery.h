@@ -61,8 +61,9 @@ struct Recovery {
   std::uint64_t verified_backup = 0, verified_age_s = 0;  // the newest one in the expected place, if one is expected
   std::vector<NodeId> copied_parts{};  // writers of `backup` whose files another running member has, too
   meta::Rehearsal rehearsal{};
+  std::vector<NodeId> sole_holders{};  // they have the only copy of a part of `backup`, and a peer could have another
   NDB_FIELDS(archivers, backup, missing_parts, expectation, points, bad_copies, good_backup, verified_backup,
-             verified_age_s, copied_parts, rehearsal)
+             verified_age_s, copied_parts, rehearsal, sole_holders)
 
   // Otherwise nobody has asked for protection, and a lack of it is no warning.
   bool is_wanted() const { return expectation.is_stated || !archivers.empty(); }

@@ -90,6 +90,7 @@ cluster_rows() {
   reads 'ndb-mgm backup list'
   reads 'ndb-mgm backup status'
   reads 'ndb-mgm backup verify'
+  reads 'ndb-mgm backup rehearse'
   reads 'ndb-mgm metrics'
   reads 'ndb-mgm top'
   reads 'ndb-mgm map'

@@ -1,12 +1,7 @@
 #!/usr/bin/env bats
 # A snapshot that is open while a node group is drained.
 load sqlite
-
-setup_file() {
-  load cluster
-  load ../process/live
-  DEFAULTS=HeartbeatIntervalDbDb=1500 start_cluster 1 2 3 4
-}
+export SQLITE_NODES='1 2 3 4'
 
 @test "a drained group frees its rows, and keeps only their versions for the snapshot" {
   ndb-sql -e 'CREATE TABLE moved (id INT PRIMARY KEY, n INT, v VARCHAR(1000), INDEX (n))'

@@ -9,8 +9,8 @@ dated() {
   while true; do
     status=0
     output=$(LD_PRELOAD=$BIN/tests/ndb_shim.so command "$@" 2>&1) || status=$?
-    ((status != 0 && SECONDS < end)) && grep -qE 'error (1011|9023)|no management server answers|closed the connection|in time' <<<"$output" &&
-      ! grep -qE 'no TLS|revoked' <<<"$output" || break
+    ((status != 0 && SECONDS < end)) && grep -qE 'error (1011|9023)|no management server answers|closed the connection|in time' <<<"$output" || break
+    if grep -qE 'no TLS|revoked' <<<"$output"; then break; fi
     sleep 0.1
   done
   echo "$output"

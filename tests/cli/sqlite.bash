@@ -3,7 +3,9 @@
 setup_file() {
   load cluster
   load ../process/live
-  DEFAULTS=$'HeartbeatIntervalDbDb=1500\n'${DEFAULTS:-} start_cluster 1 2 # an expelled node would end transactions
+  local nodes
+  read -ra nodes <<<"${SQLITE_NODES:-1 2}"
+  DEFAULTS=$'HeartbeatIntervalDbDb=1500\n'${DEFAULTS:-} start_cluster "${nodes[@]}" # an expelled node would end transactions
 }
 teardown_file() {
   load cluster

@@ -276,7 +276,7 @@ setup() { new_database; }
   on 2 'CREATE TABLE t (n INT); RESET MASTER'
   fails 2 "XA START 'a'; SELECT * FROM t; INSERT INTO t VALUES (1); XA END 'a'; XA PREPARE 'a'" 1235
   on 2 "XA START 'b'; SELECT * FROM t; XA END 'b'; XA PREPARE 'b'; XA COMMIT 'b'"
-  gives 2 'SELECT @@gtid_binlog_pos' ''
+  [ -z "$(on 2 'SHOW BINLOG EVENTS' | awk '/XA / || $3 ~ /Xid|XA|rows/')" ] # the new database may still cause an incident
   on 2 "XA START 'c'; SELECT * FROM t; SAVEPOINT s; INSERT INTO t VALUES (2); ROLLBACK TO s; INSERT INTO t VALUES (3);
         XA END 'c'; XA COMMIT 'c' ONE PHASE"
   [ "$(read_log 2 | grep -aoE '@1=[0-9]')" = @1=3 ]

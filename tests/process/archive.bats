@@ -201,6 +201,7 @@ END
   flip "$DIR/BACKUP/BACKUP-1/part.2.0" 500
   refused "'BACKUP-1/part.2.0' is damaged" ndb-mgm backup verify 1
   kill_all node1
+  rm "$DIR/BACKUP/BACKUP-1/part.1.0" # else node 2 would serve it, because both have this directory
   refused 'node 1 does not answer' ndb-mgm backup verify 1
 }
 

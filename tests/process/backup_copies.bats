@@ -91,6 +91,37 @@ teardown() { finish_with_remote; }
   ends_with 0 'one copy of backup 2' ndb-mgm backup run
 }
 
+@test "a backup that is made while a member is away spares the one before, and check asks for its copy" {
+  start_on_hosts 1 2
+  ndb-mgm backup expect --keep=1
+  ndb-mgm backup run
+  ndb-mgm stop 2 --wait
+  ends_with 0 'one copy of backup 2' ndb-mgm backup run
+  kept_are '1 2'
+  start_on_host 2
+  await_sync
+  until_true ends_with 1 'backup 2 has parts only on node 1' ndb-mgm check
+  ndb-mgm backup run 2
+  kept_are 2
+  until_true ndb-mgm check
+  lose_host 1
+  until_true hosts_restore
+}
+
+@test "a spare that replaces a lost member gets the copies that this one has held, too" {
+  start_on_hosts 1 2
+  ndb-mgm backup run
+  ndb-config --print-config-ini >next.ini
+  printf '\n[ndbd]\nNodeId=3\nHostName=127.0.0.1\nDataDir=%s\nSpare=1\n' "$HOSTS/3" >>next.ini
+  ndb-config apply next.ini
+  start_on_host 3 --initial
+  ndb-mgm wait 3 --timeout=60
+  lose_host 2
+  ndb-mgm wait 2 --state=down --timeout=60
+  ndb-converge --replace=2
+  [ "$(holders_of BACKUP-1/part.1.0), $(holders_of BACKUP-1/part.2.0)" = '1 3, 1 3' ]
+}
+
 @test "the job of the timer waits for a cluster that is starting after a power cut" {
   start_on_hosts 1 2
   kill_all node1 node2 mgmd
@@ -101,7 +132,7 @@ teardown() { finish_with_remote; }
   mgmd_again
   for id in 1 2; do start_on_host $id; done
   PATIENCE=120 ended_with job 0
-  [ "$(holders_of BACKUP-1/part.2.0)" = '1 2' ]
+  ndb-mgm backup verify
 }
 
 sandboxes() { find "$DIR" -maxdepth 1 -name 'ndb-rehearsal.*'; }

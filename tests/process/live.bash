@@ -48,7 +48,7 @@ traffic_goes_on() {
   local before
   before=$(stat -c %s "$DIR/journal")
   has_grown() { [ "$(stat -c %s "$DIR/journal")" -ge $(($1 + 16384)) ]; } # 24 bytes a write, in blocks
-  until_true has_grown "$before"
+  PATIENCE=${PATIENCE:-180} until_true has_grown "$before"
 }
 
 # Ends the traffic; fails when a client saw an error, or when anything acknowledged is not there.

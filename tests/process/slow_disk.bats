@@ -49,7 +49,7 @@ has_all_writes() { [ "$(ndb-sql --format=tsv -e 'SELECT n FROM t' | tail -n 1)" 
   until_true ended "$DIR/node1.started"
 }
 
-@test "a repair replaces a node that is out for its slow disk" {
+@test "a repair replaces a node that is out for its slow disk, which is no spare until its disk is well" {
   cd "$BATS_TEST_TMPDIR" # for the files of the spare
   EXTRA=$'[ndbd]\nNodeId=3\nHostName=127.0.0.1\nSpare=1' lose_node_1
   start_node 3 --initial
@@ -57,4 +57,9 @@ has_all_writes() { [ "$(ndb-sql --format=tsv -e 'SELECT n FROM t' | tail -n 1)" 
   is_replaced() { ndb-converge --repair=1s && ndb-mgm stop 2; }
   PATIENCE=120 until_true is_replaced
   has_all_writes
+  run ndb-mgm wait 1 --timeout=25
+  [ "$status" -ne 0 ]
+  ndb-mgm check | grep 'node 1 .*its disk is too slow'
+  rm "$DIR/shim/slow"
+  ndb-mgm wait 1 --timeout=180
 }

@@ -17,7 +17,7 @@ findings() { sed -n 's/^fatal: .* => //p' <<<"$output" | jq -r '.msg[]' | sed -E
 # Every file that the hosts have written, apart from logs and Ansible's own; and what listens.
 traces() {
   hosts run control find "$NDB_HOSTS"/disks/h{1,2,3}/upper "$SHARED" \( -name log -o -name .ansible \) -prune -o \
-    ! -type d -printf '%p %s %T@\n' -o -printf '%p %U\n' | sort
+    -not -type d -printf '%p %s %T@\n' -o -printf '%p %U\n' | sort
   for host in h1 h2 h3; do at $host 'ss -Hltn'; done
 }
 
@@ -105,7 +105,7 @@ END
               ndb-cert refresh --now -c h1,h2,h3 /etc/ndb/tls/node-* /etc/ndb/backup-tls'
   done
   at h1 '! cmp /etc/ndb/{ca,tls}/node-1/ndb-node-cert'
-  for host in h2 h3; do [ -z "$(at $host 'find /etc/ndb /root/ndb-tls -name NDB-Cluster-private-key')" ]; done
+  for host in h2 h3; do [ -z "$(at $host 'find /etc/ndb ~/ndb-tls -name NDB-Cluster-private-key')" ]; done
   play deploy
   changes_nothing
 }

@@ -4,6 +4,7 @@
 #include "config/roles.h"
 #include "config/settings.h"
 #include "view/numbers.h"
+#include "wire/trouble.h"
 
 namespace ndb::admin::converge {
 
@@ -122,10 +123,14 @@ class Rules {
     return std::ranges::any_of(leaving_, [&](NodeId id) { return !status_.node(id)->data(); });
   }
 
-  // Groups or members are missing, or rows are to spread, and no member has to leave its group or to restart first.
+  // Groups, members or spares are missing, or rows are to spread, and no member has to leave its group or to restart
+  // first.
   bool only_grows() const {
     if (status_.stock || needs_servers()) return false;
     bool grows = !state_.is_spread || goal_.groups.size() > status_.groups.size();
+    for (const NodeStatus& n : status_.nodes) {
+      if (n.data() && !n.group && is_spare(n) && is_awaited(n)) grows = true;
+    }
     for (const Group& g : status_.groups) {
       if (!goal_.groups.contains(g.id) || !std::ranges::includes(goal_.groups.at(g.id), g.members)) return false;
       if (!is_complete(g)) grows = true;
@@ -139,7 +144,8 @@ class Rules {
 
   // Its host may be away for days, and growth does not need it.
   bool starts_after_growth(const NodeStatus& n) const {
-    if (!n.group || n.linked() || n.restarting) return false;
+    const bool is_coming = n.linked() && !wire::asks_to_leave(n.doing);
+    if (!n.group || is_coming || n.restarting) return false;
     const Group& g = *status_.group(*n.group);
     if (is_among(g.entering, n.id) || !g.leaving.empty()) return false;
     return status_.group_survives(n.id) && only_grows();

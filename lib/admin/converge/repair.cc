@@ -32,7 +32,7 @@ std::optional<Step> rest_of_repair(const ClusterStatus& status, const ClusterSta
     if (spare.connected && std::ranges::count(g.entering, id) != 0) return Step{Action::add, reason, {id}, {g.id}};
     if (!spare.serves() || is_needed(status, g, failed)) continue;
     return Step{Action::remove,
-                reason + "; backups lose the parts on that node, and a change feed that lags may lose epochs",
+                reason + "; earlier backups may lose parts, and a change feed that lags may lose epochs",
                 {failed},
                 {g.id}};
   }

@@ -564,6 +564,7 @@ TEST_CASE("converge: a member that is away starts after growth, but before any o
   c.end(2, GENERATE(false, true));
   CHECK(Cluster(c).converge(sketch(2, 1, 6)) == "configure; start 5,6; create 5,6 g2; spread; start 2; ");
   CHECK(Cluster(c).converge(sketch(3, 1, 6)) == "configure; start 5,6; add 5 g0; add 6 g1; start 2; ");
+  CHECK(Cluster(c).converge(sketch(2, 1, 4).with(5, "Spare=1")) == "configure; start 5; start 2; ");
   CHECK(Cluster(c).converge(sketch(2, 1, 2)) == "start 2; drain g1; retire 3,4; ");
   CHECK_THAT(Cluster(c).converge(sketch(2, 1, 6, "MaxNoOfExecutionThreads=4")),
              Contains("configure; start 2; restart"));

@@ -36,6 +36,19 @@ TEST_CASE("a part is lost only when no node has a copy of it") {
   CHECK(lost_writers(backup, holdings).empty());
 }
 
+TEST_CASE("a part lacks its copy only if a running member of the holder's group could have it") {
+  const meta::Backup backup = backup_of_two_parts();
+  mgmt::Holdings holdings{{1, member_with({{1, 100}, {2, 200}})}, {2, member_with({{2, 200}})}};
+  CHECK(sole_holders(backup, holdings) == Writers{1});
+  holdings[2].serves = false;
+  CHECK(sole_holders(backup, holdings).empty());
+  holdings[2].serves = true;
+  holdings[2].group = 1;
+  CHECK(sole_holders(backup, holdings).empty());
+  holdings[2] = member_with({{1, 100}, {2, 200}});
+  CHECK(sole_holders(backup, holdings).empty());
+}
+
 TEST_CASE("a writer that has not answered has lost nothing") {
   const mgmt::Holdings holdings{{1, member_with({{1, 100}})}, {2, {}}};
   CHECK(lost_writers(backup_of_two_parts(), holdings).empty());

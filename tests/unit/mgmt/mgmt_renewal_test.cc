@@ -9,6 +9,7 @@ namespace {
 
 struct EchoIssuer final : mgmt::Issuer {
   State state() override { return {.authority = "", .has_key = true}; }
+  bool is_revoked(Bytes certificate) override { return certificate == "bob"; }
   Result<std::string> renew(Bytes certificate) override { return fmt::format("successor of {}\n", certificate); }
 };
 
@@ -27,6 +28,7 @@ struct RenewalWorld : ServerWorld {
   std::string renew_as(const std::string& name) {
     env::Identity who{name, "", env::Role::monitor, 0, {}};
     who.certificate = name;
+    who.expires_s = INT32_MAX;
     out.slot(next_link).identity = std::make_shared<env::Identity>(who);
     return ask("ndb renew certificate\n\n");
   }
@@ -45,6 +47,18 @@ TEST_CASE_METHOD(RenewalWorld, "renewal concerns the session's own certificate, 
   CHECK(renew_as("bob").contains("successor of bob"));
   now += 60 * kSecond;
   CHECK(renew_as("ann").contains("successor of ann"));
+}
+
+TEST_CASE_METHOD(RenewalWorld, "renewal stays due for the certificates that a new list does not revoke") {
+  begin_at(meta::kLevelWithRenewal);
+  out.certificate_expires_s = INT32_MAX;
+  for (const char* name : {"ann", "bob"}) renew_as(name);
+  REQUIRE(ask("ndb status\n\n").contains("\"bob\""));
+  out.revocations_read++;
+  run(3 * kSecond);
+  const std::string status = ask("ndb status\n\n");
+  CHECK(status.contains("\"ann\""));
+  CHECK(!status.contains("\"bob\""));
 }
 
 }  // namespace

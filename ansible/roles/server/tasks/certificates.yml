@@ -129,8 +129,8 @@
         create: true
         mode: "0644"
       vars:
-        unusual: "{{ places.values() | map('first') | map('regex_replace', '^~/', '/root/')
-                  | reject('match', '(/etc/ndb/(tls/[^/]*|[^/]*-tls)|/root/ndb-tls)$') | list }}"
+        unusual: "{{ places.values() | map('first') | reject('match', '(/etc/ndb/(tls/[^/]*|[^/]*-tls)|~/ndb-tls)$')
+                  | map('regex_replace', '^~(?=/)', '/root') | list }}"
       when: ndb_renewers and unusual
 
     # A server whose certificate is replaced must use the new one before its peers refuse the old one.
