@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::uint64_t kMebibyte = std::uint64_t{1} << 20;
 constexpr std::uint64_t kSandboxProgramBytes = 192 * kMebibyte;  // of the servers and ndb-restore, besides rows
-constexpr std::uint64_t kSandboxDataMemoryMin = 32 * kMebibyte, kSandboxDataMemoryMax = 1024 * 1024 * kMebibyte;
+constexpr std::uint64_t kSandboxDataMemoryMin = 32 * kMebibyte, kSandboxDataMemoryMax = kMebibyte * 1024 * 1024;
 constexpr std::uint64_t kSandboxRedoBytes = 288 * kMebibyte;  // with the other files of an empty sandbox
 constexpr std::uint64_t kDiskLeftToOthers = 128 * kMebibyte;  // a real data node may write to the same disk
 constexpr std::uint64_t kCheckpointsOnDisk = 3;

@@ -418,6 +418,7 @@ nightly() { NDB_BACKUP_PASSPHRASE=$1 ndb-mgm backup run --encrypt --keep=1 "${@:
   nightly secret
   ends_with 1 'backup 6 has another passphrase' nightly secert --to="$DIR/elsewhere"
   ndb-mgm -e '2 stop'
+  rm "$DIR"/BACKUP/BACKUP-6/part.2.* # else node 1 would serve it
   ends_with 0 'nothing was pruned, because backup 6 cannot be opened' nightly secert
   kept_are '6 7 8'
 }

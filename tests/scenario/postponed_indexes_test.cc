@@ -31,10 +31,10 @@ struct PostponedLoad : TwoApplications {
   std::size_t replicas_without_indexes() const {
     std::size_t count = 0;
     const std::size_t fragments = run.cluster.newest()->table(table)->distribution.groups.size();
-    for (NodeId id = 1; id <= run.cluster.data_nodes(); id++) {
+    for (NodeId id = 1; id <= static_cast<NodeId>(run.cluster.data_nodes()); id++) {
       node::Node* node = run.cluster.data_node(id);
       for (std::size_t w = 0; node != nullptr && w < node->workers(); w++) {
-        for (FragmentId f = 0; f < fragments; f++) {
+        for (FragmentId f = 0; f < static_cast<FragmentId>(fragments); f++) {
           const txn::Replica* r = node->worker(w).replica({table, f});
           if (r != nullptr && !r->rows.ordered().complete()) count++;
         }

@@ -148,8 +148,8 @@ TEST_CASE("slow disk: all members but the good one leave, with any number of rep
   const std::uint8_t workers = durable == (replicas == 3) ? 1 : 3;
   CAPTURE(replicas, durable, workers);
   SlowDiskRun s({.replicas = replicas, .workers = workers, .worker_links = durable, .parameters = kImpatient}, durable);
-  for (NodeId id = 1; id < replicas; id++) s.slow(id, kSickSync, 1U << (workers - 1));
-  for (NodeId id = 1; id < replicas; id++) CHECK(s.leaves_within(id, kImpatientRelief));
+  for (NodeId id = 1; id < static_cast<NodeId>(replicas); id++) s.slow(id, kSickSync, 1U << (workers - 1));
+  for (NodeId id = 1; id < static_cast<NodeId>(replicas); id++) CHECK(s.leaves_within(id, kImpatientRelief));
   s.check_commits_are_quick();
   CHECK_FALSE(s.leaves_within(static_cast<NodeId>(replicas), 10 * kSecond));
   s.finish();
@@ -365,7 +365,7 @@ TEST_CASE("slow disk: no durable commit is lost when all disks flap at random, a
     s.run.world.run_for(static_cast<Time>(s.run.prng.between(200, 8000)) * kMillisecond);
   }
   s.run.nemesis->calm();
-  for (NodeId id = 1; id <= replicas; id++) s.slow(id, 0);
-  for (NodeId id = 1; id <= replicas; id++) CHECK(s.returns_within(id, 400 * kSecond));
+  for (NodeId id = 1; id <= static_cast<NodeId>(replicas); id++) s.slow(id, 0);
+  for (NodeId id = 1; id <= static_cast<NodeId>(replicas); id++) CHECK(s.returns_within(id, 400 * kSecond));
   s.finish(true);
 }

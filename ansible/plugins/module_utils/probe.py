@@ -12,7 +12,7 @@ import socket
 import sys
 from collections.abc import Iterator
 
-from ansible_collections.ndb.cluster.plugins.module_utils.network import family_of  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils.net import family_of  # type: ignore
 
 LIFETIME_S = 600
 CLOSING_S = 60

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
-from ansible_collections.ndb.cluster.plugins.module_utils import network, probe  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils import net, probe  # type: ignore
 
 DOCUMENTATION = r"""
 module: host_probe
@@ -72,7 +72,7 @@ def obstacle(error: OSError, server: dict[str, Any], data_dir: str) -> str:
     """Why the server cannot have its port; empty if it has it already."""
     if error.errno != errno.EADDRINUSE:
         return "cannot be opened: " + os.strerror(error.errno or 0)
-    holders = network.listeners(server["port"])
+    holders = net.listeners(server["port"])
     if any(is_server(pid, server, data_dir) for pid in holders):
         return ""
     if os.getpid() in holders:
@@ -91,9 +91,9 @@ def listening_address(server: dict[str, Any], addresses: list[str]) -> str:
 
 
 def open_ports(own: Any, params: dict[str, Any]) -> dict[str, Any]:
-    found = network.addresses_of(params["address"])
+    found = net.addresses_of(params["address"])
     is_alias = ALIAS in found and params["address"] != ALIAS
-    addresses = [address for address in (params["known_as"] if is_alias else found) if network.is_own(address)]
+    addresses = [address for address in (params["known_as"] if is_alias else found) if net.is_own(address)]
     ports, taken = [], []
     for server in params["servers"]:
         try:

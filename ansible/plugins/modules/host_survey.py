@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
-from ansible_collections.ndb.cluster.plugins.module_utils import network, probe  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils import net, probe  # type: ignore
 
 DOCUMENTATION = r"""
 module: host_survey
@@ -89,7 +89,7 @@ def main() -> None:
                             "is_shared": {"type": "bool", "default": False},
                             "user": {"type": "str", "required": True}}, supports_check_mode=True)
     params = module.params
-    module.exit_json(changed=False, addresses={name: network.addresses_of(name) for name in params["names"]},
+    module.exit_json(changed=False, addresses={name: net.addresses_of(name) for name in params["names"]},
                      memory=memory_bytes(), is_bare=is_bare(params["data_dir"]), uid=uid_of(params["user"]),
                      uids=[user.pw_uid for user in pwd.getpwall()], backup_dir=description_of(directory_to_try(params)))
 

@@ -4,7 +4,7 @@ import os
 import re
 
 from ansible.module_utils.basic import AnsibleModule  # type: ignore
-from ansible_collections.ndb.cluster.plugins.module_utils import network  # type: ignore
+from ansible_collections.ndb.cluster.plugins.module_utils import net  # type: ignore
 from ansible_collections.ndb.cluster.plugins.module_utils.tools import DONE, OPTIONS, Tools  # type: ignore
 
 DOCUMENTATION = r"""
@@ -43,7 +43,7 @@ moved:
 
 def is_here(host: str, address: str) -> bool:
     """Whether a server on this computer can listen at the host."""
-    return host in ("", address) or any(map(network.is_own, network.addresses_of(host)))
+    return host in ("", address) or any(map(net.is_own, net.addresses_of(host)))
 
 
 def configured_hosts(module: AnsibleModule) -> dict[int, str]:
