@@ -11,7 +11,6 @@
 #include "meta/rights.h"
 #include "store/domain.h"
 #include "wire/access.h"
-#include "wire/client_rights.h"
 
 namespace ndb::client {
 
@@ -109,7 +108,7 @@ std::optional<bool> Cluster::may_write(const Table& t) {
   std::shared_ptr<const env::Identity> rights;
   const auto copy_rights = [&](ClientMachine& m) { rights = m.rights(); };
   core_->with(copy_rights);
-  if (rights == nullptr && known->feature_level >= wire::kLevelWithClientRights) {
+  if (rights == nullptr) {
     // No link to a data node is open yet. Any call opens one, and this call needs no right.
     (void)call({known->primary({table->id, 0}), 0, wire::Type::table_users, std::string(sizeof(std::uint64_t), '\0')});
     core_->with(copy_rights);
@@ -232,7 +231,7 @@ Transaction Cluster::begin(const TransactionOptions& options) {
   constexpr Time kLockWait = 50 * kSecond;
   Transaction x(core_);
   const bool is_default = options.isolation == Isolation::read_uncommitted && !options.lock_wait;
-  if (is_default || catalog()->feature_level < meta::kLevelWithIsolation) return x;
+  if (is_default) return x;
   x.isolation_ = options.isolation;
   x.lock_wait_ = std::max<Time>(options.lock_wait.value_or(kLockWait), 0);
   return x;
@@ -258,8 +257,7 @@ Batch Cluster::batch() { return Batch(core_); }
 
 Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
   const bool reads_stored_rows = options.summary || options.flags != 0;  // which no snapshot has
-  if (!options.stable || reads_stored_rows || catalog()->feature_level < meta::kLevelWithIsolation)
-    return scan_fragments(t, std::move(options));
+  if (!options.stable || reads_stored_rows) return scan_fragments(t, std::move(options));
   auto own = std::make_shared<Snapshot>(snapshot_on_demand());
   Result<Scan> s = own->scan(t, std::move(options));
   if (s) s->snapshot_ = std::move(own);
@@ -269,23 +267,21 @@ Result<Scan> Cluster::scan(const Table& t, ScanOptions options) {
 Result<Scan> Cluster::scan_fragments(const Table& t, ScanOptions options) {
   Scan s(core_);
   s.table_ = t.id();
-  std::uint32_t capacity = 0;
   Failure outdated;
   core_->with([&](ClientMachine& m) {
     outdated = check_replaced_columns(t, m);
     if (outdated) return;
     s.scan_ = m.scans().open(t.id(), std::move(options));
-    capacity = m.scans().capacity();
   });
   if (outdated) return outdated;
   // One stays free: a write that searches for children would wait for a scan that only its own thread can close.
-  if (s.scan_ >= capacity)
-    return Failure{Error::too_many_open, fmt::format("too many open scans: a connection can have {}", capacity)};
+  constexpr std::uint32_t kCapacity = limits::kClientWideScansMax;
+  if (s.scan_ >= kCapacity)
+    return Failure{Error::too_many_open, fmt::format("too many open scans: a connection can have {}", kCapacity)};
   return s;
 }
 
 Result<std::uint64_t> Cluster::count(const Table& t, std::string filter) {
-  if (catalog()->feature_level < meta::kLevelWithIsolation) return count_fragments(t, {.filter = std::move(filter)});
   Retry retry(*this);
   retry.also(Remedy::restart_snapshot).start_now();
   for (;; retry.pause()) {

@@ -52,7 +52,7 @@ enum class Lock : std::uint8_t { none, shared, exclusive };
 // row_locked, and the transaction goes on. `skip` is SKIP LOCKED: the read does not see the row.
 enum class Wait : std::uint8_t { wait, refuse, skip };
 
-// What a transaction sees of others (docs/ISOLATION.md). Below feature level 10, every one has read_uncommitted.
+// What a transaction sees of others (docs/ISOLATION.md).
 enum class Isolation : std::uint8_t {
   read_uncommitted,  // the newest committed rows; a commit may be visible in part
   read_committed,    // each read or scan sees one moment
@@ -69,8 +69,8 @@ struct TransactionOptions {
 
 // For an owner that knows more about a transaction's waits than the data nodes do.
 struct WaitPolicy {
-  // From the next request on, a deadlock ends another transaction if it can. It needs feature level 11, and does not
-  // cover the first request, which the library resends.
+  // From the next request on, a deadlock ends another transaction if it can. That does not cover the first request,
+  // which the library resends.
   bool is_spared = false;
   std::uint16_t lock_weight = 0;  // otherwise its locks count as so many changes; it can only grow
   // It is called at growing intervals while a request has no answer, and may use the cluster, but not the transaction.
@@ -198,7 +198,7 @@ class Transaction {
   // transaction is in the way, this one has changed one of the rows, or the range is long.
   Result<RowsOfRange> try_lock_rows(const Table& t, const RangeOptions& range, Lock lock);
   // Waits for the transactions that have uncommitted rows in the range, and locks nothing. With Wait::refuse, they give
-  // row_locked. REQUIRES for both: feature level 12, and a lock wait time.
+  // row_locked. REQUIRES for both: a lock wait time.
   Failure await_writers(const Table& t, const std::optional<RangeOptions>& range, Wait wait);
   // How many of the first ranges have no such rows.
   Result<std::size_t> count_ranges_without_writers(const Table& t, std::span<const RangeOptions> ranges);
@@ -206,8 +206,8 @@ class Transaction {
   // that one, and a part of it may stay locked.
   Result<std::vector<std::optional<std::uint64_t>>> try_lock_ranges(const Table& t,
                                                                     std::span<const RangeOptions> ranges, Lock lock);
-  // The same, but from feature level 11 on it locks nothing from the first conflict on. So the caller may then wait for
-  // that range without breaking the order of its locks.
+  // The same, but it locks nothing from the first conflict on. So the caller may then wait for that range without
+  // breaking the order of its locks.
   Result<std::vector<std::optional<std::uint64_t>>> lock_ranges_until_conflict(const Table& t,
                                                                                std::span<const RangeOptions> ranges,
                                                                                Lock lock);
@@ -231,7 +231,7 @@ class Transaction {
   // Off, for a load: the operations that are sent from now on test no foreign keys, and nothing cascades.
   void check_foreign_keys(bool on);
 
-  // Marks; none of these calls sends a message. no_marks: the cluster is below feature level 9.
+  // Marks; none of these calls sends a message.
   Result<Mark> mark();
   // Undoes all writes since the mark, and forgets later marks. The mark itself and all locks stay.
   Failure roll_back(Mark mark);
@@ -433,13 +433,12 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // One row, committed: true and its image, or false. Repeated while errors are temporary. `key`: encoded.
   Result<bool> read(const Table& t, Bytes key, std::string* image);
   // The same, but it waits for a commit that has changed the row and is visible elsewhere. So a series of such reads
-  // never goes back in time. REQUIRES: feature level 10.
+  // never goes back in time.
   Result<bool> read_settled(const Table& t, Bytes key, std::string* image);
   // The same by the values of a unique index: one read of the index, one of the row; when the row is changed between
   // the two, again under locks.
   Result<bool> read_unique(const Table& t, std::size_t index, Values values, std::string* image);
   // The same in one round trip, and settled. row_changed: another client is changing the row; read it in a snapshot.
-  // REQUIRES: feature level 10.
   Result<bool> read_unique_settled(const Table& t, std::size_t index, Values values, std::string* image);
   // Many rows in one round trip, each as of its own moment: an image for each encoded key, empty if it has no row.
   Result<std::vector<std::string>> read_keys(const Table& t, std::span<const std::string> keys);
@@ -462,8 +461,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Result<std::uint64_t> count_fragments(const Table& t, ScanOptions options = {});
   Feed feed(const FeedOptions& options);  // by default, of the changes that are committed after it returns
   Result<std::string> call(Call call);    // asks one data node (client/links/calls.h)
-  // Whether this client's certificate allows it to change and lock the table's rows. Nothing: no data node has told it,
-  // as those of release 1.2 and earlier never do.
+  // Whether this client's certificate allows it to change and lock the table's rows. Nothing: no data node has told it.
   std::optional<bool> may_write(const Table& t);
   ClientCounts counts() const;
   // For the engine of an SQL server. The client may then write to tables with a meta::Table::server_rule, and leaves it

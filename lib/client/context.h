@@ -73,8 +73,8 @@ struct Context {
     catalog = std::move(c);
   }
 
-  std::map<std::uint64_t, std::shared_ptr<const Moment>> moments;       // of the open snapshots from keepers, by number
-  std::shared_ptr<const Moment> moment(std::uint64_t snapshot) const {  // null: it is not one of these
+  std::map<std::uint64_t, std::shared_ptr<const Moment>> moments;       // of the open snapshots, by number
+  std::shared_ptr<const Moment> moment(std::uint64_t snapshot) const {  // null: it has ended
     const auto found = moments.find(snapshot);
     return found == moments.end() ? nullptr : found->second;
   }

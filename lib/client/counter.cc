@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "client/core.h"
 #include "client/retry.h"
-#include "meta/features.h"
 #include "store/counter_row.h"
 
 namespace ndb::client {
@@ -28,7 +27,6 @@ Counter::Counter(Cluster& cluster, const Table& table, std::uint16_t column)
 
 Result<std::uint64_t> Counter::change(CounterChange change) {
   NDB_CHECK(change.step != 0);
-  if (cluster_.catalog()->feature_level < meta::kLevelWithCounters) return change_row(change);
   Retry retry = counter_retry(cluster_);
   for (int attempt = 0;; attempt++) {
     if (attempt == 3) change.flags |= CounterChange::kAhead;  // others keep taking what this client has granted
@@ -46,16 +44,10 @@ Result<std::uint64_t> Counter::change(CounterChange change) {
 }
 
 Result<std::uint64_t> Counter::peek() {
-  if (cluster_.catalog()->feature_level >= meta::kLevelWithCounters) {
-    Retry retry = counter_retry(cluster_);
-    const auto reply = call({.flags = CounterChange::kPeek}, retry);
-    if (!reply) return reply.failure();
-    return reply->ceiling != 0 ? +reply->before : after_rows();
-  }
-  std::string image;
-  const Result<bool> found = cluster_.read(table_.side(), CounterRow::key(), &image);
-  if (!found) return found.failure();
-  return *found ? CounterRow::of(table_.side().shape(), image).ceiling : after_rows();
+  Retry retry = counter_retry(cluster_);
+  const auto reply = call({.flags = CounterChange::kPeek}, retry);
+  if (!reply) return reply.failure();
+  return reply->ceiling != 0 ? +reply->before : after_rows();
 }
 
 Result<std::uint64_t> Counter::after_rows() {
@@ -123,29 +115,17 @@ Result<std::string> Counter::call_once(Bytes body) {
 Failure Counter::grant(const CounterReply& request) {
   Transaction x = cluster_.begin();
   CounterRow row;
-  const Result<bool> exists = lock_row(x, Wait::refuse, &row);
+  const Result<bool> exists = lock_row(x, &row);
   if (!exists) return exists.error() == Error::row_locked ? Failure{Error::lock_timeout, {}} : exists.failure();
   if (*exists && row.ceiling != request.ceiling) return (void)x.commit(false), Failure{};  // another was quicker
   const std::uint64_t from = row.holder == request.holder ? row.from : row.ceiling;
-  return write_row(x, *exists, {std::max(row.ceiling, +request.wanted), request.holder, from}, false);
-}
-
-Result<std::uint64_t> Counter::change_row(const CounterChange& change) {
-  CounterRow row;
-  const Failure failure = cluster_.run([&](Transaction& x) -> Failure {
-    const Result<bool> exists = lock_row(x, Wait::wait, &row);
-    if (!exists) return exists.failure();
-    if (*exists && change.after(row.ceiling) == row.ceiling) return x.commit(false);
-    return write_row(x, *exists, {change.after(row.ceiling)}, !change.has(CounterChange::kVolatile));
-  });
-  if (failure) return failure.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : failure;
-  return row.ceiling;
+  return write_row(x, *exists, {std::max(row.ceiling, +request.wanted), request.holder, from});
 }
 
 // False: there is none yet. A new counter begins behind the rows that are there.
-Result<bool> Counter::lock_row(Transaction& x, Wait wait, CounterRow* row) {
+Result<bool> Counter::lock_row(Transaction& x, CounterRow* row) {
   std::string image;
-  Result<bool> exists = x.read_key(table_.side(), CounterRow::key(), &image, Lock::exclusive, wait);
+  Result<bool> exists = x.read_key(table_.side(), CounterRow::key(), &image, Lock::exclusive, Wait::refuse);
   if (!exists) return exists;
   const Result<std::uint64_t> first = *exists ? std::uint64_t{0} : after_rows();
   if (!first) return first.failure();
@@ -153,10 +133,10 @@ Result<bool> Counter::lock_row(Transaction& x, Wait wait, CounterRow* row) {
   return exists;
 }
 
-Failure Counter::write_row(Transaction& x, bool exists, const CounterRow& row, bool durable) {
+Failure Counter::write_row(Transaction& x, bool exists, const CounterRow& row) {
   const Table& side = table_.side();
   Failure f = x.add(exists ? wire::Op::replace : wire::Op::insert, side, CounterRow::key(), row.image(side.shape()));
-  if (!f) f = x.commit(durable);
+  if (!f) f = x.commit(false);
   // Another client has created the row. Data nodes take every hidden table for a unique index.
   if (f.error == Error::unique_violation) return {Error::row_changed, {}};
   return f.error == Error::outcome_unknown ? Failure{Error::node_failure, {}} : f;

@@ -1,7 +1,7 @@
 // A table's AUTO_INCREMENT counter, which all clients share (docs/decisions/0041-one-counter.md).
 //
 // A change takes one round trip to the worker that holds the counter (txn/commit/counters.h), and the changes of
-// concurrent threads leave in one frame. Below meta::kLevelWithCounters, it takes a durable transaction instead.
+// concurrent threads leave in one frame.
 #pragma once
 #include "client/cluster.h"
 #include "wire/counter.h"
@@ -28,9 +28,8 @@ class Counter {
   Result<wire::CounterReply> call(const wire::CounterChange& change, Retry& retry);
   Result<std::string> call_once(Bytes body);
   Failure grant(const wire::CounterReply& request);
-  Result<std::uint64_t> change_row(const wire::CounterChange& change);
-  Result<bool> lock_row(Transaction& x, Wait wait, store::CounterRow* row);
-  Failure write_row(Transaction& x, bool exists, const store::CounterRow& row, bool durable);
+  Result<bool> lock_row(Transaction& x, store::CounterRow* row);
+  Failure write_row(Transaction& x, bool exists, const store::CounterRow& row);
 
   Cluster& cluster_;
   const Table& table_;

@@ -96,10 +96,6 @@ Failure Cluster::wait_for_disks(Time timeout) { return await_recorded_epoch(*thi
 
 Failure Cluster::wait_for_seen_commits(View since, Time timeout) {
   constexpr const char* kRestarted = "a restart of the cluster may have undone the rows that were found";
-  if (catalog()->feature_level < meta::kLevelWithPeerRounds) {
-    if (Failure f = wait_for_disks(timeout)) return f;
-    return last_restart(*catalog()) > since ? Failure{Error::outcome_unknown, kRestarted} : Failure{};
-  }
   const Time deadline = deadline_after(now(), timeout);
   Writer view;
   view.u64(since);
@@ -119,7 +115,6 @@ Failure Cluster::wait_for_seen_commits(View since, Time timeout) {
 // Without the right to ask for it, the client waits for the record that the leader makes by itself.
 Failure Cluster::wait_for_record(Time timeout) {
   constexpr Time kRecordedWithin = kSecond;
-  if (catalog()->feature_level < meta::kLevelWithPeerRounds) return {};
   const Result<bool> has_asked = await_recorded_epoch(*this, timeout);
   if (has_asked && !*has_asked) sleep(std::min(timeout, kRecordedWithin));
   return has_asked.failure();

@@ -76,7 +76,7 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
 
 // False: the definitions of the next epochs are not known yet.
 bool FeedReader::follow_definitions(Time now, ClientMachine& m) {
-  if (!options_.definitions || m.catalog()->feature_level < meta::kLevelWithJournal) {
+  if (!options_.definitions) {
     const Epoch seen = std::max(m.epoch(), +state_.epoch);
     builder_.follow(m.catalog()->databases, seen);
     builder_.follow(m.catalog()->tables, seen);

@@ -93,7 +93,7 @@ class FeedReader {
 
   const FeedOptions options_;
   feed::BatchBuilder builder_;
-  std::optional<DefinitionFeed> definitions_;  // if they are wanted, once the cluster has a journal
+  std::optional<DefinitionFeed> definitions_;  // if they are wanted
   Epoch through_ = 0;
   bool begun_ = false, delivered_ = false;
   Failure failure_;

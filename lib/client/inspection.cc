@@ -1,7 +1,6 @@
 #include "client/inspection.h"
 
 #include "base/text.h"
-#include "meta/features.h"
 #include "meta/new_fragments.h"
 
 namespace ndb::client {
@@ -14,14 +13,9 @@ constexpr std::size_t kLocksInspectedMax = 250'000;  // beyond these, a worker g
 
 using WorkerAddress = std::pair<NodeId, WorkerId>;
 
-Result<std::vector<WorkerAddress>> serving_workers(Cluster& cluster, std::string_view subject,
-                                                   std::uint8_t level = wire::kLevelWithInspection) {
+Result<std::vector<WorkerAddress>> serving_workers(Cluster& cluster) {
   cluster.refresh();
   const auto catalog = cluster.catalog();
-  if (catalog->feature_level < level) {
-    return {Error::illegal_change,
-            fmt::format("{} needs feature level {}; 'ndb-mgm upgrade' raises it", subject, level)};
-  }
   std::vector<WorkerAddress> workers;
   for (const auto& [id, node] : catalog->nodes) {
     if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
@@ -29,6 +23,13 @@ Result<std::vector<WorkerAddress>> serving_workers(Cluster& cluster, std::string
   }
   if (workers.empty()) return {Error::unreachable, "no data node serves"};
   return workers;
+}
+
+Result<std::vector<WorkerAddress>> workers_that_postpone(Cluster& cluster) {
+  auto workers = serving_workers(cluster);
+  if (cluster.catalog()->feature_level >= meta::kLevelWithBulkMoves) return workers;
+  return {Error::illegal_change, fmt::format("postponing indexes needs feature level {}; 'ndb-mgm upgrade' raises it",
+                                             meta::kLevelWithBulkMoves)};
 }
 
 Result<std::string> ask_worker(Cluster& cluster, WorkerAddress at, const wire::InspectionCall& call) {
@@ -47,9 +48,7 @@ bool means_silence(Error e) { return e == Error::node_failure || e == Error::not
 // `read` takes the items of one answer, and returns whether to ask again with the call that it has changed.
 template <class T, class Read>
 Result<Inspected<T>> inspect_workers(Cluster& cluster, wire::Inspection what, Read read) {
-  const auto workers =
-      serving_workers(cluster, "this table of ndbinfo",
-                      what >= wire::Inspection::all_locks ? wire::kLevelWithActivity : wire::kLevelWithInspection);
+  const auto workers = serving_workers(cluster);
   if (!workers) return workers.failure();
   Inspected<T> all;
   for (const WorkerAddress& at : *workers) {
@@ -109,26 +108,23 @@ Result<Inspected<wire::ReplicaCounters>> inspect_counters(Cluster& cluster) {
 }
 
 Result<Inspected<wire::FragmentSize>> inspect_sizes(Cluster& cluster) {
-  if (cluster.catalog()->feature_level < meta::kLevelWithSizes) return Error::not_supported;
   return inspect_replicas<wire::FragmentSize>(cluster, wire::Inspection::sizes);
 }
 
 Result<Inspected<wire::RowLock>> inspect_locks(Cluster& cluster) {
-  const bool in_pages = cluster.catalog()->feature_level >= wire::kLevelWithActivity;
-  const auto read = [&](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall* next) {
-    next->argument = in_pages ? r.u64() : r.u8();
+  const auto read = [](Reader& r, WorkerAddress at, auto* all, wire::InspectionCall* next) {
+    next->argument = r.u64();
     while (r.left() != 0) all->items.push_back({at.first, at.second, r.get<wire::RowLock>()});
-    const bool goes_on = in_pages && all->items.size() < kLocksInspectedMax;
+    const bool goes_on = all->items.size() < kLocksInspectedMax;
     if (next->argument != 0 && !goes_on) all->incomplete.insert(at.first);
     return next->argument != 0 && goes_on;
   };
-  return inspect_workers<wire::RowLock>(cluster, in_pages ? wire::Inspection::all_locks : wire::Inspection::locks,
-                                        read);
+  return inspect_workers<wire::RowLock>(cluster, wire::Inspection::all_locks, read);
 }
 
 // A node that fails meanwhile is passed over: it packs its rows when it restores them.
 Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const std::function<bool()>& interrupted) {
-  const auto workers = serving_workers(cluster, "OPTIMIZE TABLE");
+  const auto workers = serving_workers(cluster);
   if (!workers) return workers.failure();
   std::map<WorkerAddress, std::uint64_t> tickets;
   for (const WorkerAddress& at : *workers) {
@@ -152,7 +148,7 @@ Failure compact_memory(Cluster& cluster, std::span<const TableId> tables, const 
 }
 
 Failure postpone_indexes(Cluster& cluster, TableId table) {
-  const auto workers = serving_workers(cluster, "postponing indexes", meta::kLevelWithBulkMoves);
+  const auto workers = workers_that_postpone(cluster);
   if (!workers) return workers.failure();
   for (const WorkerAddress& at : *workers) {
     const auto answer = ask_worker(cluster, at, {wire::Inspection::postpone_indexes, table});
@@ -163,7 +159,7 @@ Failure postpone_indexes(Cluster& cluster, TableId table) {
 
 // A node that fails meanwhile is passed over: it builds its indexes before it serves again.
 Failure build_postponed_indexes(Cluster& cluster, TableId table) {
-  auto workers = serving_workers(cluster, "postponing indexes", meta::kLevelWithBulkMoves);
+  auto workers = workers_that_postpone(cluster);
   if (!workers) return workers.failure();
   while (!workers->empty()) {
     for (const WorkerAddress& at : std::exchange(*workers, {})) {

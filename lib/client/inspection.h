@@ -21,7 +21,7 @@ struct Inspected {
   std::set<NodeId> incomplete;  // have more than they list
 };
 
-// Each fails if the cluster's feature level is too low, or if no node answers.
+// Each fails if no node answers.
 Result<Inspected<wire::WorkerFigures>> inspect_figures(Cluster& cluster);
 Result<Inspected<wire::ReplicaMemory>> inspect_memory(Cluster& cluster);
 Result<Inspected<wire::ReplicaCounters>> inspect_counters(Cluster& cluster);

@@ -1,6 +1,5 @@
 // Fetches the journal of definitions from the data nodes (meta/journal.h): all events that they keep, then the new
 // ones.
-// REQUIRES: the cluster has meta::kLevelWithJournal.
 #pragma once
 #include <deque>
 #include <map>

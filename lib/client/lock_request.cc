@@ -29,7 +29,7 @@ void LockRequest::ask(ClientMachine& machine) {
     return calls_.push_back(machine.calls().start({node, 0, wire::Type::table_lock, std::string(body.view())}));
   }
   view_ = catalog->view;
-  if (catalog->feature_level >= wire::kLevelWithReadsInDrain) body.u64(admits_reads_ ? view_ : 0);
+  body.u64(admits_reads_ ? view_ : 0);
   for (const meta::Node* node : nodes) {
     for (WorkerId worker = 0; worker < node->workers; worker++)
       calls_.push_back(machine.calls().start({node->id, worker, wire::Type::table_users, std::string(body.view())}));

@@ -15,7 +15,7 @@ class LockWaits {
   // The open transactions of this client that work for an SQL connection, with its number.
   static std::map<wire::PublicId, std::uint64_t> users_of(Cluster& cluster);
 
-  bool is_complete() const { return is_complete_; }  // false: a node is silent, swamped, or of release 1.3 or earlier
+  bool is_complete() const { return is_complete_; }  // false: a node is silent or swamped
   std::optional<Time> waited(wire::PublicId transaction) const;
   std::set<wire::PublicId> blockers_of(wire::PublicId transaction) const;  // also those that its blockers wait for
 

@@ -53,11 +53,8 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
   if (anything_open() || fetcher_.busy() || transactions_.wants_tick()) out.wake_at(context_.next_tick);
 }
 
-// The frames of a snapshot's second calls end its epoch.
 void ClientMachine::flush_snapshots(Time now, env::Outbox& out) {
   snapshots_.flush(now, out);
-  context_.epoch = std::max(context_.epoch, snapshots_.least_epoch());
-  out.epoch = std::max(out.epoch, context_.epoch);
   if (calls_.wants_flush()) calls_.flush(now, out);
   note_need_for_steps();
 }
@@ -140,7 +137,7 @@ void ClientMachine::on_message(Time now, Peer& p, const wire::Message& m, env::O
       return fetcher_.on_catalog(now, m.body, out);
     case wire::Type::hello:
       links_.on_hello(now, p, m.body, out);
-      if (!p.closing && p.feature_level >= wire::kLevelWithClientLeases)
+      if (!p.closing)
         heartbeats_.link_up(now, p.link, p.worker_link == 0 ? kControl : static_cast<WorkerId>(p.worker_link - 1), out);
       return;
     case wire::Type::client_heartbeat:

@@ -102,7 +102,7 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
   void set_intent(Handle h, Intent intent) { transactions_.set_intent(h, intent); }  // of its next requests
   wire::SqlUser& user(Handle h) { return transactions_.user(h); }                    // to be set before its first one
   // Its requests wait so long for locks, and then get lock_wait_timeout; a deadlock ends it with `deadlock`. With
-  // kNodesLockWait, and below meta::kLevelWithIsolation, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
+  // kNodesLockWait, TransactionDeadlockDetectionTimeout ends it with lock_timeout.
   void set_lock_wait(Handle h, Time most) { transactions_.set_lock_wait(h, most); }
   void set_weight(Handle h, std::uint32_t changes) { transactions_.set_weight(h, changes); }  // of its WaitPolicy
   auto users() const { return transactions_.users(); }

@@ -1,7 +1,6 @@
 #include "client/numbers.h"
 
 #include "client/block_lock.h"
-#include "meta/features.h"
 #include "meta/numbering.h"
 
 namespace ndb::client {
@@ -82,10 +81,9 @@ Failure Numbers::fill(Value* value) {
 
 Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t block) {
   const auto catalog = cluster_.catalog();
-  const bool has_holder = catalog->feature_level >= meta::kLevelWithCounters;
   change.least = std::max(+change.least, first_number(*catalog));
   change.flags |= wire::CounterChange::kAhead;
-  if (has_holder && block <= 1) {
+  if (block <= 1) {
     const Result<std::uint64_t> before = counter_.change(change);
     if (!before) return before.failure();
     const detail::BlockLock lock(*cluster_.core_, table_.side().id());
@@ -98,7 +96,7 @@ Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t bl
   detail::NumberBlock& n = lock.block();
   if (change.first(n.next) >= n.end || change.after(n.next) > n.end) {
     wire::CounterChange larger = change;
-    larger.count = std::max({+change.count, block, has_holder ? 1 : grown_block(n)});
+    larger.count = std::max(+change.count, block);
     const Result<std::uint64_t> before = lock.refill([&] { return counter_.change(larger); });
     if (!before) return before.failure();
     if (*before != n.end) n.next = *before;
@@ -117,10 +115,7 @@ Failure Numbers::raise(std::uint64_t least, std::uint64_t most) {
     n.next = std::max(n.next, std::min(least, n.end));
     if (least <= n.passed) return {};
   }
-  if (cluster_.catalog()->feature_level >= meta::kLevelWithCounters)
-    return take({.least = least, .most = most}, 1).failure();
-  Value given = Value::of_uint(std::min(least - 1, most));
-  return fill(&given);
+  return take({.least = least, .most = most}, 1).failure();
 }
 
 bool Numbers::has_passed(std::uint64_t least) {

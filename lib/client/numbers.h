@@ -19,7 +19,7 @@ class Numbers {
   Failure fill(Value* value);
 
   // For whole statements. Returns the first of the numbers. `block`: take at least so many from the counter, and keep
-  // the rest. With 1, numbers ascend across clients, from meta::kLevelWithCounters on.
+  // the rest. With 1, numbers ascend across clients.
   Result<std::uint64_t> take(wire::CounterChange change, std::uint64_t block);
   // No number below `least` is generated from now on, except from the blocks of other clients.
   Failure raise(std::uint64_t least, std::uint64_t most);

@@ -40,7 +40,7 @@ std::uint32_t Replays::note_message(Slot& s, std::uint8_t flags, Bytes operation
     s.origin = s.number;
     s.is_logged = false;
   }
-  if (!context_.options.outlives_nodes || context_.catalog->feature_level < wire::kLevelWithReplays) return 0;
+  if (!context_.options.outlives_nodes) return 0;
   if ((flags & (wire::kAbort | wire::kBrief)) != 0) return 0;
   if (!s.begun && (s.flags & wire::kCommit) != 0) return wire::kReplayable;
   if ((flags & wire::kBegin) != 0) {

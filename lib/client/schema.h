@@ -8,7 +8,6 @@
 
 #include "base/errors.h"
 #include "meta/command.h"
-#include "meta/features.h"
 
 namespace ndb::client {
 
@@ -23,7 +22,6 @@ class Schema {
   virtual Result<Version> drop_parent(const std::string& name) { return drop_table(name, false); }
   // `t`: the table that it is about, as known here.
   virtual Result<Version> alter_table(const meta::AlterTable& change, const meta::Table& t) = 0;
-  virtual Result<std::uint8_t> feature_level() { return meta::kNewestLevel; }
   virtual Result<Version> create_database(const meta::CreateDatabase&) { return no_databases(); }
   virtual Result<Version> alter_database(const meta::AlterDatabase&) { return no_databases(); }
   virtual Result<Version> drop_database(const meta::DropDatabase&) { return no_databases(); }  // with its tables
@@ -43,13 +41,12 @@ class Schema {
     std::vector<std::pair<std::string, std::string>> report{};  // its plan and its job, by names
   };
   virtual Result<Redefined> redefine_table(const meta::Table& definition, const meta::Table& t, Until until) = 0;
-  // Whether the next two can be used. Each makes the change of a whole statement with one commit point.
-  virtual bool takes_whole_statements() { return false; }
+  // Each of the next two makes the change of a whole statement with one commit point.
   virtual Result<Redefined> change_table(const meta::TableChange&, const meta::Table& /*t*/, Until) {
-    return meta::level_needed({}, meta::kLevelWithChanges);
+    return {Error::illegal_change, "this program cannot change tables"};
   }
   virtual Result<Version> rename_tables(const meta::RenameTables&) {
-    return meta::level_needed({}, meta::kLevelWithChanges);
+    return {Error::illegal_change, "this program cannot rename several tables at once"};
   }
 
  private:

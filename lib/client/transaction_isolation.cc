@@ -130,7 +130,6 @@ Result<Transaction::RowsOfRange> Transaction::try_lock_rows(const Table& t, cons
   if (std::max(range.first.size(), range.last.size()) > limits::kSortKeyBytesMax) return RowsOfRange();
   const RangeRequest request(t, range);
   if (request.is_whole_table() || lock_wait_ == kNodesLockWait || t.definition().disk.any()) return RowsOfRange();
-  if (Cluster(core_).catalog()->feature_level < meta::kLevelWithLockedReads) return RowsOfRange();
   if (Failure f = execute()) return f;
   constexpr auto kFlags = wire::RangeLock::kUntilConflict | wire::RangeLock::kWithRows | wire::RangeLock::kOnlyRows;
   if (Failure f = collect(lock == Lock::shared ? wire::Op::read_shared : wire::Op::read_exclusive, t.id(),
@@ -192,11 +191,10 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
       if (e == Error::ok && (flags & wire::RangeLock::kWithRows) != 0) *rows = rows_in(bytes);
     });
   };
-  const std::uint8_t level = Cluster(core_).catalog()->feature_level;
-  if (lock_wait_ != kNodesLockWait && level >= meta::kLevelWithLockOrder) {
+  if (lock_wait_ != kNodesLockWait) {
     ranges_++;
     std::uint8_t flags = wire::RangeLock::kUntilConflict;
-    if (rows != nullptr && level >= meta::kLevelWithLockedReads) flags |= wire::RangeLock::kWithRows;
+    if (rows != nullptr) flags |= wire::RangeLock::kWithRows;
     if (Failure f = send_range(flags)) return f;
     if (error == Error::ok) return result;
   }
@@ -204,10 +202,8 @@ Result<std::uint64_t> Transaction::lock_range(const Table& t, const std::optiona
   for (int yields = 0;; yields++) {
     if (yields == kYieldsMax && range) {
       Cluster cluster(core_);
-      if (cluster.catalog()->feature_level >= meta::kLevelWithLockOrder) {
-        if (Failure f = lock_rows_in_order(*this, cluster, t, *range, lock)) return f;
-        yields_allowed += kYieldsMax;
-      }
+      if (Failure f = lock_rows_in_order(*this, cluster, t, *range, lock)) return f;
+      yields_allowed += kYieldsMax;
     }
     ranges_++;
     const Failure f = send_range(yields < yields_allowed ? wire::RangeLock::kMayYield : 0);

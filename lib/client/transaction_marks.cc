@@ -3,18 +3,12 @@
 
 #include "client/cluster.h"
 #include "client/core.h"
-#include "meta/features.h"
 #include "wire/operation_list.h"
 
 namespace ndb::client {
 
 Result<Mark> Transaction::mark() {
   if (Failure f = await_or_end()) return f;
-  const auto possible = [&] {
-    return last_mark_ > 0 || Cluster(core_).catalog()->feature_level >= meta::kLevelWithMarks;
-  };
-  if (!possible()) Cluster(core_).refresh();  // the level may have risen
-  if (!possible()) return Error::no_marks;
   // Postponed operations can go only with a request that follows all marks.
   if (!marks_.empty() && marks_.front().collected != 0 && marks_.front().requests < requests_ &&
       collected() > vouched_) {

@@ -199,7 +199,7 @@ constexpr std::uint8_t kGathered = wire::kBegin | wire::kCommit | wire::kDurable
 constexpr std::size_t kRequestBytesMax = limits::kFrameBytesMax - 1024;  // a larger frame would close the link
 
 [[gnu::noinline]] void Transactions::write_label(Slot& s, Writer& w) {
-  if (s.number >= kFirstReadNumber || context_.catalog->feature_level < wire::kLevelWithActivity) return;
+  if (s.number >= kFirstReadNumber) return;
   if (std::exchange(s.label.number, s.number) != s.number) wire::write_record(w, s.label, s.route.worker, 0);
 }
 
@@ -411,8 +411,7 @@ inline void Transactions::continue_request(Slot& s, Handle h, std::uint32_t resu
 
 [[gnu::noinline]] void Transactions::stays_open(Slot& s) const {
   if (!s.begun) s.branches.clear();
-  if (is_patient(s) && context_.catalog->feature_level >= meta::kLevelWithFewerHops)
-    s.branches.note_opened(s.request.view().substr(kHead), *context_.routing);
+  if (is_patient(s)) s.branches.note_opened(s.request.view().substr(kHead), *context_.routing);
   note_locked_rows(s);
 }
 

@@ -216,9 +216,7 @@ class Transactions {
   bool try_send(Slot& s, Handle h, Time now, env::Outbox& out);  // false: no route or no link now
   void write_request(Slot& s, Handle h, Time now, Writer& w);
   void write_label(Slot& s, Writer& w);
-  bool is_patient(const Slot& s) const {
-    return s.lock_wait != kNodesLockWait && context_.catalog->feature_level >= meta::kLevelWithIsolation;
-  }
+  static bool is_patient(const Slot& s) { return s.lock_wait != kNodesLockWait; }
   void watch_lock_wait(Slot& s, Time now, env::Outbox& out);
   void transmit(Slot& s, Handle h, Time now, env::Outbox& out);
   void release_gathered(Time now, env::Outbox& out);

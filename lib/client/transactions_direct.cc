@@ -26,7 +26,6 @@ void Transactions::report_direct_work(Slot& s, Time now, env::Outbox& out) {
 // A deadlock's victim is the transaction with the fewest writes, so this one reports its weight as writes.
 [[gnu::noinline]] void Transactions::report_weight(Slot& s, env::Outbox& out) const {
   if (!s.begun && !s.inside) return;
-  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return;
   const std::uint32_t known = s.reported_weight.first == s.number ? s.reported_weight.second : 0;
   if (s.weight <= known) return;
   s.reported_weight = {s.number, s.weight};
@@ -41,7 +40,6 @@ void Transactions::report_direct_work(Slot& s, Time now, env::Outbox& out) {
 bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
   constexpr std::size_t kPostponedMax = 32, kPostponedBytesMax = std::size_t{16} << 10;
   if (s.stage == Stage::direct) return close_direct(s, h, out);
-  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return false;
   if (s.attempts != 0 || s.stage != Stage::plain || s.undo_from != 0 || (s.flags & ~wire::kWithSteps) != 0)
     return false;
   if (s.operations <= s.vouched || s.operations > s.vouched + wire::kDirectOperationsMax) return false;

@@ -3,13 +3,10 @@
 #include "client/filled_columns.h"
 #include "client/numbers.h"
 #include "client/constraints/conflict_search.h"
-#include "meta/features.h"
 
 namespace ndb::client {
 
 namespace {
-
-bool undoes_inserts(const Cluster& cluster) { return cluster.catalog()->feature_level >= meta::kLevelWithMarks; }
 
 // The column in which a new row gets a number. It may be a hidden key, which the row leaves out.
 std::optional<std::uint16_t> generated_column(const Table& t, Values row) {
@@ -56,31 +53,28 @@ Result<bool> Transaction::renumber(const Table& t, Values row, Bytes rival) {
 
 // False: it has met another row, and changed nothing.
 Result<bool> Transaction::try_insert(const Table& t, Bytes image) {
-  const Result<Mark> before = undoes_inserts(Cluster(core_)) ? mark() : Error::no_marks;
+  const Result<Mark> before = mark();
+  if (!before) return before.failure();
   store::KeyBuffer buffer;
   Failure f = add(wire::Op::insert, t, t.shape().key_of(image, buffer), image);
   if (!f) f = execute();
-  if (before) (void)release(*before);
+  (void)release(*before);
   if (!f) return true;
   if (!is_duplicate(f.error)) return refuse(std::move(f));
   if (open()) return false;
-  return failure_ = {Error::row_changed, {}};  // without marks, the whole transaction has to be repeated
+  return failure_ = {Error::row_changed, {}};  // the whole transaction has to be repeated
 }
 
 Result<bool> Transaction::insert_or_ignore(const Table& t, Values row) {
   if (Failure f = execute()) return f;
   payload_.clear();
   if (Failure f = encode(t, row, true, payload_)) return refuse(std::move(f));
-  const bool tries_first = undoes_inserts(Cluster(core_));
   for (int races = 0; races < kConflictRetriesMax; races++) {
-    if (tries_first) {
-      Result<bool> inserted = try_insert(t, payload_.view());
-      if (!inserted || *inserted || !generated_column(t, row)) return inserted;
-    }
+    Result<bool> inserted = try_insert(t, payload_.view());
+    if (!inserted || *inserted || !generated_column(t, row)) return inserted;
     std::string rival;
     Result<bool> found = lock_rival(*this, t, payload_.view(), Lock::shared, &rival);
     if (!found) return found;
-    if (!*found && !tries_first) return try_insert(t, payload_.view());
     if (Result<bool> again = *found ? renumber(t, row, rival) : true; !again || !*again) return again;
   }
   return refuse({Error::row_changed, {}});

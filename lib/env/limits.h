@@ -145,18 +145,14 @@ inline constexpr std::size_t kHistoryKept = 256;             // tenures and roll
 inline constexpr std::size_t kJournalBytesMax = 8u << 20;    // of changes of definitions (meta/journal.h)
 // clients
 inline constexpr std::uint32_t kClientSlotsMax = 65536;  // transactions in flight of one client machine
-inline constexpr std::uint32_t kClientWritesMax =
-    512;                                               // of one session without a known outcome: txn::Outcomes::kWindow
-inline constexpr std::uint32_t kClientScansMax = 255;  // open scans of one client, besides one for foreign keys
+inline constexpr std::uint32_t kClientWritesMax = 512;   // of one session without an outcome: txn::Outcomes::kWindow
 inline constexpr std::uint32_t kClientScanParallel = 4;  // cursors of one scan that are read at the same time
-// Replaces kClientScansMax from wire::kLevelWithWideScanNumbers on.
+// The open scans of one client, besides one for foreign keys.
 inline constexpr std::uint32_t kClientWideScansMax = 8191;
-// The sessions of an SQL server that share one client, with wide scan numbers and without them.
+// The sessions of an SQL server that share one client.
 inline constexpr std::uint32_t kSessionsPerClient = 128;
-inline constexpr std::uint32_t kSessionsPerNarrowClient = 32;
 static_assert(4 * kSessionsPerClient <= kClientWritesMax, "counters, sequences and named locks need transactions too");
 static_assert(61 * kSessionsPerClient <= kClientWideScansMax, "each session can be in MariaDB's largest join");
-static_assert(7 * kSessionsPerNarrowClient <= kClientScansMax);
 static_assert(2 * kSessionsPerClient <= kClientSnapshotsMax);
 // steps of a machine (base/work.h)
 inline constexpr Time kStepMax = 5 * kMillisecond;    // none takes longer

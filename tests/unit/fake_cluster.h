@@ -1,5 +1,6 @@
 // A cluster that is a map in memory, behind client::Host: for tests of the blocking API and of what stands on it. It
 // speaks the real messages. Isolation is not its subject: transactions change the map at once and undo on abort.
+// Scans and snapshots see the newest committed rows, and every lock is granted.
 #pragma once
 #include <condition_variable>
 #include <deque>
@@ -9,11 +10,20 @@
 #include <mutex>
 
 #include "client/cluster.h"
+#include "client/context.h"
+#include "client/host.h"
 #include "meta/command.h"
 #include "store/filter.h"
+#include "store/groups.h"
 #include "store/projection.h"
 #include "engine/index.h"
+#include "wire/aggregation.h"
 #include "wire/columns.h"
+#include "wire/counter.h"
+#include "wire/operation_list.h"
+#include "wire/skip_locked.h"
+#include "wire/snapshot.h"
+#include "wire/steps.h"
 
 namespace ndb::tests {
 
@@ -26,6 +36,7 @@ class FakeCluster {
     catalog.cluster_id = 77;
     catalog.name = "MC";
     catalog.started = true;
+    catalog.feature_level = meta::kNewestLevel;
     for (NodeId id = 1; id <= 2; id++) {
       meta::Node n;
       n.id = id;
@@ -81,6 +92,7 @@ class FakeCluster {
     client::ClientOptions o;
     o.session = 0x5e55;
     o.seed = 1;
+    o.outlives_nodes = false;  // it answers no replays
     o.catalog = std::make_shared<meta::Catalog>(catalog);
     return o;
   }
@@ -103,6 +115,7 @@ class FakeCluster {
     std::string key;
     bool had;
     std::string image;
+    std::uint32_t step = 0;
   };
   class Host : public client::Host {
    public:
@@ -218,6 +231,11 @@ class FakeCluster {
         wire::end_message(w, at);
         break;
       }
+      case wire::Type::snapshot:
+      case wire::Type::counter:
+      case wire::Type::store_epoch:
+        answer_call(m, w);
+        break;
       case wire::Type::scan:
         next_batch(m.body, w);
         break;
@@ -229,23 +247,89 @@ class FakeCluster {
     }
   }
 
-  void undo(std::vector<Undo>& log) {
-    for (auto u = log.rbegin(); u != log.rend(); ++u) {
-      if (u->had)
-        rows[u->table][u->key] = u->image;
-      else
-        rows[u->table].erase(u->key);
+  void answer_call(const wire::Message& m, Writer& w) {
+    Reader in(m.body);
+    const std::uint32_t call = in.u32();
+    Writer rest;
+    Error error = Error::ok;
+    if (static_cast<wire::Type>(m.type) == wire::Type::snapshot) error = answer_snapshot(in, rest);
+    if (static_cast<wire::Type>(m.type) == wire::Type::counter) change_counter(in, rest);
+    const auto at = wire::begin_message(w, wire::Type::call_reply, 0, m.to);
+    w.u32(call);
+    w.put(error);
+    w.raw(rest.view());
+    wire::end_message(w, at);
+  }
+
+  Error answer_snapshot(Reader& in, Writer& w) {
+    const auto head = in.get<wire::SnapshotCall>();
+    if (head.step == wire::SnapshotStep::keep) {
+      w.u64(++epoch_);
+      w.u64(catalog.view);
+    } else if (head.step == wire::SnapshotStep::propose) {
+      if (head.argument != catalog.view) return Error::stale_view;
+      w.u64(head.snapshot);
+    } else if (head.step == wire::SnapshotStep::read) {
+      const auto table = static_cast<TableId>(head.argument);
+      if (catalog.table(table) == nullptr) return Error::snapshot_table_changed;
+      Rows seen = committed(table);
+      for (in.u64(); in.left() > 0;) w.bytes32(seen[std::string(in.bytes16())]);
     }
-    log.clear();
+    return Error::ok;
+  }
+
+  void change_counter(Reader& in, Writer& w) {
+    std::uint64_t& counter = counters_.try_emplace(in.u32(), 1).first->second;
+    const auto change = in.get<wire::CounterChange>();
+    const std::uint64_t before = std::exchange(counter, change.after(counter));
+    w.put(wire::CounterReply{before, counter});
+  }
+
+  // So a direct request goes to its coordinator again. The messages without a request number get no answer.
+  void decline(const wire::Execute& head, Writer& w) const {
+    if (head.request == 0) return;
+    wire::ExecuteReply reply{};
+    reply.request = head.request;
+    reply.view = catalog.view;
+    const auto at = wire::begin_message(w, wire::Type::execute_reply, 0, 0);
+    w.put(reply);
+    wire::end_message(w, at);
+  }
+
+  static void restore(const Undo& u, Rows& table) {
+    if (u.had)
+      table[u.key] = u.image;
+    else
+      table.erase(u.key);
+  }
+
+  void undo(std::vector<Undo>& log, std::uint32_t from_step = 0) {
+    for (; !log.empty() && log.back().step >= from_step; log.pop_back()) restore(log.back(), rows[log.back().table]);
+  }
+
+  Rows committed(TableId table) {
+    Rows seen = rows[table];
+    for (const auto& [number, log] : open_) {
+      for (auto u = log.rbegin(); u != log.rend(); ++u) {
+        if (u->table == table) restore(*u, seen);
+      }
+    }
+    return seen;
   }
 
   void execute(Bytes body, Writer& w) {
+    auto head = load<wire::Execute>(body.data());
+    if ((head.reserved & (wire::kDirect | wire::kReport | wire::kGiveUp)) != 0) return decline(head, w);
     if (before_execute) before_execute();
     executes++;
-    auto head = load<wire::Execute>(body.data());
     if (head.flags & wire::kCommit) last_durable = (head.flags & wire::kDurable) != 0;
     body.remove_prefix(sizeof head);
     auto& log = open_[head.number];
+    wire::Steps steps;
+    if ((head.flags & wire::kWithSteps) != 0)
+      steps = load<wire::Steps>(body.data() + wire::first_operations(body, head.operations).size());
+    if (steps.undo_from != 0) undo(log, steps.undo_from);
+    const std::size_t logged = log.size();
     wire::ExecuteReply reply{};
     reply.request = head.request;
     reply.view = catalog.view;
@@ -270,15 +354,18 @@ class FakeCluster {
       results.put(wire::OpResult{e, 0, static_cast<std::uint32_t>(image.size())});
       results.raw(image);
       reply.results++;
-      if (e != Error::ok && reply.error == Error::ok) reply.error = e;
-      if (e != Error::ok && !read) reply.state = wire::TxnState::aborted;
+      if (e == Error::ok) continue;
+      if (reply.error == Error::ok || !read) reply.error = e;
+      const bool fails_alone = steps.step != 0 && wire::fails_alone(e);
+      if (!read) reply.state = fails_alone ? wire::TxnState::undone : wire::TxnState::aborted;
     }
+    for (std::size_t i = logged; i < log.size(); i++) log[i].step = steps.step;
     if ((head.flags & wire::kAbort) != 0) reply.state = wire::TxnState::aborted;
     if (reply.state == wire::TxnState::aborted)
       undo(log);
     else if ((head.flags & wire::kCommit) != 0 && reply.state == wire::TxnState::open)
       reply.state = wire::TxnState::committed;
-    if (reply.state != wire::TxnState::open) open_.erase(head.number);
+    if (reply.state != wire::TxnState::open && reply.state != wire::TxnState::undone) open_.erase(head.number);
     auto at = wire::begin_message(w, wire::Type::execute_reply, 0, 0);
     w.put(reply);
     w.raw(results.view());
@@ -292,6 +379,8 @@ class FakeCluster {
     auto row = table.find(key);
     const bool there = row != table.end();
     if (op.kind <= wire::Op::read_exclusive) {
+      if ((op.flags & wire::kRange) != 0) image->assign(sizeof(std::uint64_t) + 1, '\0');  // a sum, and no rows
+      if ((op.flags & (wire::kRange | wire::kUnlock)) != 0) return Error::ok;
       if (!there) return Error::no_such_row;
       *image = row->second;
       return Error::ok;
@@ -322,12 +411,32 @@ class FakeCluster {
     return Error::ok;
   }
 
-  // Takes the columns off the end of a request.
-  static std::optional<store::Projection> projection_of(std::uint8_t flags, const store::RowShape& shape, Bytes* body) {
-    Bytes bits;
-    if ((flags & wire::kWithColumns) == 0 || !wire::take_columns(body, &bits)) return {};
-    return store::Projection(shape, bits);
-  }
+  // The rows of a batch, in the form that its request asks for.
+  class Answer {
+   public:
+    // Takes the optional parts off the end of the request.
+    Answer(std::uint8_t flags, std::uint8_t cursor_use, const store::RowShape& shape, Bytes* request) {
+      if (cursor_use == wire::kInSnapshot) request->remove_suffix(sizeof(View) + sizeof(Epoch));
+      if ((flags & wire::kSkipsLocked) != 0) request->remove_suffix(sizeof(wire::SkipLocked));
+      Bytes part;
+      if ((flags & wire::kWithAggregates) != 0 && wire::take_aggregation(request, &part))
+        groups_.emplace(shape, *store::Aggregation::parse(part, shape));
+      if ((flags & wire::kWithColumns) != 0 && wire::take_columns(request, &part)) projection_.emplace(shape, part);
+    }
+    void add(Bytes image) {
+      if (groups_) return groups_->add({&image, 1});
+      projection_ ? projection_->pack(image, bytes_) : bytes_.bytes32(image);
+    }
+    Bytes bytes() {  // at the end
+      if (groups_) groups_->write(bytes_);
+      return bytes_.view();
+    }
+
+   private:
+    std::optional<store::Projection> projection_;
+    std::optional<store::Groups> groups_;
+    Writer bytes_;
+  };
 
   // In the order of their hashes, as a fragment does it.
   void next_batch(Bytes body, Writer& w) {
@@ -353,17 +462,17 @@ class FakeCluster {
       summary.u16(0);
       return put(w, b, summary.view());
     }
-    const auto projection = projection_of(q.flags, shape, &body);
+    Answer answer(q.flags, q.cursor_use, shape, &body);
     auto filter = store::Filter::parse(body.substr(sizeof q), shape);
+    const Rows seen = committed(q.table);
     if (!filter) b.error = filter.error();
     std::multimap<std::uint32_t, Bytes> there;
-    for (const auto& [key, image] : rows[q.table]) {
+    for (const auto& [key, image] : seen) {
       const std::uint64_t hash = shape.hash(key);
       const bool here = t->distribution.map[meta::bucket_of(hash)] == q.fragment;
       if (here && !store::scan_has_passed(q.cursor, meta::index_hash(hash)))
         there.emplace(meta::index_hash(hash), image);
     }
-    Writer images;
     std::uint32_t last = 0;
     for (const auto& [hash, image] : there) {
       if (b.rows >= 100 && hash != last) {
@@ -374,9 +483,9 @@ class FakeCluster {
       b.scanned++;
       if (!filter || !filter->matches(image)) continue;
       b.rows++;
-      if ((q.flags & wire::kScanCountOnly) == 0) projection ? projection->pack(image, images) : images.bytes32(image);
+      if ((q.flags & wire::kScanCountOnly) == 0) answer.add(image);
     }
-    put(w, b, images.view());
+    put(w, b, answer.bytes());
   }
 
   // In the order of an index.
@@ -386,13 +495,15 @@ class FakeCluster {
     wire::RangeBatch b{q.request, Error::ok, 0, 0, 0, catalog.view};
     const meta::Table* t = catalog.table(TableId{q.table});
     const meta::OrderedIndex* index = t == nullptr ? nullptr : t->ordered_index(q.index);
-    Writer place, images;
+    Writer place;
+    std::string images;
     if (index == nullptr) {
       b.error = Error::no_such_index;
     } else {
       const store::RowShape& shape = shapes[q.table];
       const store::SortOrder order(*index, shape);
-      const auto projection = projection_of(q.flags, shape, &body);
+      Answer answer(q.flags, q.cursor_use, shape, &body);
+      const Rows seen = committed(q.table);
       const Bytes rest = body.substr(sizeof q);
       auto filter = store::Filter::parse(rest.substr(0, q.filter_bytes), shape);
       const store::SortPlace first{rest.substr(q.filter_bytes, q.first_bytes),
@@ -400,7 +511,7 @@ class FakeCluster {
       const store::SortPlace last{rest.substr(q.filter_bytes + q.first_bytes), (q.flags & wire::kRangeBehindLast) != 0};
       std::map<std::string, Bytes> there;
       store::SortBuffer buffer;
-      for (const auto& [key, image] : rows[q.table]) {
+      for (const auto& [key, image] : seen) {
         if (t->distribution.map[meta::bucket_of(shape.hash(key))] != q.fragment) continue;
         const Bytes sort_key = order.sort_key(image, buffer);
         if (!first.follows(sort_key) && last.follows(sort_key)) there.emplace(sort_key, image);
@@ -411,19 +522,20 @@ class FakeCluster {
         place.raw(next->first);
         b.scanned++;
         if (filter->matches(next->second)) {
-          projection ? projection->pack(next->second, images) : images.bytes32(next->second);
+          answer.add(next->second);
           b.rows++;
         }
         there.erase(next);
       }
       if (there.empty()) place.clear();
+      images = answer.bytes();
     }
     range_rows += b.rows;
     b.place_bytes = static_cast<std::uint16_t>(place.size());
     const auto at = wire::begin_message(w, wire::Type::range_batch, 0, 0);
     w.put(b);
     w.raw(place.view());
-    w.raw(images.view());
+    w.raw(images);
     wire::end_message(w, at);
   }
 
@@ -435,6 +547,8 @@ class FakeCluster {
   }
 
   std::map<std::uint64_t, std::vector<Undo>> open_;
+  std::map<TableId, std::uint64_t> counters_;  // by side table
+  Epoch epoch_ = 1;
 };
 
 }  // namespace ndb::tests

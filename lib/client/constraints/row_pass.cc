@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/probe.h"
-#include "meta/features.h"
 #include "store/long_value.h"
 
 namespace ndb::client {
@@ -124,9 +123,7 @@ void RowPass::repeat(const PassBatch& batch, Error error) {
   to.insert(to.end(), batch.keys().begin(), batch.keys().end());
 }
 
-bool nodes_make_pass(const meta::Catalog& c, const meta::Job& job) {
-  return c.feature_level >= meta::kLevelWithNodePasses && job.phase != meta::Phase::cleaning;
-}
+bool nodes_make_pass(const meta::Catalog&, const meta::Job& job) { return job.phase != meta::Phase::cleaning; }
 
 Placement::Placement(const meta::Table& t) {
   const meta::Distribution& d = t.distribution;

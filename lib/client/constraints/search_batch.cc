@@ -21,8 +21,7 @@ SearchBatch::SearchBatch(WritePlan& plan, Scans& scans, Calls& calls) : plan_(pl
   WritePlan::Search& leader = *searches_.emplace_back(*first);
   options_ = leader.scans.back();
   const bool looks_up = options_.range.has_value();
-  const bool is_possible = !looks_up || calls.context().catalog->feature_level >= wire::kLevelWithLookups;
-  for (auto other = first + 1; is_possible && other != last; ++other) {
+  for (auto other = first + 1; other != last; ++other) {
     if (!can_share(leader, **other)) continue;
     if (const std::string& filter = (*other)->scans.back().filter; !looks_up) {
       const std::size_t items = 2 * leader.columns * (searches_.size() + 1);

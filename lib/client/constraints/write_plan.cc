@@ -93,8 +93,7 @@ WritePlan::Need WritePlan::advance() {
   }
   request_.clear();
   request_operations_ = 0;
-  const bool expects_short_rows = wanted_.size() > wire::kLongRowsTogether && intent_ < Intent::fill &&
-                                  rules_->catalog().feature_level >= wire::kLevelWithShortRows;
+  const bool expects_short_rows = wanted_.size() > wire::kLongRowsTogether && intent_ < Intent::fill;
   for (std::size_t i = 0; i < std::min(wanted_.size(), kReadsTogether); i++) {
     const RowName& name = wanted_[i];
     const bool skips = intent_ >= Intent::fill && requested_.size() > 1 && rows_.contains(name);
@@ -214,7 +213,7 @@ Failure WritePlan::plan_inserts() {
 
 // Whether the request replaces or removes one row, and only a rebuild follows from that.
 bool WritePlan::needs_no_row() const {
-  if (requested_.size() != 1 || rules_->catalog().feature_level < meta::kLevelWithFollowingWrites) return false;
+  if (requested_.size() != 1) return false;
   const Requested& op = requested_[0];
   const bool whole = op.head.kind == Op::remove ? op.payload.empty() : op.head.kind >= Op::replace;
   return whole && !rules_->of(op.head.table).needs_old_row();

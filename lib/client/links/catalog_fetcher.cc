@@ -9,6 +9,15 @@
 #include "wire/messages.h"
 
 namespace ndb::client {
+namespace {
+
+// Servers of release 1.4 and earlier may still run such a cluster.
+bool is_too_old(const meta::Catalog& catalog) { return catalog.feature_level < meta::kNewestLevel - 1; }
+
+constexpr const char* kClusterIsTooOld =
+    "the cluster's feature level is too old for this program; upgrade its servers, and run 'ndb-mgm upgrade'";
+
+}  // namespace
 
 void CatalogFetcher::flush(Time now, env::Outbox& out) {
   if (context_.late && !refresh_wanted_) {
@@ -152,6 +161,7 @@ void CatalogFetcher::on_catalog(Time now, Bytes body, env::Outbox& out) {
     context_.trouble = fmt::format("node {} sent a catalog that cannot be read", catalog_from_);
     return;
   }
+  if (!context_.catalog && is_too_old(*c)) return finish_management(now, out, kClusterIsTooOld);
   adopt(std::move(c), now, out);
 }
 
@@ -231,6 +241,7 @@ void CatalogFetcher::on_management_text(Time now, Bytes text, env::Outbox& out) 
     finish_management(now, out, "the management server's catalog cannot be read");
     return;
   }
+  if (!context_.catalog && is_too_old(*c)) return finish_management(now, out, kClusterIsTooOld);
   adopt(std::move(c), now, out);
   finish_management(now, out, "");
 }

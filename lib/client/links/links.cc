@@ -160,7 +160,7 @@ void Links::greet(Writer& w, std::uint8_t worker_link) const {
 
 void Links::introduce(const Peer& p, env::Outbox& out) const {
   const wire::ClientName& name = context_.options.name;
-  if (p.feature_level < wire::kLevelWithActivity || name.program.empty()) return;
+  if (name.program.empty()) return;
   wire::write_record(out.link(p.link), wire::Introduction{name, out.certificate_expires_s, out.certificate_lifetime_s});
 }
 
@@ -184,7 +184,6 @@ void Links::on_hello(Time now, Peer& p, Bytes body, env::Outbox& out) {
   p.lost = false;
   p.view = hello.view;
   p.incarnation = std::max(p.incarnation, hello.incarnation);  // the catalog may not know of its restart yet
-  p.feature_level = hello.feature_level();
   if (p.worker_link == 0) {
     introduce(p, out);
     p.worker_links = hello.worker_links;

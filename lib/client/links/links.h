@@ -19,12 +19,11 @@ struct Peer {
   Time next_connect = 0;
   bool wanted = false;  // a request waits for it
   bool closing = false;
-  bool lost = false;                // its link died, or its port refused, under the present catalog
-  bool silent = false;              // asked for the catalog and did not answer; nothing was heard from it since
-  Time since = 0;                   // of the state
-  View view = 0;                    // the newest one heard of
-  View caught_up = 0;               // what this link has said last (wire/replay.h)
-  std::uint64_t feature_level = 0;  // the highest that its program knows
+  bool lost = false;    // its link died, or its port refused, under the present catalog
+  bool silent = false;  // asked for the catalog and did not answer; nothing was heard from it since
+  Time since = 0;       // of the state
+  View view = 0;        // the newest one heard of
+  View caught_up = 0;   // what this link has said last (wire/replay.h)
   // The node's workers may accept links of their own (wire::Hello::worker_links). Until such a link is up, requests for
   // its worker use the node's link.
   std::uint8_t worker_links = 0;

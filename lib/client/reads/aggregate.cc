@@ -1,33 +1,26 @@
 #include "client/reads/aggregate.h"
 
 #include "base/text.h"
-#include "meta/features.h"
 #include "store/text.h"
 
 namespace ndb::client {
 
 Result<Aggregates> Aggregates::compute(const Table& t, const AggregateOptions& options,
-                                       const std::function<Result<Scan>(const ScanOptions&)>& start, bool in_nodes) {
+                                       const std::function<Result<Scan>(const ScanOptions&)>& start) {
   store::Aggregation aggregation{options.group_by, options.aggregates, options.expressions};
   if (Failure f = aggregation.check(t.shape())) return f;
   Aggregates result;
   result.table_ = t;
   result.groups_ = std::make_shared<store::Groups>(t.shape(), std::move(aggregation), options.bytes_max);
   ScanOptions o{.filter = options.filter, .range = options.range};
-  if (in_nodes) {
-    o.groups = result.groups_;
-    o.parallel = limits::kClientAggregateParallel;
-  }
+  o.groups = result.groups_;
+  o.parallel = limits::kClientAggregateParallel;
   auto scan = start(o);
   if (!scan) return scan.failure();
   Bytes image;
   for (auto more = scan->next(&image); !more || *more; more = scan->next(&image)) {
     if (!more) return more.failure();
     if (options.interrupted && options.interrupted()) return Failure{Error::cancelled, "interrupted"};
-    if (in_nodes) continue;
-    result.groups_->add({&image, 1});
-    if (result.groups_->is_undecided()) return Error::value_out_of_range;
-    if (result.groups_->too_large()) return Error::too_many_groups;
   }
   for (const Bytes& row : options.more_rows) result.groups_->add({&row, 1});
   if (result.groups_->is_undecided()) return Error::value_out_of_range;
@@ -37,13 +30,12 @@ Result<Aggregates> Aggregates::compute(const Table& t, const AggregateOptions& o
 
 Result<Aggregates> aggregate(Cluster& cluster, const Table& t, const AggregateOptions& options) {
   const auto start = [&](const ScanOptions& o) { return cluster.scan(t, o); };
-  return Aggregates::compute(t, options, start, cluster.catalog()->feature_level >= meta::kLevelWithAggregates);
+  return Aggregates::compute(t, options, start);
 }
 
 Result<Aggregates> aggregate(Snapshot& snapshot, const Table& t, const AggregateOptions& options) {
-  static_assert(meta::kLevelWithSnapshots >= meta::kLevelWithAggregates);
   const auto start = [&](const ScanOptions& o) { return snapshot.scan(t, o); };
-  return Aggregates::compute(t, options, start, true);
+  return Aggregates::compute(t, options, start);
 }
 
 Value Aggregates::extreme(std::size_t group, std::size_t n, std::string* scratch) const {

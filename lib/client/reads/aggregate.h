@@ -5,8 +5,7 @@
 //   for (std::size_t g = 0; g < days->size(); g++) print(days->key(g, 0).i, days->count(g, 0), *days->text(g, 1));
 //
 // They cover the rows that a scan with the same filter and range would return in a snapshot, each once,
-// also across a failover or a reorganisation. Sums of integers and decimals are exact and cannot overflow. Below
-// meta::kLevelWithAggregates, the client reads the rows and computes the same result.
+// also across a failover or a reorganisation. Sums of integers and decimals are exact and cannot overflow.
 #pragma once
 #include <functional>
 #include <memory>
@@ -35,9 +34,9 @@ struct AggregateOptions {
 // The groups, in no order. Without group_by there is exactly one. `n` is a place in AggregateOptions::aggregates.
 class Aggregates {
  public:
-  // What aggregate() does, for any source of scans. Without `in_nodes`, the client reads the rows.
+  // What aggregate() does, for any source of scans.
   static Result<Aggregates> compute(const Table& t, const AggregateOptions& options,
-                                    const std::function<Result<Scan>(const ScanOptions&)>& start, bool in_nodes);
+                                    const std::function<Result<Scan>(const ScanOptions&)>& start);
 
   std::size_t size() const { return groups_->size(); }
   Value key(std::size_t group, std::size_t place) const { return groups_->key(group, place); }  // in group_by

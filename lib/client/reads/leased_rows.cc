@@ -18,7 +18,6 @@ void LeasedRows::follow_view() {
 // Nothing: no lease can cover the read.
 std::optional<Route> LeasedRows::route_of(const Wanted& wanted) {
   const meta::Catalog& catalog = *context_.catalog;
-  if (catalog.feature_level < wire::kLevelWithRowLeases) return std::nullopt;
   follow_view();
   const meta::Table* known = catalog.table(wanted.table.id);
   if (known == nullptr || known->rules_view != wanted.table.rules_view) return std::nullopt;

@@ -25,6 +25,7 @@ LookupRound::LookupRound(Calls& calls, const store::RowShape& shape, const store
   moment_ = context.moment(request_.snapshot);
   const Routing& routing = moment_ != nullptr ? *moment_->routing : *context.routing;
   found_.resize(request_.keys.size());
+  if (request_.snapshot != 0 && moment_ == nullptr) return;  // its proposal has failed
   if (!routing.knows(table) || !context.routing->knows(table) ||
       context.catalog->table(table)->purpose == meta::Purpose::retired)
     return;
@@ -96,7 +97,7 @@ void LookupRound::ask(Share& s) {
     w.bytes16(request_.keys[s.keys[s.done + q.keys]]);
   w.patch(0, q);
   if (projection_) wire::put_columns(w, column_bits_);
-  if (request_.snapshot != 0) moment_ != nullptr ? moment_->put_name(w) : w.u64(request_.snapshot);
+  if (moment_ != nullptr) moment_->put_name(w);
   if (++s.asked > round_trips_) round_trips_++, calls_.context().counts.scan_waits++;
   s.call = calls_.start({s.route.node, s.route.worker, wire::Type::lookup, std::string(w.view()), kLookupPatience});
 }

@@ -20,10 +20,6 @@ std::string as_rows(Bytes image) {
 
 }  // namespace
 
-bool Lookups::possible(const meta::Catalog& catalog, Access::Way way) {
-  return way != Access::ordered || catalog.feature_level >= wire::kLevelWithLookups;
-}
-
 bool Lookups::encode(Values values, std::string* key) const {
   key->clear();
   if (access_.way == Access::ordered) {
@@ -96,8 +92,7 @@ Result<std::vector<Lookups::Rows>> Lookups::by_unique_index(std::span<const std:
 
 Result<std::vector<Lookups::Rows>> Lookups::by_ordered_index(std::span<const std::string> keys,
                                                              const Snapshot* snapshot) const {
-  if (!possible(*cluster_->catalog(), Access::ordered) || (snapshot != nullptr && !snapshot->open()))
-    return std::vector<Rows>(keys.size());
+  if (snapshot != nullptr && !snapshot->open()) return std::vector<Rows>(keys.size());
   const Result<Homes> homes = locate(keys, snapshot);
   if (!homes) return homes.failure();
   detail::Core& core = *cluster_->core_;

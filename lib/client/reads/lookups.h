@@ -34,7 +34,6 @@ class Lookups {
   Lookups(Cluster& cluster, Table table, Access access)
       : cluster_(&cluster), table_(std::move(table)), access_(std::move(access)) {}
   const Access& access() const { return access_; }
-  static bool possible(const meta::Catalog& catalog, Access::Way way);  // false: no key would be answered
 
   // Values for all columns of a key, or for the first ones of an ordered index. False: no row has them.
   bool encode(Values values, std::string* key) const;

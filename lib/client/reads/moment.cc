@@ -1,6 +1,5 @@
 #include "client/reads/moment.h"
 
-#include "wire/replay.h"
 #include "wire/snapshot.h"
 
 namespace ndb::client {
@@ -12,7 +11,7 @@ Route Moment::choose_replica(TableId table, FragmentId fragment, Company company
   if (is_proposed || !uses_backups || primary.node == 0) return primary;
   if (company == Company::apart && (local.test(primary.node) || local.none())) return primary;
   const meta::Table& definition = *c.table(table);
-  if (c.feature_level < meta::kLevelWithBackupReads || definition.disk.any()) return primary;
+  if (definition.disk.any()) return primary;
   const std::vector<NodeId>& members = c.group(definition.distribution.groups[fragment])->members;
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;  // successive snapshots choose different members
   const std::size_t first = (epoch * kSpread >> 32) % members.size();
@@ -40,7 +39,7 @@ Route Moment::route(const meta::Catalog& now, TableId table, FragmentId fragment
   NodeId node = now.primary(id, FragmentRef{table, fragment});
   if (!has_held_it(node)) {
     const auto other = std::ranges::find_if(group->members, has_held_it);
-    const bool has_heir = node != 0 && now.feature_level >= wire::kLevelWithReplays && group->restarted <= then.view;
+    const bool has_heir = node != 0 && group->restarted <= then.view;
     if (other == group->members.end() && !has_heir) return {.fragment = fragment, .lost = true};
     if (other != group->members.end()) node = *other;
   }

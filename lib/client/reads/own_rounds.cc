@@ -1,7 +1,6 @@
 #include "client/reads/own_rounds.h"
 
 #include "base/probe.h"
-#include "wire/replay.h"
 
 namespace ndb::client {
 namespace {
@@ -35,7 +34,7 @@ void OwnRounds::call_all(wire::SnapshotStep step) {
 }
 
 bool OwnRounds::begin() {
-  if (!context_.catalog || context_.catalog->feature_level < meta::kLevelWithFewerHops) return false;
+  if (!context_.catalog) return false;
   if (rests_until_ != 0 || used_.size() >= limits::kClientEpochsMax / 2 || !find_members()) return false;
   holders_.insert(members_.begin(), members_.end());
   view_ = context_.catalog->view;
@@ -85,7 +84,7 @@ bool OwnRounds::renew(Time now) {
            holder.second >= std::max<WorkerId>(node->workers, 1);
   });
   for (const auto& [id, node] : context_.catalog->nodes) {  // a new member inherits the snapshots
-    if (used_.empty() || context_.catalog->feature_level < wire::kLevelWithReplays) break;
+    if (used_.empty()) break;
     if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
     for (WorkerId worker = 0; worker < std::max<WorkerId>(node.workers, 1); worker++) holders_.emplace(id, worker);
   }

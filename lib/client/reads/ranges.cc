@@ -18,7 +18,6 @@
 #include "base/probe.h"
 #include "client/constraints/directory.h"
 #include "client/reads/scans.h"
-#include "meta/features.h"
 #include "store/scan_cursor.h"
 #include "wire/aggregation.h"
 #include "wire/columns.h"
@@ -143,7 +142,6 @@ void Scans::ask_for_range(Scan& s, std::size_t strand, const Route& route, env::
   if (s.projection) flags |= wire::kWithColumns;
   if (s.options.groups) flags |= wire::kWithAggregates;
   std::optional<wire::SkipLocked> skips = s.options.skip_locked;
-  if (context_.catalog->feature_level < meta::kLevelWithSkipping) skips.reset();
   if (skips && skips->txn == TxnId{} && !s.merged.empty()) skips.reset();  // the owner may hold locks by now
   if (skips) flags |= wire::kSkipsLocked;
   r.flags = static_cast<std::uint8_t>(flags);

@@ -15,7 +15,6 @@
 #include "base/probe.h"
 #include "client/remedy.h"
 #include "client/reads/scans.h"
-#include "meta/features.h"
 #include "store/scan_cursor.h"
 #include "wire/aggregation.h"
 #include "wire/columns.h"
@@ -28,20 +27,13 @@ constexpr std::uint32_t kScanBit = std::uint32_t{1} << 31;
 constexpr std::uint64_t kCatalogsAsked = 8;  // so many catalogs must lack a table before it counts as missing
 constexpr std::uint32_t kCountBits = 18;
 constexpr std::uint32_t kCountMask = (std::uint32_t{1} << kCountBits) - 1;
-static_assert(limits::kClientScansMax <= UINT8_MAX);
 static_assert(limits::kClientWideScansMax < kScanBit >> kCountBits);
 }  // namespace
-
-std::uint32_t Scans::capacity() const {
-  if (!context_.catalog) return limits::kClientScansMax;
-  if (context_.catalog->feature_level < wire::kLevelWithWideScanNumbers) return limits::kClientScansMax;
-  return limits::kClientWideScansMax;
-}
 
 ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   ScanHandle h = 0;
   while (h < scans_.size() && scans_[h]->used) h++;
-  if (h > capacity()) return kNoScan;  // the last one is for foreign keys (Cluster::scan)
+  if (h > limits::kClientWideScansMax) return kNoScan;  // the last one is for foreign keys (Cluster::scan)
   if (h == scans_.size()) scans_.push_back(std::make_unique<Scan>());
   Scan& s = *scans_[h];
   std::vector<Batch> spare = std::move(s.spare);
@@ -59,6 +51,7 @@ ScanHandle Scans::open(TableId table, ScanOptions options, std::uint64_t tag) {
   if (s.options.parallel == 0) s.options.parallel = 1;
   if (s.options.range) s.options.parallel = UINT32_MAX;  // every fragment may have the next row
   s.tag = tag;
+  if (s.options.snapshot != 0 && s.moment == nullptr) scan_failed(s, Error::snapshot_interrupted);
   scans_ready_.push_back(h);
   return h;
 }
@@ -120,12 +113,12 @@ void Scans::forget_dead_nodes(Scan& s) {
 }
 
 void Scans::put_snapshot(const Scan& s, Writer& w) {
-  if (s.options.snapshot != 0) s.moment != nullptr ? s.moment->put_name(w) : w.u64(s.options.snapshot);
+  if (s.moment != nullptr) s.moment->put_name(w);
 }
 
-// A snapshot that is not from a keeper belongs to the node's own link.
+// The reads of a proposed snapshot follow its round on the node's own link.
 const Peer* Scans::peer_for(const Scan& s, const Route& route, Time now, env::Outbox& out) {
-  const bool needs_node_link = s.moment != nullptr ? s.moment->is_proposed : s.options.snapshot != 0;
+  const bool needs_node_link = s.moment != nullptr && s.moment->is_proposed;
   return needs_node_link ? links_.up(route.node, now, out) : links_.up(route, now, out);
 }
 
@@ -276,7 +269,7 @@ void Scans::ask_for_batch(const Scan& s, const Cursor& c, const Route& route, en
 void Scans::choose_columns(Scan& s) {
   std::vector<std::uint16_t> columns = std::exchange(s.options.columns, {});
   const bool has_rows = !s.options.count_only && !s.options.summary && s.options.flags != wire::kScanUncommitted;
-  if (!has_rows || s.options.groups || context_.catalog->feature_level < meta::kLevelWithProjections) return;
+  if (!has_rows || s.options.groups) return;
   const meta::Table& t = *context_.catalog->table(s.table);
   if (s.options.range) {
     for (const auto& part : t.ordered_index(s.options.range->index)->parts) columns.push_back(part.column);

@@ -77,8 +77,6 @@ class Scans {
 
   // ---- for the owner of the machine
   ScanHandle open(TableId table, ScanOptions options, std::uint64_t tag = 0);  // kNoScan: too many
-  // So many scans may be open, besides one for foreign keys.
-  std::uint32_t capacity() const;
   ScanState state(ScanHandle s) const { return scans_[s]->state; }
   Error error(ScanHandle s) const { return scans_[s]->error; }
   // The oldest batch that has arrived: rows, each u32 bytes and image. False: none now. Valid until drop.
@@ -164,7 +162,7 @@ class Scans {
     std::uint64_t tag = 0;
     std::uint64_t rows = 0, scanned = 0;
     Time deadline = 0, next_try = 0, unreached_since = 0;  // 0: nothing is late
-    std::shared_ptr<const Moment> moment;                  // of a snapshot from a keeper
+    std::shared_ptr<const Moment> moment;                  // of its snapshot
     std::shared_ptr<const Routing> routing;
     std::vector<Cursor> cursors;
     std::vector<Past> past;

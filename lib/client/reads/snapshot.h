@@ -14,8 +14,6 @@
 //   snapshot_interrupted     all members of a node group have restarted, or this client had no contact for 10 s
 //   snapshot_table_changed   the table or index is newer, or was dropped, truncated or rebuilt
 //
-// Below feature level 10, a snapshot also ends when any data node leaves or joins, and when rows move.
-//
 // One thread at a time may use a Snapshot. It has to outlive its scans.
 #pragma once
 #include <functional>

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/probe.h"
-#include "base/text.h"
 #include "client/own_node_id.h"
 #include "client/remedy.h"
 
@@ -13,13 +11,6 @@ namespace ndb::client {
 namespace {
 constexpr std::size_t kSnapshotKeyBytes = 16u << 10;  // in one call, about
 }  // namespace
-
-CallId Snapshots::call(const Member& m, const wire::SnapshotCall& head, Bytes rest) {
-  Writer body;
-  body.put(head);
-  body.raw(rest);
-  return calls_.start({m.node, m.worker, wire::Type::snapshot, std::string(body.view()), context_.options.deadline});
-}
 
 bool Snapshots::pause(Retries& retries, Time now) {
   if (retries.deadline == 0) retries.deadline = deadline_after(now, context_.options.deadline);
@@ -34,7 +25,7 @@ void Snapshots::flush(Time now, env::Outbox& out) {
   for (const SnapshotId id : opening_) {
     Snapshot& s = all_.at(id);
     if (s.retries.deadline == 0) s.retries.deadline = deadline_after(now, context_.options.deadline);
-    if (Failure f = advance(s, now, out)) attempt_failed(s, std::move(f), now);
+    if (Failure f = advance(s, now)) attempt_failed(s, std::move(f), now);
   }
   talk_to_keeper(now, out);
   std::erase_if(opening_, [&](SnapshotId id) { return !opening(id); });
@@ -44,13 +35,11 @@ void Snapshots::flush(Time now, env::Outbox& out) {
       if (!r.failure) r.failure = advance(r, p, now);
     }
     for (const Part& p : r.parts) {
-      if (r.failure) calls_.cancel(p.member.call);
+      if (r.failure) calls_.cancel(p.call);
     }
     std::erase_if(r.parts, [&read = r](const Part& p) { return read.failure || p.done == p.keys.size(); });
     busy_ = busy_ || !r.parts.empty();
   }
-  std::erase_if(ending_, [&](CallId id) { return calls_.answered(id) && (calls_.cancel(id), true); });
-  busy_ = busy_ || !ending_.empty();
 }
 
 // ---- opening and closing
@@ -132,17 +121,10 @@ void Snapshots::close(SnapshotId id) {
   fresh_ = busy_ = true;
 }
 
-// A worker whose link is gone has released the snapshot already.
 void Snapshots::release(Snapshot& s) {
   if (std::exchange(s.view, 0) != 0) keeper_.release(s.epoch);
   if (std::exchange(s.own, nullptr) != nullptr) rounds_.release(s.epoch);
   context_.moments.erase(s.number);
-  for (const Member& m : std::exchange(s.members, {})) {
-    calls_.cancel(m.call);
-    const Peer* p = links_.peer(m.node);
-    if (p != nullptr && p->state == Peer::State::up && !p->closing)
-      ending_.push_back(call(m, {wire::SnapshotStep::end, s.number, 0}));
-  }
 }
 
 void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
@@ -207,57 +189,15 @@ Failure Snapshots::await_catalog(Snapshot& s, Time now) {
   return {};
 }
 
-// It waits for all links, because only its hello tells that a node would not understand the call.
-Failure Snapshots::begin(Snapshot& s, Time now, env::Outbox& out) {
-  if (!context_.catalog) return {Error::unreachable, context_.trouble};
-  if (context_.catalog->feature_level >= meta::kLevelWithIsolation) return s.stage = Stage::queued, Failure{};
-  std::vector<Member> members;
-  Failure missing;
-  for (const auto& [id, node] : context_.catalog->nodes) {
-    if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
-    const Peer* p = links_.up(id, now, out);
-    if (p != nullptr && p->feature_level < meta::kLevelWithSnapshots) return {Error::no_snapshots, {}};
-    if (p == nullptr)
-      missing = {Error::unreachable, fmt::format("a snapshot needs node {}, which does not answer", id)};
-    for (WorkerId worker = 0; worker < std::max<WorkerId>(node.workers, 1); worker++) members.push_back({id, worker});
-  }
-  if (missing) return missing;
-  if (members.empty()) return {Error::not_ready, {}};
-  s.stage = Stage::beginning;
-  s.number = ++last_;
-  s.epoch = 0;
-  s.routing = context_.routing;
-  s.members = std::move(members);
-  for (Member& m : s.members) m.call = call(m, {wire::SnapshotStep::begin, s.number, context_.catalog->view});
-  return {};
-}
-
-Failure Snapshots::advance(Snapshot& s, Time now, env::Outbox& out) {
-  if (s.stage == Stage::pausing) {
-    if (now >= s.retries.next_try) return begin(s, now, out);
+Failure Snapshots::advance(Snapshot& s, Time now) {
+  if (s.stage == Stage::granted) return await_catalog(s, now);
+  if (s.stage != Stage::pausing) return {};
+  if (now < s.retries.next_try) {
     context_.next_tick = std::min(context_.next_tick, s.retries.next_try);
     return {};
   }
-  if (s.stage >= Stage::queued) return s.stage == Stage::granted ? await_catalog(s, now) : Failure{};
-  bool complete = true;
-  for (Member& m : s.members) {
-    if (m.call == 0) continue;
-    if (!calls_.answered(m.call)) {
-      complete = false;
-      continue;
-    }
-    const Result<std::string> answer = calls_.take(std::exchange(m.call, 0));
-    if (!answer) {
-      NDB_PROBE("client.snapshot_begins_again");
-      return answer.failure();
-    }
-    if (s.stage == Stage::beginning) s.epoch = std::max(s.epoch, Reader(*answer).u64());
-  }
-  if (!complete) return {};
-  s.stage = s.stage == Stage::beginning ? Stage::fixing : Stage::open;
-  if (s.stage == Stage::open) return {};
-  least_epoch_ = std::max(least_epoch_, s.epoch + 1);
-  for (Member& m : s.members) m.call = call(m, {wire::SnapshotStep::fix, s.number, s.epoch});
+  if (!context_.catalog) return {Error::unreachable, context_.trouble};
+  s.stage = Stage::queued;
   return {};
 }
 
@@ -271,16 +211,19 @@ ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
 ReadId Snapshots::read_along(SnapshotId id, TableId table, std::vector<Key> keys) {
   const Snapshot& s = all_.at(id);
   Read& r = reads_[++last_];
-  r.number = s.number;
   r.moment = context_.moment(s.number);
   r.table = table;
   r.keys = std::move(keys);
   r.images.resize(r.keys.size());
-  if (!s.routing->knows(table)) r.failure = {Error::snapshot_table_changed, {}};
+  if (r.moment == nullptr) {  // its proposal has failed meanwhile
+    r.failure = {Error::snapshot_interrupted, {}};
+  } else if (!s.routing->knows(table)) {
+    r.failure = {Error::snapshot_table_changed, {}};
+  }
   for (std::size_t i = 0; i < r.keys.size() && !r.failure; i++) {
     const Route route = s.routing->row(table, r.keys[i].hash);
     const auto part = std::ranges::find(r.parts, route.fragment, &Part::fragment);
-    Part& p = part != r.parts.end() ? *part : r.parts.emplace_back(Part{route.fragment, {route.node, route.worker}});
+    Part& p = part != r.parts.end() ? *part : r.parts.emplace_back(Part{route.fragment});
     p.keys.push_back(i);
   }
   fresh_ = busy_ = true;
@@ -294,33 +237,30 @@ Result<Snapshots::Images> Snapshots::take(ReadId id) {
 }
 
 void Snapshots::cancel(ReadId id) {
-  for (const Part& p : reads_.at(id).parts) calls_.cancel(p.member.call);
+  for (const Part& p : reads_.at(id).parts) calls_.cancel(p.call);
   reads_.erase(id);
 }
 
 Failure Snapshots::ask(const Read& r, Part& p) {
-  Writer keys;
-  if (r.moment != nullptr) {
-    const Route route = r.moment->route(*context_.catalog, r.table, p.fragment, Moment::company_of(r.keys.size()));
-    if (route.lost) return {Error::snapshot_interrupted, {}};
-    p.member = {route.node, route.worker};
-    keys.u64(r.moment->view());
-  }
-  for (std::size_t i = p.done; i < p.keys.size() && keys.size() < kSnapshotKeyBytes; i++)
-    keys.bytes16(r.keys[p.keys[i]].bytes);
-  const std::uint64_t name = r.moment != nullptr ? r.moment->epoch | wire::kKeptSnapshot : r.number;
-  p.member.call = call(p.member, {wire::SnapshotStep::read, name, r.table}, keys.view());
+  const Route route = r.moment->route(*context_.catalog, r.table, p.fragment, Moment::company_of(r.keys.size()));
+  if (route.lost) return {Error::snapshot_interrupted, {}};
+  Writer body;
+  body.put(wire::SnapshotCall{wire::SnapshotStep::read, r.moment->epoch | wire::kKeptSnapshot, r.table});
+  body.u64(r.moment->view());
+  for (std::size_t i = p.done; i < p.keys.size() && body.size() < kSnapshotKeyBytes; i++)
+    body.bytes16(r.keys[p.keys[i]].bytes);
+  p.call = calls_.start(
+      {route.node, route.worker, wire::Type::snapshot, std::string(body.view()), context_.options.deadline});
   return {};
 }
 
 Failure Snapshots::advance(Read& r, Part& p, Time now) {
-  if (p.member.call != 0) {
-    if (!calls_.answered(p.member.call)) return {};
-    const Result<std::string> answer = calls_.take(std::exchange(p.member.call, 0));
+  if (p.call != 0) {
+    if (!calls_.answered(p.call)) return {};
+    const Result<std::string> answer = calls_.take(std::exchange(p.call, 0));
     if (const Error e = answer.error(); e != Error::ok) {
       const bool has_moved = e == Error::node_failure || e == Error::stale_view;
-      if (has_moved && r.moment == nullptr) return {Error::snapshot_interrupted, {}};
-      if (r.moment != nullptr) r.moment->uses_backups = false;
+      r.moment->uses_backups = false;
       if (has_moved) context_.refresh();
       if (e == Error::lock_timeout && context_.for_sql_server) return answer.failure();  // table_lock_wait.h
       if (may_resend(e) && pause(p.retries, now)) return {};

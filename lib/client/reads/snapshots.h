@@ -1,6 +1,5 @@
 // A client's snapshots: it gets them from a keeper, reads rows by key in them, and closes them. A scan names its
-// snapshot in ScanOptions. Below meta::kLevelWithIsolation it opens them at every worker itself
-// (txn/reads/snapshots.h).
+// snapshot in ScanOptions.
 //
 //   SnapshotId s = m.snapshots().open();
 //   ... until !opening(s); if failure(s), only close(s) is left ...
@@ -62,25 +61,17 @@ class Snapshots {
   Time due() const { return std::min(keeper_.due(), rounds_.due()); }  // for a flush(), even if it is not busy
   bool wants_flush() const { return fresh_; }
   void flush(Time now, env::Outbox& out);
-  Epoch least_epoch() const { return least_epoch_; }  // that the client's frames must carry from now on
 
  private:
   enum class Stage : std::uint8_t {
     pausing,
-    beginning,  // at every worker,
-    fixing,     // in two calls
-    queued,     // for the next call to the keeper
+    queued,  // for the next call to the keeper
     asked,
     granted,       // the catalog of its view has not arrived yet
     awaits_round,  // of its own
     proposed,
     open,
     failed
-  };
-  struct Member {  // a worker
-    NodeId node = 0;
-    WorkerId worker = 0;
-    CallId call = 0;  // 0 = none in flight
   };
   struct Retries {
     Time deadline = 0, next_try = 0;
@@ -93,7 +84,6 @@ class Snapshots {
     View view = 0;  // 0: it is not from a keeper
     std::shared_ptr<const Routing> routing;
     std::shared_ptr<Moment> own;  // null: it is not from a round of its own
-    std::vector<Member> members;
     Retries retries;
     Time reached_at = 0;  // since then some node has been out of reach
     Time opened_at = 0;
@@ -102,14 +92,13 @@ class Snapshots {
   };
   struct Part {  // the keys of a read that one fragment has
     FragmentId fragment = 0;
-    Member member;
+    CallId call = 0;  // 0 = none in flight
     std::vector<std::size_t> keys{};
     std::size_t done = 0;
     Retries retries{};
   };
   struct Read {
-    std::uint64_t number = 0;
-    std::shared_ptr<const Moment> moment;  // null: it is not from a keeper
+    std::shared_ptr<const Moment> moment;
     TableId table = 0;
     std::vector<Key> keys;
     Images images;
@@ -117,8 +106,7 @@ class Snapshots {
     Failure failure;
   };
 
-  Failure advance(Snapshot& s, Time now, env::Outbox& out);
-  Failure begin(Snapshot& s, Time now, env::Outbox& out);
+  Failure advance(Snapshot& s, Time now);
   void talk_to_keeper(Time now, env::Outbox& out);
   void run_own_rounds(Time now, env::Outbox& out);
   void begin_own_round();
@@ -130,7 +118,6 @@ class Snapshots {
   void release(Snapshot& s);
   Failure advance(Read& r, Part& p, Time now);
   Failure ask(const Read& r, Part& p);
-  CallId call(const Member& m, const wire::SnapshotCall& head, Bytes rest = {});
   bool pause(Retries& retries, Time now);  // false: the deadline has passed
 
   Context& context_;
@@ -141,12 +128,10 @@ class Snapshots {
   std::map<SnapshotId, Snapshot> all_;
   std::set<SnapshotId> opening_;
   std::map<ReadId, Read> reads_;
-  std::vector<CallId> ending_;
   std::map<std::string, bool> is_local_;  // by address
   NodeSet local_;                         // in this view:
   View local_view_ = 0;
   std::uint64_t last_ = 0;  // of ids and numbers
-  Epoch least_epoch_ = 0;
   Time named_with_ = 0;  // the list of that time
   bool busy_ = false, fresh_ = false;
 };

@@ -1,4 +1,4 @@
-// The C++ API of aggregates, in a cluster below the feature level at which data nodes compute them.
+// The C++ API of aggregates.
 #include <catch2/catch.hpp>
 
 #include "client/reads/aggregate.h"
@@ -61,14 +61,13 @@ TEST_CASE("aggregate: a range and a filter give groups whose values print as in 
   CHECK(s.fake.range_rows == 30);
 }
 
-TEST_CASE("aggregate: it fails for a bad request, too many groups and an interruption") {
+TEST_CASE("aggregate: it fails for a bad request and for too many groups") {
   Sales s;
   const auto error = [&](const client::AggregateOptions& o) {
     return client::aggregate(*s.cluster, s.table, o).error();
   };
   CHECK(error({.group_by = {7}}) == Error::no_such_column);
   CHECK(error({.group_by = {0}, .bytes_max = 1000}) == Error::too_many_groups);
-  CHECK(error({.group_by = {0}, .interrupted = [] { return true; }}) == Error::cancelled);
 }
 
 TEST_CASE("range_of_filter: only comparisons that all rows pass bound the range") {

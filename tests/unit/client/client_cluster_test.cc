@@ -175,6 +175,17 @@ TEST_CASE("a scan gives each row once; a count is repeated when it fails on the 
   CHECK(*n == 10);
 }
 
+TEST_CASE("a cluster below the feature level of the previous release is refused") {
+  tests::FakeCluster fake;
+  client::ClientOptions options = fake.options();
+  options.catalog = nullptr;
+  options.data_nodes = {{"10.0.0.1", 1001}};
+  CHECK(client::Cluster::connect(options, fake.host(), 50 * kMillisecond).ok());
+  fake.catalog.feature_level = meta::kNewestLevel - 2;
+  const auto refused = client::Cluster::connect(options, fake.host(), 50 * kMillisecond);
+  CHECK_THAT(refused.failure().sentence(), Catch::Contains("ndb-mgm upgrade"));
+}
+
 TEST_CASE("tables that appear later are found; others are not") {
   World w;
   auto t = accounts();

@@ -11,7 +11,6 @@ namespace {
 // docs (id, number, body), unique (number). The data nodes keep their catalog until a test changes it.
 struct Docs {
   Docs() {
-    fake.catalog.feature_level = meta::kNewestLevel;
     meta::CreateTable create;
     create.table.name = "docs";
     create.table.columns = {{.name = "id", .type = meta::Type::integer, .nullable = false},

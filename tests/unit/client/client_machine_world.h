@@ -21,6 +21,7 @@ inline std::shared_ptr<meta::Catalog> two_nodes(View view = 10, FragmentId fragm
   c->cluster_id = 77;
   c->name = "MC";
   c->started = true;
+  c->feature_level = meta::kNewestLevel;
   c->next_table = 2;
   for (NodeId id = 1; id <= 2; id++) {
     meta::Node n;
@@ -259,6 +260,7 @@ inline client::ClientOptions with_catalog(std::shared_ptr<const meta::Catalog> c
   o.seed = 1;
   o.catalog = std::move(c);
   o.slots = 8;
+  o.outlives_nodes = false;  // the simulator tests replays
   return o;
 }
 

@@ -169,7 +169,7 @@ TEST_CASE("an index that is gone, or not ready") {
   REQUIRE(p.change(drop).changed);
   ScanOptions o;
   o.range = r;
-  auto scan = p.cluster->scan(p.table, o);
+  auto scan = p.cluster->scan_fragments(p.table, o);
   REQUIRE(scan);
   Bytes image;
   auto more = scan->next(&image);
@@ -183,7 +183,7 @@ TEST_CASE("a range that has lost its cursors goes on, unless a row has crossed t
   ScanOptions o;
   REQUIRE(set_range(*p.table.orders()[1], {}, {}, {}, &o.range.emplace()) == Error::ok);
   o.range->descending = descending;
-  auto scan = p.cluster->scan(p.table, o);
+  auto scan = p.cluster->scan_fragments(p.table, o);
   std::multiset<std::int64_t> given;
   const auto read = [&](std::size_t most) {
     for (Bytes image; given.size() < most;) {

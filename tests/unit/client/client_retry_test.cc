@@ -5,7 +5,6 @@
 #include "client/retry.h"
 #include "unit/client/client_machine_world.h"
 #include "wire/client_rights.h"
-#include "wire/scan_number.h"
 
 using namespace ndb;
 using client::Retry;
@@ -99,24 +98,14 @@ TEST_CASE("retry: a wait ends with the error of its cause") {
   }
 }
 
-TEST_CASE("bounds: a client has more than 255 scans only if all nodes can tell them apart") {
-  const bool is_wide = GENERATE(false, true);
-  const auto catalog = test::two_nodes();
-  catalog->feature_level = wire::kLevelWithWideScanNumbers;
-  if (!is_wide) catalog->feature_level--;
-  test::World w(test::with_catalog(catalog));
-  for (std::uint32_t i = 0; i <= limits::kClientScansMax; i++) w.machine.scans().open(test::kTable, {});
-  CHECK((w.machine.scans().open(test::kTable, {}) != client::kNoScan) == is_wide);
-}
-
 TEST_CASE("bounds: the application's scans leave the last one to foreign keys") {
   const auto cluster = cluster_in_virtual_time();
   const auto table = cluster->known_table("t");
   REQUIRE(table);
   std::vector<Result<client::Scan>> scans;
-  for (std::uint32_t i = 0; i < limits::kClientScansMax; i++) scans.push_back(cluster->scan(*table));
+  for (std::uint32_t i = 0; i < limits::kClientWideScansMax; i++) scans.push_back(cluster->scan_fragments(*table));
   CHECK(scans.back().ok());
-  CHECK(cluster->scan(*table).error() == Error::too_many_open);
+  CHECK(cluster->scan_fragments(*table).error() == Error::too_many_open);
 }
 
 TEST_CASE("bounds: a write that gets no transaction number says so") {

@@ -7,7 +7,6 @@ using namespace ndb;
 
 TEST_CASE("a long value is whole or refused, whenever a restart undoes the parts that were written last") {
   tests::FakeCluster fake;
-  fake.catalog.feature_level = meta::kNewestLevel;
   meta::CreateTable create;
   create.table.name = "doc";
   create.table.columns = {{.name = "id", .type = meta::Type::bigint, .nullable = false},

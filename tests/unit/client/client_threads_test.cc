@@ -71,7 +71,8 @@ TEST_CASE_METHOD(Silence, "an interruption ends the wait of a read and of a scan
   CHECK(reader.read(table, row, &image, client::Lock::exclusive).error() == Error::cancelled);
   CHECK_FALSE(reader.open());
   Bytes next;
-  CHECK(cluster->scan(table)->next(&next).error() == Error::cancelled);
+  CHECK(cluster->scan(table).error() == Error::cancelled);
+  CHECK(cluster->scan_fragments(table)->next(&next).error() == Error::cancelled);
   client::Transaction writer = cluster->begin();
   REQUIRE_FALSE(writer.insert(table, row));
   const Time before = cluster->now();
