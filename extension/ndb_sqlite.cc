@@ -172,8 +172,8 @@ void ndb_isolation(sqlite3_context* context, int, sqlite3_value** values) {
   auto& state = static_cast<Extension*>(sqlite3_user_data(context))->state;
   if (state.cluster == nullptr) return fail(context, "there is no cluster yet; SELECT ndb_connect()");
   const auto* level = reinterpret_cast<const char*>(sqlite3_value_text(values[0]));
-  const Result<bool> applies = sql::choose_isolation(state, level == nullptr ? "" : level);
-  applies ? sqlite3_result_int(context, *applies ? 1 : 0) : fail(context, applies.failure().sentence());
+  const Failure failure = sql::choose_isolation(state, level == nullptr ? "" : level);
+  failure ? fail(context, failure.sentence()) : sqlite3_result_int(context, 1);
 }
 
 void end(void* extension) {

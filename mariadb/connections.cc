@@ -108,11 +108,6 @@ Result<std::shared_ptr<client::Cluster>> clone_connection(const client::Cluster&
   return cluster;
 }
 
-std::uint32_t sessions_per_connection(const meta::Catalog& catalog) {
-  if (catalog.feature_level < wire::kLevelWithWideScanNumbers) return limits::kSessionsPerNarrowClient;
-  return limits::kSessionsPerClient;
-}
-
 bool is_broken(const client::Cluster& cluster) {
   try {
     return cluster.catalog() == nullptr;
@@ -195,7 +190,7 @@ std::size_t Connections::choose_connection() {
   const client::Cluster& first = *pool_.front();
   if (pool_.size() == kConnectionsMax) return emptiest;
   if (is_broken(first)) return emptiest;
-  if (counts[emptiest] < sessions_per_connection(*first.catalog())) return emptiest;
+  if (counts[emptiest] < limits::kSessionsPerClient) return emptiest;
   auto added = clone_connection(first);
   if (!added) return emptiest;
   pool_.push_back(std::move(*added));
@@ -262,8 +257,6 @@ void Connections::connect() {
     if (!cluster) return note_contact(cluster.failure().sentence());
     const auto catalog = (*cluster)->catalog();
     if (size_ != 0 && catalog->cluster_id == cluster_id_) return;
-    if (catalog->feature_level < meta::kLevelWithMarks)
-      return note_contact("the cluster's feature level is too low for SQL servers: run 'ndb-mgm upgrade'");
     pool.push_back(std::move(*cluster));
   }
   const auto cluster_id = pool.front()->catalog()->cluster_id;
@@ -307,10 +300,9 @@ void Connections::keep_contact() {
 
 void Connections::run() {
   my_thread_init();
-  const Time beat = std::clamp(settings::definition_lease() / 3, 20 * kMillisecond, kRetryPause);
   do {
     contain([this] { keep_contact(); });
-  } while (pause(in_contact() && membership().polls() ? beat : kRetryPause));
+  } while (pause(kRetryPause));
   my_thread_end();
 }
 

@@ -103,7 +103,6 @@ Failure ha_ndb::bind() {
 int ha_ndb::open(const char*, int, uint) {
   const TableCopy* copy = TableCopy::of(ha_thd());
   is_copy_ = copy != nullptr && copy->is_at(table_share->normalized_path.str);
-  dictionary().renew(ha_thd());
   Failure failure = bind();
   if (!failure && !await_other_servers({})) failure = bind();
   if (failure.error == Error::version_moved || failure.error == Error::no_such_table) {
@@ -126,7 +125,6 @@ int ha_ndb::close() {
 }
 
 int ha_ndb::discover_check_version() {
-  dictionary().renew(current_thd);
   // start_stmt() reports a failure. SHOW does not get there, and learns of it in the discovery.
   if (await_other_servers({}) && (sql_command_flags[current_thd->lex->sql_command] & CF_STATUS_COMMAND) != 0) return 1;
   const bool is_old = generation_ != dictionary().generation() && bind();

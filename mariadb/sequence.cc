@@ -37,8 +37,7 @@ class SequenceRow {
   // If the row is still as `expected`, that takes one round trip instead of two.
   Failure update(bool is_durable, const std::optional<SequenceState>& expected,
                  const std::function<void(SequenceState&)>& change) const {
-    const auto cluster = connections().get();
-    if (expected && cluster && (*cluster)->catalog()->feature_level >= meta::kLevelWithFewerHops) {
+    if (expected) {
       SequenceState state = *expected;
       change(state);
       Failure failure = in_transaction(is_durable, [&](client::Transaction& x) {
@@ -165,7 +164,6 @@ class SequenceHandler final : public ha_ndb {
   }
   int open(const char* path, int, uint) override {
     return run([&]() -> Failure {
-      dictionary().renew(ha_thd());
       const auto known = dictionary().find(TableName::of_path(path));
       if (!known) return known.failure();
       if ((*known)->table.definition().columns.size() != SequenceState::kNumbers + 1) return {Error::no_such_table, {}};

@@ -39,11 +39,8 @@ MYSQL_SYSVAR_ULONGLONG(row_cache_size, row_cache_value, PLUGIN_VAR_RQCMDARG,
 MYSQL_SYSVAR_UINT(wait_connected, wait_connected_value, kAtStart,
                   "Seconds that the server's start waits for the cluster before it goes on without it", nullptr,
                   nullptr, 5, 0, 3600, 0);
-MYSQL_SYSVAR_UINT(
-    definition_lease, lease_value, kAtStart,
-    "Milliseconds for which the server trusts its definitions of tables, and for which a change of one "
-    "waits for the other servers, while one of them is of release 1.2 or earlier; the same on all servers",
-    nullptr, nullptr, 60, 0, 10000, 0);
+MYSQL_SYSVAR_UINT(definition_lease, lease_value, kAtStart, "Accepted for existing option files; it has no effect",
+                  nullptr, nullptr, 60, 0, 10000, 0);
 MYSQL_THDVAR_UINT(autoincrement_prefetch_sz, PLUGIN_VAR_RQCMDARG,
                   "AUTO_INCREMENT numbers that the server takes in advance; with 1, numbers ascend across servers",
                   nullptr, nullptr, 1, 1, 65536, 0);
@@ -159,7 +156,6 @@ unsigned connections() {
 
 std::size_t row_cache_bytes() { return row_cache_value; }
 Time wait_connected() { return wait_connected_value * kSecond; }
-Time definition_lease() { return lease_value * kMillisecond; }
 // A definition is durable at once, so the rows that it copies must be, too: their original goes next.
 bool durable(THD* thd) {
   if (TableCopy::of(thd) != nullptr) return false;  // the exchange waits for the disks

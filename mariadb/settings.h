@@ -16,7 +16,6 @@ std::string tls_search_path();  // empty = the default of ndb(7)
 unsigned connections();
 std::size_t row_cache_bytes();
 Time wait_connected();
-Time definition_lease();
 bool durable(THD* thd);
 unsigned prefetched_numbers(THD* thd);
 Time lock_wait_timeout(THD* thd);

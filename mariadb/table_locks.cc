@@ -76,10 +76,9 @@ meta::TableLockId lock_in_the_way(const meta::Catalog& catalog, const std::strin
 
 }  // namespace
 
-HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder)
-    : cluster_(std::move(cluster)), ends_everywhere_(holder.has_value()) {
+HeldLock::HeldLock(std::shared_ptr<client::Cluster> cluster) : cluster_(std::move(cluster)) {
   static std::atomic<std::uint32_t> taken{std::random_device()()};  // a session's ids must not repeat
-  const auto connection = holder.value_or(current_thd == nullptr ? 0 : current_thd->thread_id);
+  const auto connection = static_cast<std::uint32_t>(current_thd == nullptr ? 0 : current_thd->thread_id);
   id_ = std::max<meta::TableLockId>(meta::TableLockId{++taken} << 32 | connection, 1);
   const std::lock_guard lock(owned_mutex);
   held_locks[id_] = this;
@@ -93,56 +92,30 @@ HeldLock::~HeldLock() {
       abandoned_locks.push_back({id_, cluster_});
       if (abandoned_locks.size() > kAbandonedLocksKept) abandoned_locks.pop_front();
     }
-    if (is_refused_ || !connections().in_contact() || unlock_soon(*cluster_, id_)) return;
-    ends_everywhere_ ? await_everywhere(false) : void(dictionary().refresh(os::monotonic_now()));
+    if (!connections().in_contact() || unlock_soon(*cluster_, id_)) return;
+    ends_everywhere_ ? await_end_everywhere() : void(dictionary().refresh(os::monotonic_now()));
   });
 }
 
 // Other servers may ask any data node.
-void HeldLock::await_everywhere(bool is_held) const {
+void HeldLock::await_end_everywhere() const {
   constexpr ulong kPauseMicroseconds = 200;
   Version version = 0;
   for (const Time end = os::monotonic_now() + kUnlockPatience; os::monotonic_now() < end;
        my_sleep(kPauseMicroseconds)) {
     if (version == 0 && dictionary().refresh_if_in_contact(os::monotonic_now())) {
       const auto catalog = dictionary().catalog();
-      if (catalog && (*catalog)->locks.contains(id_) == is_held) version = (*catalog)->version;
+      if (catalog && !(*catalog)->locks.contains(id_)) version = (*catalog)->version;
     }
     if (version != 0 && client::TableLocker(*cluster_).all_workers_know(version)) return;
   }
-}
-
-Result<std::unique_ptr<HeldLock>> HeldLock::try_name(const std::string& name, std::uint32_t holder) {
-  const auto patience = [](const Failure&) {
-    if (current_thd != nullptr && current_thd->killed != NOT_KILLED) return Failure{Error::cancelled, {}};
-    return connections().in_contact() ? Failure{} : Failure{Error::unreachable, connections().trouble()};
-  };
-  auto cluster =
-      connections().in_contact() ? connections().get() : Failure{Error::unreachable, connections().trouble()};
-  if (!cluster) return cluster.failure();
-  std::unique_ptr<HeldLock> lock(new HeldLock(*cluster, holder));
-  const Failure failure =
-      client::TableLocker(**cluster).lock(lock->id_, {{name, meta::TableLockMode::named}}, patience);
-  lock->is_refused_ = failure.error == Error::row_locked;
-  if (failure) return failure;
-  lock->await_everywhere(true);
-  if (Failure f = lock->check()) return f;
-  return lock;
-}
-
-std::optional<std::uint32_t> holder_of_name(const std::string& name) {
-  const auto catalog = dictionary().catalog();
-  if (!catalog) return std::nullopt;
-  const auto has_it = [&](const auto& l) { return l.second.is_named() && l.second.tables.front().name == name; };
-  const auto lock = std::ranges::find_if((*catalog)->locks, has_it);
-  return lock == (*catalog)->locks.end() ? std::nullopt : std::optional(static_cast<std::uint32_t>(lock->first));
 }
 
 Result<std::unique_ptr<HeldLock>> HeldLock::take(THD* thd, std::shared_ptr<client::Cluster> cluster,
                                                  std::vector<meta::LockedTable> tables) {
   auto metadata = ClusterLock::take(thd, metadata_locks_for(tables, *cluster->catalog()));
   if (!metadata) return metadata.failure();
-  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster), std::nullopt));
+  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(cluster)));
   lock->metadata_ = std::move(*metadata);
   lock->ends_everywhere_ = lock->metadata_ != nullptr;  // the statements that have waited must not meet it
   if (Failure f = lock->acquire(thd, std::move(tables), kMetadataLockStage)) return f;
@@ -155,7 +128,7 @@ Result<std::unique_ptr<HeldLock>> HeldLock::stop_other_programs(THD* thd, const 
   if ((*catalog)->feature_level < meta::kLevelWithGlobalLocks) return std::unique_ptr<HeldLock>();
   auto cluster = Session::of(thd).connection();
   if (!cluster) return cluster.failure();
-  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(*cluster), std::nullopt));
+  std::unique_ptr<HeldLock> lock(new HeldLock(std::move(*cluster)));
   lock->ends_everywhere_ = true;
   std::vector<meta::LockedTable> tables{meta::kSpareServers};
   if (table != nullptr) tables.push_back({table->name, meta::TableLockMode::read});
@@ -198,7 +171,7 @@ Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<cl
     if (const meta::Table* found = find_table(**catalog, TableName::of_path(t->s->normalized_path.str)))
       tables.push_back({found->name, writes ? meta::TableLockMode::write : meta::TableLockMode::read});
   }
-  if (tables.empty() || (*catalog)->feature_level < meta::kLevelWithTableLocks) return std::unique_ptr<HeldLock>();
+  if (tables.empty()) return std::unique_ptr<HeldLock>();
   if (tables.size() > meta::kLockedTablesMax)
     return Failure{Error::not_supported, fmt::format("a lock covers at most {} tables", meta::kLockedTablesMax)};
   return HeldLock::take(thd, std::move(cluster), std::move(tables));

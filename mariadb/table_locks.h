@@ -18,8 +18,6 @@ class HeldLock {
   // Against the programs that are no SQL servers, once metadata locks have stopped those that are. It stops the writers
   // of `table`, or all commits if that is null. The result is null below meta::kLevelWithGlobalLocks.
   static Result<std::unique_ptr<HeldLock>> stop_other_programs(THD* thd, const meta::Table* table);
-  // A named lock, without waiting: row_locked if another server has it. Its id ends in the 32 bits of `holder`.
-  static Result<std::unique_ptr<HeldLock>> try_name(const std::string& name, std::uint32_t holder);
   ~HeldLock();
   HeldLock(const HeldLock&) = delete;
   HeldLock& operator=(const HeldLock&) = delete;
@@ -33,19 +31,16 @@ class HeldLock {
 
  private:
   friend void tend_table_locks();
-  HeldLock(std::shared_ptr<client::Cluster> cluster, std::optional<std::uint32_t> holder);
+  explicit HeldLock(std::shared_ptr<client::Cluster> cluster);
   Failure acquire(THD* thd, std::vector<meta::LockedTable> tables, const char* stage);
-  void await_everywhere(bool is_held) const;
+  void await_end_everywhere() const;
 
   const std::shared_ptr<client::Cluster> cluster_;
   std::shared_ptr<ClusterLock> metadata_;
   std::atomic<Version> since_{0};  // 0: it is not granted yet
-  bool ends_everywhere_;
+  bool ends_everywhere_ = false;
   meta::TableLockId id_ = 0;
-  bool is_refused_ = false;
 };
-
-std::optional<std::uint32_t> holder_of_name(const std::string& name);  // as far as the dictionary knows
 
 // For LOCK TABLES and FLUSH TABLES .. WITH READ LOCK. Null: the statement's tables are locked only on this server.
 Result<std::unique_ptr<HeldLock>> lock_named_tables(THD* thd, std::shared_ptr<client::Cluster> cluster);

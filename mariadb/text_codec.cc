@@ -71,8 +71,7 @@ std::optional<std::string> TextCodec::utf8_of(Bytes text, bool keeps_ascii_apart
 bool TextCodec::encode(Bytes* text, std::string* scratch) const {
   if (is_ascii_) {
     *text = *scratch = store::with_ascii_escapes(*text);
-    const auto catalog = dictionary().catalog();
-    return catalog && (*catalog)->feature_level >= meta::kLevelWithAsciiEscapes;
+    return true;
   }
   std::optional<std::string> utf8 = utf8_of(*text, false);
   if (utf8 && escapes_ && is_same(*utf8)) utf8 = utf8_of(*text, true);

@@ -19,8 +19,7 @@ constexpr Time kPrompt = 2 * kSecond;            // within this, it knows well e
 constexpr Time kSilence = 10 * kSecond;          // then it looks whether its cluster still exists
 constexpr Time kArchivePatience = 30 * kSecond;  // with the cluster, while it starts and stops
 constexpr Time kUploadPatience = 20 * kSecond;   // the same with the remote
-constexpr Time kLevelEvery = 60 * kSecond;
-constexpr Time kLookEvery = 10 * kSecond;  // after a gap, for a new backup
+constexpr Time kLookEvery = 10 * kSecond;        // after a gap, for a new backup
 
 Failure of_another_cluster(const ArchiveFiles& files) {
   return {Error::wrong_cluster,
@@ -40,7 +39,6 @@ Failure Archiver::run() {
   if (!cluster) return cluster.failure();
   const std::uint64_t id = (*cluster)->catalog()->cluster_id;
   if (position_.head.cluster != 0 && position_.head.cluster != id) return of_another_cluster(files_);
-  if (Failure f = read_level()) return f;
   position_.head.cluster = id;
   if (options_.remote.empty()) return follow_across_gaps(**cluster);
   uploader_.emplace(files_, options_.remote, id, options_.passphrases);
@@ -67,15 +65,6 @@ Failure Archiver::follow_across_gaps(client::Cluster& cluster) {
     segment_ = {};
     has_new_definitions_ = true;
   }
-}
-
-// While an archiver of the previous release may continue this archive, the position stays as that one reads it.
-Failure Archiver::read_level() {
-  if (position_seal_.recipient == options_.seal.recipient) return {};
-  level_read_ = os::monotonic_now();
-  const auto level = admin::read_feature_level(tool_);
-  if (level && *level >= meta::kLevelWithWholeBackups) position_seal_ = options_.seal;
-  return level.failure();
 }
 
 // The cluster forgets old backups, so a gap cannot stay noted for ever. REQUIRES: the position is written.
@@ -117,7 +106,6 @@ Failure Archiver::follow(client::Cluster& cluster) {
     next_flush = cluster.now() + options_.lag / 2;
     if (Failure f = flush()) return f;
     if (!stopping) deadline = kNever;
-    if (!stopping && os::monotonic_now() > level_read_ + kLevelEvery) (void)read_level();  // or next time
     if (!stopping) look_for_backup();
     if (reporter_) continue;
     if (Failure f = announce_start()) return f;
@@ -192,7 +180,7 @@ Failure Archiver::flush() {
   const std::string name = feed::segment_file(segment_.after());
   if (Failure f = files_.write(name, segment_.encode(position_.head.cluster, options_.seal), 0640)) return f;
   if (Failure f = std::exchange(listed_, name) != name ? files_.list_segment(name) : Failure{}) return f;
-  if (Failure f = position_.write(files_.directory(), position_seal_)) return f;
+  if (Failure f = position_.write(files_.directory(), options_.seal)) return f;
   {
     const std::lock_guard lock(written_mutex_);
     written_ = {position_.head.since, position_.head.epoch, position_.head.time_ms};

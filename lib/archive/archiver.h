@@ -45,7 +45,6 @@ class Archiver {
   void upload_segment();
   Failure announce_start();
   meta::Archiver state() const;  // for any thread
-  Failure read_level();
   void look_for_backup();
 
   admin::Client& tool_;
@@ -54,8 +53,7 @@ class Archiver {
   const std::function<bool()> interrupted_;
   const ArchiveFiles files_;
   ArchivePosition position_;
-  feed::SealOptions position_seal_;  // none until the feature level allows it
-  Time level_read_ = 0, next_look_ = 0;
+  Time next_look_ = 0;
   feed::SegmentWriter segment_;
   bool unwritten_ = false;
   std::string listed_;  // the last segment that this process has added to the list

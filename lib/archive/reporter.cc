@@ -51,13 +51,13 @@ class AllServers {
     return {};
   }
 
-  // After the first server that has taken `keys`, the others get `later`, unless that is empty.
-  Failure tell(admin::Client::Keys keys, Time patience, const admin::Client::Keys& later = {}) {
+  // After the first server that has taken `keys`, the others get `later`.
+  Failure tell(admin::Client::Keys keys, Time patience, const admin::Client::Keys& later) {
     Failure last;
     for (admin::Management& server : servers_) {
       const Failure failure = server.request("ndb report archiver", keys, {}, patience).failure();
       if (failure && !admin::Client::unknown_command(failure)) last = failure;
-      if (!failure && !later.empty()) keys = later;
+      if (!failure) keys = later;
     }
     return last;
   }
@@ -69,7 +69,6 @@ class AllServers {
       const auto reply = server.request("ndb note protection", {}, view::json_of_record(note), kReportPatience);
       if (reply) return Version{std::strtoull(reply->value("version").c_str(), nullptr, 10)};
       last = reply.failure();
-      if (admin::keeps_no_protection(last)) break;
     }
     return last;
   }
@@ -77,14 +76,6 @@ class AllServers {
  private:
   std::list<admin::Management> servers_;  // the first is that of the connect string
 };
-
-admin::Client::Keys keys_of(std::uint64_t cluster, const meta::Archiver& state) {
-  const Time behind = std::max<Time>(0, os::unix_now_ns() - static_cast<Time>(state.current_ms) * kMillisecond);
-  return {{"directory", reported(state.directory)}, {"cluster", hex(cluster)},
-          {"host", reported(state.host)},           {"remote", reported(state.remote)},
-          {"lag_s", std::to_string(state.lag_s)},   {"behind_s", std::to_string(behind / kSecond)},
-          {"gap", state.has_gap ? "1" : "0"},       {"trouble", reported(state.trouble)}};
-}
 
 class Reports {
  public:
@@ -100,7 +91,6 @@ class Reports {
     untold_.insert(untold_.end(), findings.begin(), findings.end());
     untold_.resize(std::min(untold_.size(), kUntoldMax));
     const Failure failure = state == noted_ && now < repeat_at_ ? Failure{} : note_state(state);
-    if (admin::keeps_no_protection(failure)) (void)servers_.tell(keys_of(cluster_, state), kReportPatience);
     // They follow the state, so that they can cut their holes out of its span.
     while (!failure && !untold_.empty()) {
       if (note({.kind = meta::ProtectionNote::Kind::inspection, .inspection = untold_.front()})) break;

@@ -1,8 +1,7 @@
 // Tells the cluster how far an archive is, so that `ndb-mgm check` and the metrics know what a restore could reach, and
 // notice a dead or late archiver. It has its own thread: a server that does not answer must not delay the archive.
 //
-// From feature level 12 on, one management server puts each report into the metadata log. Below it, every server gets
-// a report once a second, and remembers the archiver by itself.
+// One management server puts each report into the metadata log.
 #pragma once
 #include <functional>
 #include <thread>

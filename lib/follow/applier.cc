@@ -93,9 +93,7 @@ bool Applier::has_refreshed(Time now, client::ClientMachine& m) {
     m.refresh();
     return false;
   }
-  if (!definitions_)
-    target_.follows_events = target_.source.has_events && catalog->feature_level >= meta::kLevelWithJournal;
-  if (target_.follows_events) {
+  if (target_.source.has_events) {
     if (!journal_.reach(now, m, catalog->view)) return false;
     if (!journal_.events().empty()) version_wanted_ = std::max(version_wanted_, journal_.events().back().version);
     if (catalog->version < version_wanted_) return true;  // the journal is ahead
@@ -166,10 +164,6 @@ Failure Applier::begin() {
     if (!target_.source.has_events) {  // else they tell which tables are older
       if (Failure f = target_.lose_earlier_rows("the source")) return f;
     }
-  }
-  if (target_.source.has_events && !target_.follows_events) {
-    const std::string loss = "changes of definitions are followed as without --definitions";
-    if (Failure f = target_.lose(loss, "run 'ndb-mgm upgrade' in this cluster")) return f;
   }
   definitions_.emplace(target_);
   if (target_.options.two_way)

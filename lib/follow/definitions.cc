@@ -7,7 +7,7 @@ namespace ndb::follow {
 
 Failure Definitions::take(feed::Event e) {
   const bool past = e.epoch <= target_.position.number ||
-                    (e.existing ? !opened_ : target_.follows_events && e.number < target_.next_event());
+                    (e.existing ? !opened_ : target_.source.has_events && e.number < target_.next_event());
   const bool keeps_earlier_rows = e.existing && !opened_ && e.newest && !e.emptied_later;
   if (keeps_earlier_rows && target_.source.has_events && target_.begins_late()) {
     if (Failure f = target_.lose_earlier_rows("table '" + e.after->name + "'")) return f;
@@ -26,8 +26,8 @@ Failure Definitions::take(feed::Event e) {
 // Whatever the source has at the position becomes an event `existing`.
 Failure Definitions::open() {
   if (std::exchange(opened_, true)) return {};
-  if (!target_.follows_events) target_.forget_events();
-  if (target_.follows_events && target_.number("events", "version") == 0)
+  if (!target_.source.has_events) target_.forget_events();
+  if (target_.source.has_events && target_.number("events", "version") == 0)
     target_.note("events", "version", target_.catalog->version);
   std::vector<std::string> tables;
   for (const auto& [name, e] : databases_) target_.events.push_back(e);
@@ -57,7 +57,7 @@ Result<Order> Definitions::next() {
     if (order && *order && target_.done.contains(order->text()))
       return {Error::bad_definition, fmt::format("'{}' has no effect here: {:.300}", order->command, order->bulk)};
     if (!order || *order) return order;
-    if (target_.follows_events && !e.existing)
+    if (target_.source.has_events && !e.existing)
       target_.note("events", "next", std::max(target_.next_event(), e.number + 1));
     target_.done.clear();
   }
@@ -66,14 +66,14 @@ Result<Order> Definitions::next() {
 
 text::Keys Definitions::provenance(const Order& order) const {
   meta::Provenance from{{target_.source.cluster}};
-  if (target_.follows_events) from.identity = order.identity;
-  if (target_.follows_events && !order.optional) from.origin.event = target_.events.front().number;
-  return target_.has_identities() ? text::write_provenance(from) : text::Keys{};
+  if (target_.source.has_events) from.identity = order.identity;
+  if (target_.source.has_events && !order.optional) from.origin.event = target_.events.front().number;
+  return text::write_provenance(from);
 }
 
 void Definitions::carried_out(const Order& order, const Failure& refusal) {
   target_.done.insert(order.text());
-  if (refusal && target_.has_identities())  // below that level, it may just lack revisions
+  if (refusal)
     target_.warn(fmt::format("this cluster does not follow '{}': {}", order.command.substr(4), refusal.sentence()));
 }
 
@@ -89,7 +89,7 @@ Failure Definitions::explain(const Failure& refusal) const {
 }
 
 Result<Order> Definitions::follow(const feed::Event& e) {
-  if (e.before || e.after) return target_.follows_events ? follow_table(e) : guesser_.follow(e);
+  if (e.before || e.after) return target_.source.has_events ? follow_table(e) : guesser_.follow(e);
   if (e.existing && target_.next_event() != 0) return Order{};  // an earlier run has met it
   if (target_.is_echo(e) && (!e.database_after || target_.yields())) return Order{};
   if (e.database_before || e.database_after) return follow_database(e);
@@ -112,8 +112,7 @@ Result<Order> Definitions::follow_table(const feed::Event& e) {
 }
 
 Order Definitions::follow_database(const feed::Event& e) {
-  const std::uint8_t level = target_.catalog->feature_level;
-  const meta::Database d = at_level(e.database_after ? *e.database_after : *e.database_before, level);
+  const meta::Database& d = e.database_after ? *e.database_after : *e.database_before;
   const meta::Database* here = target_.catalog->databases.find(d.name);
   if (!e.database_after) {
     if (here == nullptr || target_.options.keeps_dropped) return {};
@@ -130,7 +129,7 @@ Order Definitions::follow_database(const feed::Event& e) {
   const auto last = std::find_if(journal.rbegin(), journal.rend(), [&](const meta::SchemaEvent& own) {
     return own.database_after && own.database_after->name == here->name;
   });
-  const bool unchanged = (!echo && e.database_before && same_options(at_level(*e.database_before, level), *here)) ||
+  const bool unchanged = (!echo && e.database_before && same_options(*e.database_before, *here)) ||
                          (last != journal.rend() && last->origin.cluster == target_.source.cluster);
   const bool takes = !e.existing && (unchanged || target_.yields());
   return takes && !same_options(*here, d) ? database_order("alter", d) : Order{};

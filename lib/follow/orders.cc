@@ -98,17 +98,17 @@ Result<Order> order_towards(Target& target, const TableState& here, const TableS
     return target.stop_at({by_names(*other), {}, by_names(moved)},
                           fmt::format("the two clusters have given the name '{}' to different tables", wanted.name));
   }
-  if (!here) return definition_order("create", {meta::Definition(wanted), goal.identity}, target.has_identities());
+  if (!here) return definition_order("create", {meta::Definition(wanted), goal.identity}, true);
   const bool has_local_name = !here->local_name.empty() || !wanted.local_name.empty();
   if (has_local_name ? !is_called(*here.table, wanted.name) : !same_place(*here.table, wanted))
     return rename_order(*here.table, wanted);
   take_name(&wanted, *here.table);
-  if (target.follows_events && c.feature_level >= meta::kLevelWithChanges) {
+  if (target.source.has_events) {
     if (Order order = change_order(here, {meta::Definition(wanted), goal.identity})) return order;
   }
   if (Order order = column_order(here, goal, rebuilds)) return order;
   if (meta::rules::as_defined(wanted) == meta::rules::as_defined(with_checks(*here.table, false))) return Order{};
-  return definition_order("redefine", {meta::Definition(wanted), goal.identity}, target.has_identities());
+  return definition_order("redefine", {meta::Definition(wanted), goal.identity}, true);
 }
 
 }  // namespace ndb::follow

@@ -69,7 +69,7 @@ Failure aim_route(const Target& target, const Definitions& definitions, Route* r
 // follow. But the source can follow another primary key with that row, so this cluster has to take the row, too.
 Failure refuse(Target& target, const Failure& why, Row* row) {
   const meta::Table& t = *row->route->table;
-  if (why.error != Error::illegal_change && target.follows_events && target.options.two_way) {
+  if (why.error != Error::illegal_change && target.source.has_events && target.options.two_way) {
     target.counts.conflicts++;
     target.notes.push_back(
         fmt::format("conflict: table '{}', key {}: the source's write loses to a change here ({}); "

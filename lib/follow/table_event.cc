@@ -193,9 +193,7 @@ Result<Order> TableEvent::drop() const {
 // The copy first gets the indexes that only this cluster has. Its foreign keys follow with the next event.
 Order TableEvent::exchange(const feed::Event& naming) const {
   const TableState copy = TableEvent(target_, naming).table();
-  const bool can_exchange = target_.catalog->feature_level >= meta::kLevelWithFollowedCopies;
-  if (!can_exchange || !copy || !same_name(copy->name, copy_name(*here_.now.table)))
-    return drop_order(*here_.now.table, true);
+  if (!copy || !same_name(copy->name, copy_name(*here_.now.table))) return drop_order(*here_.now.table, true);
   const meta::Table own = renumbered(by_names(*here_.now.table), by_names(*copy.table));
   for (const meta::OrderedIndex& index : own.ordered) {
     const auto has_its_name = [&](const meta::OrderedIndex& other) { return same_name(other.name, index.name); };

@@ -37,7 +37,6 @@ struct Target {
   Options options;
   Source source;
   std::shared_ptr<const meta::Catalog> catalog{};
-  bool follows_events = false;                                      // the feed has them, and this cluster has a journal
   Histories histories{};                                            // only then
   std::map<std::string, feed::Event, std::less<>> source_tables{};  // the last event of each
   std::deque<feed::Event> events{};                                 // that are still to be applied
@@ -70,7 +69,6 @@ struct Target {
     conflict = std::move(c);
     return {Error::definition_conflict, why};
   }
-  bool has_identities() const { return catalog->feature_level >= meta::kLevelWithJournal; }
   // Of two clusters that write to each other, this one takes the identities and the order of columns from the other.
   bool yields() const { return !options.two_way || catalog->cluster_id > source.cluster; }
   bool is_echo(const meta::SchemaEvent& e) const { return options.two_way && e.origin.cluster == catalog->cluster_id; }

@@ -160,12 +160,12 @@ Result<Order> Guesser::meet(const feed::Event& e) {
   if (target_.options.two_way && is_set_aside(source.name)) return Order{};
   const meta::Table* holder = target_.catalog->table(source.name);
   const TableId claim = holder != nullptr ? pairs_.claim_on(*holder) : 0;
-  if (claim > source.id && (e.existing || target_.follows_events)) return Order{};  // that is its successor
+  if (claim > source.id && (e.existing || target_.source.has_events)) return Order{};  // that is its successor
   if (holder == nullptr || is_alive(claim)) {
     source.foreign.clear();
     return order_towards(target_, {}, {meta::Definition(source)}, false);
   }
-  if (claim != 0 && !target_.options.two_way) return drop_order(*holder, target_.has_identities());
+  if (claim != 0 && !target_.options.two_way) return drop_order(*holder, true);
   if (claim != 0) {
     target_.warn(
         fmt::format("the source has truncated or replaced table '{}'; unless you have, do so here, too", holder->name));
@@ -180,7 +180,7 @@ Result<Order> Guesser::meet(const feed::Event& e) {
 // A dropped table stays, unless release 1.0.1 has set it aside.
 Order Guesser::drop(const meta::Table& source) {
   const meta::Table* here = pairs_.table_of(source.id);
-  if (here != nullptr && is_set_aside(source.name)) return drop_order(*here, target_.has_identities());
+  if (here != nullptr && is_set_aside(source.name)) return drop_order(*here, true);
   if (here != nullptr && !target_.options.keeps_dropped) warn_of_events(target_, here->name);
   if (here == nullptr) pairs_.erase(source.id);
   return {};

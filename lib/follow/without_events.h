@@ -1,6 +1,6 @@
-// Follows tables without events: from earlier releases, below feature level 9, and from ndb-changes without
-// --definitions. A line then gives a table's definition, perhaps after several changes and ahead of the rows, and does
-// not say what it was before. All guessing is here.
+// Follows tables without events: from ndb-changes without --definitions, and from lines that earlier releases have
+// stored. A line then gives a table's definition, perhaps after several changes and ahead of the rows, and does not say
+// what it was before. All guessing is here.
 //
 // Columns keep their places while a table keeps its id, and their names in a rebuild. Two clusters that write to each
 // other tell an old definition from a new one by its revision.

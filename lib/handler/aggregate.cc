@@ -66,9 +66,7 @@ Result<std::uint64_t> count_visible_rows(Transaction& x, const client::Table& ta
   return *committed - replaced->size() + written;
 }
 
-bool may_aggregate(Transaction& x, const client::Table& table) {
-  return x.cluster().catalog()->feature_level >= meta::kLevelWithAggregates && x.changed(table.id()) == nullptr;
-}
+bool may_aggregate(Transaction& x, const client::Table& table) { return x.changed(table.id()) == nullptr; }
 
 Result<std::optional<client::Aggregates>> try_aggregate(Transaction& x, const client::Table& table,
                                                         client::AggregateOptions options) {
@@ -76,7 +74,7 @@ Result<std::optional<client::Aggregates>> try_aggregate(Transaction& x, const cl
   const OwnRows* own = x.changed(table.id());
   if (own != nullptr && !put_own_rows_in_place(x, table, *own, &options)) return std::optional<client::Aggregates>();
   const auto start = [&](const client::ScanOptions& o) { return x.committed().scan(table, o); };
-  auto groups = client::Aggregates::compute(table, options, start, true);
+  auto groups = client::Aggregates::compute(table, options, start);
   const Error e = groups.error();
   if (e == Error::ok && !groups->has_other_spellings()) return std::optional(std::move(*groups));
   const bool rows_may_do = e == Error::ok || e == Error::too_many_groups || e == Error::no_such_table ||

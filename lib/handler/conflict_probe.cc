@@ -181,7 +181,6 @@ Transaction::Key ConflictProbe::lock_for_insert(KeyId key, Bytes encoded) const 
 }
 
 Failure ConflictProbe::reserve_added() {
-  if (x_.cluster().catalog()->feature_level < meta::kLevelWithUnlock) return {};
   std::vector<Transaction::Key> locks, useless;
   std::vector<KeyId> ids;
   std::set<std::pair<TableId, Bytes>> asked;

@@ -35,7 +35,7 @@ class ConflictProbe {
   // Adds the index's name to a unique_violation, if this image or one of the transaction's first rows still shows it.
   Failure name_index(Failure failure, Bytes image = {});
 
-  // ---- many rows. REQUIRES: feature level 10, which can lock absent keys at every isolation level
+  // ---- many rows
   // The statement leaves duplicates and orphans out. Conflicting rows then get only shared locks, and so do parents.
   void expect_ignore();
   void include_parents();  // expect_ignore() does that, too
@@ -44,7 +44,7 @@ class ConflictProbe {
   void drop_added() { rows_.clear(); }
   Failure lock_added();
   // For plain inserts, whose keys may be wrong guesses: it locks the free keys and the existing parents, and stops at
-  // the first that another transaction has locked. It does nothing below meta::kLevelWithUnlock.
+  // the first that another transaction has locked.
   Failure reserve_added();
   void use_reserved(Bytes image);
   Failure release_reserved();  // those that no row has used. REQUIRES: no write is buffered

@@ -47,7 +47,7 @@ Result<bool> patch_row(Transaction& x, const client::Table& table, Bytes key, By
 Result<bool> try_keyed_update(WriteBuffer& buffer, const client::Table& table, Bytes key, Bytes patch) {
   NDB_CHECK(!buffer.has_batch());
   Transaction& x = buffer.transaction();
-  if (table.definition().has_long_values() || !x.has_marks()) return false;
+  if (table.definition().has_long_values()) return false;
   if (x.own(table.id(), key) != nullptr) return false;
   if (x.held(table, key, client::Lock::exclusive) != nullptr) return false;
   Result<bool> is_written = false;

@@ -17,7 +17,7 @@ struct Locking {
   std::uint32_t needed = 0;
   bool recalls = false;  // the transaction keeps the rows, and does not ask for them again. Its owner collects no
   // write that cascades to them
-  bool absent_keys = false;     // a key without a row is locked at every level. REQUIRES: feature level 10
+  bool absent_keys = false;     // a key without a row is locked at every level
   std::uint32_t row_bytes = 0;  // of the rows, on average, if they have just been read without a lock
   bool provisional = false;     // its owner reports the rows that it uses (provisional_locks.h)
   // Where no range is locked: a scan first waits for the transactions that have put rows into its way, as in InnoDB.

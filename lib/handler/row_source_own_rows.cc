@@ -86,10 +86,7 @@ Result<client::ScanOptions> RowSource::skip_shadowed_prefix(bool is_stable) {
   client::ScanOptions rest = options_;
   OwnRows* changed = x_.changed(table_.id());
   if (changed == nullptr || !rest.range) return rest;
-  if (!is_stable) {
-    if (!sees_own_rows_as_locked()) return rest;
-    if (x_.cluster().catalog()->feature_level < meta::kLevelWithAggregates) return rest;
-  }
+  if (!is_stable && !sees_own_rows_as_locked()) return rest;
   ShadowedPrefix& prefix = shadowed_.emplace(*changed, options_, locking_.lock, is_stable);
   if (Failure failure = prefix.skip(committed_, table_, &rest)) return failure;
   return rest;

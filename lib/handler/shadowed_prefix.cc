@@ -24,7 +24,7 @@ Result<bool> has_row_count(const CommittedRows& rows, const client::Table& table
     scan.uses_directory = false;
     return rows.scan(table, scan);
   };
-  const auto groups = client::Aggregates::compute(table, options, start, true);
+  const auto groups = client::Aggregates::compute(table, options, start);
   if (groups.error() == Error::value_out_of_range) return false;  // the nodes cannot decide the filter
   if (!groups) return groups.failure();
   return groups->count(0, 0) == expected;

@@ -4,7 +4,6 @@
 
 #include "client/side_table.h"
 #include "handler/write_buffer.h"
-#include "meta/features.h"
 #include "wire/short_rows.h"
 
 namespace ndb::handler {
@@ -18,12 +17,10 @@ constexpr std::size_t kBytesCollected = 1u << 20;
 void Transaction::attach(client::Cluster& cluster) {
   cluster_ = &cluster;
   lockable_.clear();
-  has_levels_ = can_unlock_ = false;
 }
 
 void Transaction::begin() {
   if (active()) return;
-  has_marks_.reset();
   owned_ = std::make_unique<client::Transaction>(cluster_->begin(options_));
   client_ = owned_.get();
   client_->set_wait_policy(wait_policy_);
@@ -43,10 +40,7 @@ void Transaction::check_foreign_keys(bool on) {
 
 Failure Transaction::commit(bool durable) {
   provisional_.reset();
-  Failure f = active() ? judge_numbers(client_->commit(durable)) : Failure{};
-  if (f.error == Error::txn_aborted && !has_marks())
-    f.text = f.sentence() + " or by ROLLBACK TO; " + std::string(error_info(Error::no_marks).sentence);
-  return f;
+  return active() ? judge_numbers(client_->commit(durable)) : Failure{};
 }
 
 void Transaction::give_up() {
@@ -75,23 +69,17 @@ void Transaction::end() {
 
 // ---- marks
 
-// The level may rise during a transaction, whose first marks the cluster then does not have.
-bool Transaction::has_marks() const {
-  if (!active() || !has_marks_) has_marks_ = cluster_->catalog()->feature_level >= meta::kLevelWithMarks;
-  return *has_marks_;
-}
-
 Transaction::Mark Transaction::mark() {
   begin();
-  const client::Mark in_cluster = has_marks() ? *client_->mark() : client::Mark{};
-  marks_.push_back({++last_mark_, undoable_.size(), collected_, in_cluster});
+  const Result<client::Mark> in_cluster = client_->mark();  // a failure has ended the transaction
+  marks_.push_back({++last_mark_, undoable_.size(), collected_, in_cluster ? *in_cluster : client::Mark{}});
   return last_mark_;
 }
 
 void Transaction::roll_back(Mark mark) {
   const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
   if (at == marks_.end() || at->mark != mark || at->collected > 0) return give_up();
-  if (has_marks() ? !!client_->roll_back(at->in_cluster) : at->changes != undoable_.size()) return give_up();
+  if (client_->roll_back(at->in_cluster)) return give_up();
   if (at->changes < changes_when_held_) held_.clear();
   undo_to(at->changes);
   collected_ = collected_bytes_ = 0;
@@ -101,7 +89,7 @@ void Transaction::roll_back(Mark mark) {
 void Transaction::release(Mark mark) {
   const auto at = std::ranges::lower_bound(marks_, mark, {}, &Position::mark);
   if (at == marks_.end()) return;
-  if (has_marks()) (void)client_->release(at->in_cluster);
+  (void)client_->release(at->in_cluster);
   marks_.erase(at, marks_.end());
   if (!marks_.empty()) return;
   undoable_.clear();
@@ -130,8 +118,7 @@ Failure Transaction::add(wire::Op op, const client::Table& table, Bytes key, Byt
 Failure Transaction::add_patch(const client::Table& table, Bytes key, Bytes patch, Bytes image) {
   if (has_snapshot()) return {Error::read_only_snapshot, {}};
   begin();
-  const bool is_short = image.size() <= wire::kShortRowBytes && can_unlock();
-  static_assert(wire::kLevelWithShortRows == meta::kLevelWithUnlock);
+  const bool is_short = image.size() <= wire::kShortRowBytes;
   if (Failure f = client_->add(wire::Op::update, table, key, patch, is_short ? wire::kShortRow : 0)) return f;
   note(table, key, image);
   return {};
@@ -202,8 +189,7 @@ Failure Transaction::send_ahead() {
 Failure Transaction::flush_for_locks() { return buffer_ != nullptr ? buffer_->flush_for_locks() : flush(); }
 
 bool Transaction::defer(Mark first) {
-  if (marks_.empty() || marks_.front().mark != first || !has_marks() || client_->collected() > kOperationsDeferred)
-    return false;
+  if (marks_.empty() || marks_.front().mark != first || client_->collected() > kOperationsDeferred) return false;
   collected_ = collected_bytes_ = 0;
   keys_given_ = false;
   client_->vouch_for_collected();
@@ -231,10 +217,7 @@ Result<Epoch> Transaction::begin_snapshot() {
 
 // ---- isolation
 
-void Transaction::set_options(const client::TransactionOptions& options) {
-  has_levels_ = has_levels_ || cluster_->catalog()->feature_level >= meta::kLevelWithIsolation;
-  options_ = has_levels_ ? options : client::TransactionOptions{};
-}
+void Transaction::set_options(const client::TransactionOptions& options) { options_ = options; }
 
 void Transaction::set_lock_wait(Time most) {
   if (options_.lock_wait) options_.lock_wait = most;
@@ -249,7 +232,8 @@ CommittedRows Transaction::committed() {
 
 Result<Epoch> Transaction::fix_moment() {
   committed();
-  if (Failure f = moment_ != nullptr ? moment_->fix() : Failure{Error::no_snapshots, {}}) return f;
+  if (moment_ == nullptr) return {Error::illegal_change, "this transaction reads no moment of its own"};
+  if (Failure f = moment_->fix()) return f;
   return moment_->epoch();
 }
 

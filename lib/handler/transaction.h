@@ -10,8 +10,7 @@
 //   if (x.failed()) ...                                // the whole transaction is lost: tell the user, then end()
 //   x.commit(false);
 //
-// A temporary error ends the whole transaction. So does every failure, and every roll_back() that has something to
-// undo, in a cluster below meta::kLevelWithMarks.
+// A temporary error ends the whole transaction.
 #pragma once
 #include <functional>
 #include <map>
@@ -42,7 +41,7 @@ class Transaction {
   std::function<bool()> interrupted = [] { return false; };  // long reads ask now and then
 
   // ---- isolation (docs/ISOLATION.md)
-  // For the transactions that begin from now on. It has no effect below meta::kLevelWithIsolation.
+  // For the transactions that begin from now on.
   void set_options(const client::TransactionOptions& options);
   void set_lock_wait(Time most);  // also for the active one, if its options have such a time
   const client::TransactionOptions& options() const { return options_; }
@@ -82,8 +81,7 @@ class Transaction {
 
   // ---- marks; none costs a message
   using Mark = std::uint64_t;
-  bool has_marks() const;  // false: the cluster cannot undo a part of a transaction
-  Mark mark();             // begins the transaction
+  Mark mark();  // begins the transaction
   // Undoes the writes that have followed the mark, and forgets later marks. Locks stay. If writes were waiting
   // for flush() at the mark, it rolls back the whole transaction.
   void roll_back(Mark mark);
@@ -136,7 +134,7 @@ class Transaction {
   void forget_sent_rows();
 
   // ---- locks
-  // From meta::kLevelWithLockOrder on, a call holds no lock behind the one that it waits for, or that is refused.
+  // A call holds no lock behind the one that it waits for, or that is refused.
   Result<bool> may_lock(const client::Table& table);  // whether this client has the right to lock rows exclusively
   // Locks rows in one round trip. `each` gets the place and the present image of those
   // that still exist and are not skipped, in order.
@@ -181,7 +179,7 @@ class Transaction {
   Result<std::size_t> count_ranges_without_writers(const client::Table& table,
                                                    std::span<const client::RangeOptions> ranges);
   // Whether a refused lock leaves the transaction open, and without any lock behind that one.
-  bool can_try_locks() const { return options_.lock_wait && can_unlock(); }
+  bool can_try_locks() const { return options_.lock_wait.has_value(); }
   // The WriteBuffer logs these, in order to take them again after a failure.
   struct TakenLock {
     std::shared_ptr<const client::Table> table;
@@ -197,7 +195,7 @@ class Transaction {
   void rely_on_absence(const client::Table& table, Bytes key);
   bool relies_on_absence(const client::Table& table, Bytes key) const;
 
-  // ---- unlocking; it does nothing below meta::kLevelWithUnlock
+  // ---- unlocking
   Failure unlock(std::span<const Key> keys);  // cancels one lock() of each; a row that is written stays locked
   void track_provisional_locks();             // for the statement that begins, unless the transaction locks_ranges()
   ProvisionalLocks* provisional_locks() { return provisional_.get(); }  // null: they are not tracked
@@ -208,7 +206,7 @@ class Transaction {
     Mark mark = 0;
     std::size_t changes = 0;  // in undoable_
     std::size_t collected = 0;
-    client::Mark in_cluster;  // unless it has no marks
+    client::Mark in_cluster;
   };
   SnapshotConflicts& conflicts_of_moment();
   Failure judge_numbers(Failure f);
@@ -219,7 +217,6 @@ class Transaction {
   Failure request_locks(std::span<const Key> keys, std::uint8_t flags, const EachResult& each);
   Failure request_short_rows_first(std::span<const Key> keys, std::uint8_t flags, const EachResult& each);
   bool expects_short_rows(std::span<const Key> keys, Locking locking) const;
-  bool can_unlock() const;
   Failure name_anchor(const Key& first);
   void report(const client::Table& table, TakenLock taken);
   void note(const client::Table& table, Bytes key, Bytes image);  // no image: the row is removed
@@ -239,12 +236,9 @@ class Transaction {
   std::vector<Position> marks_;
   Mark last_mark_ = 0;
   bool checks_foreign_keys_ = true;
-  mutable std::optional<bool> has_marks_;            // of the active transaction
   std::size_t collected_ = 0, collected_bytes_ = 0;  // of operations that were not sent yet
   std::size_t flushed_ = 0;                          // operations
   std::map<TableId, client::Table> numbered_;        // in which some of them insert a row with a new number as its key
-  bool has_levels_ = false;                          // the cluster is known to be at meta::kLevelWithIsolation
-  mutable bool can_unlock_ = false;                  // the same for meta::kLevelWithUnlock
   bool has_deferred_ = false;
   bool has_written_ = false;  // since end_statement() last dropped a moment
   bool with_rules_ = false;   // some are for a table with rules

@@ -91,7 +91,7 @@ Failure Transaction::name_anchor(const Key& first) {
 bool Transaction::expects_short_rows(std::span<const Key> keys, Locking locking) const {
   if (keys.size() <= wire::kLongRowsTogether || locking.row_bytes > wire::kShortRowBytes) return false;
   const auto may_be_long = [](const Key& key) { return key.table->shape().image_bytes_max() > wire::kShortRowBytes; };
-  return std::ranges::any_of(keys, may_be_long) && can_unlock();
+  return std::ranges::any_of(keys, may_be_long);
 }
 
 Failure Transaction::request_locks(std::span<const Key> keys, std::uint8_t flags, const EachResult& each) {
@@ -145,11 +145,10 @@ Failure Transaction::lock_together(std::span<const Key> keys, Locking locking,
   // INSERT IGNORE relies on the duplicates and parents that its probe shares, and no cursor reads them.
   const bool checks_shared = locking.absent_keys && locking.wait == client::Wait::wait && conflicts() != nullptr;
   std::vector<std::pair<Key, std::string>> shared;
-  const bool keeps_order = locking.wait == client::Wait::refuse && can_unlock();
   const auto take = [&](std::size_t i, Error e, Bytes image) {
     if (e == Error::lock_timeout && locking.wait == client::Wait::refuse) refused = true;
     if (e != Error::ok && e != Error::no_such_row) return;
-    if (refused && keeps_order) {
+    if (refused) {
       if (e == Error::ok || (flags & wire::kAbsent) != 0) behind_refusal.push_back(keys[i]);
       return;
     }
@@ -240,7 +239,7 @@ Result<std::vector<bool>> Transaction::try_lock_ranges(const client::Table& tabl
 
 bool Transaction::awaits_writers(Locking locking) const {
   if (!locking.awaits_writers || locking.lock == client::Lock::none || locking.wait == client::Wait::skip) return false;
-  return !locks_ranges() && options_.lock_wait && cluster_->catalog()->feature_level >= meta::kLevelWithLockedReads;
+  return !locks_ranges() && options_.lock_wait;
 }
 
 Failure Transaction::await_writers(const client::Table& table, const std::optional<client::RangeOptions>& range,
@@ -302,15 +301,10 @@ bool Transaction::relies_on_absence(const client::Table& table, Bytes key) const
 
 // ---- unlocking
 
-bool Transaction::can_unlock() const {
-  if (!can_unlock_) can_unlock_ = cluster_->catalog()->feature_level >= meta::kLevelWithUnlock;
-  return can_unlock_;
-}
-
 // Deferred writes travel ahead in the same request, so their rows stay locked.
 Failure Transaction::unlock(std::span<const Key> keys) {
   constexpr std::size_t kUnlockedTogether = 4096;
-  if (keys.empty() || !can_unlock()) return {};
+  if (keys.empty()) return {};
   NDB_CHECK(active());
   if (conflicts_ != nullptr) conflicts_->forget_locks();
   std::size_t added = 0;
@@ -326,7 +320,7 @@ Failure Transaction::unlock(std::span<const Key> keys) {
 
 void Transaction::track_provisional_locks() {
   provisional_.reset();
-  if (!locks_ranges() && can_unlock()) provisional_ = std::make_unique<ProvisionalLocks>();
+  if (!locks_ranges()) provisional_ = std::make_unique<ProvisionalLocks>();
 }
 
 Failure Transaction::unlock_unused_rows() {

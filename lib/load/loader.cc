@@ -234,7 +234,7 @@ void Loader::send(GroupPtr g) {
     machine_.add(h, compare ? wire::Op::read : write, table_->id, g->keys_of(r)[0], g->key(r),
                  compare ? Bytes() : g->image(r));
   }
-  const int durability = waits_for_each_commit() ? wire::kDurable : 0;
+  const int durability = o_.durable ? wire::kDurable : 0;
   machine_.send(h, static_cast<std::uint8_t>(wire::kCommit | wire::kKeepGoing | durability));
   if (h >= flying_.size()) flying_.resize(h + std::size_t{1});
   g->window = window_;
@@ -287,11 +287,6 @@ Failure Loader::finish() {
   return {Error::outcome_unknown, kRestartedMeanwhile};
 }
 
-// At older levels, a client cannot ask for its last commits to become durable.
-bool Loader::waits_for_each_commit() const {
-  return o_.durable || (o_.syncs && machine_.catalog()->feature_level < meta::kLevelWithPeerRounds);
-}
-
 // The call carries the newest epoch that this client has seen, so any node in sync can answer for all its commits.
 Failure Loader::store_epoch(NodeId node) {
   Writer since;
@@ -306,7 +301,7 @@ Failure Loader::store_epoch(NodeId node) {
 
 Failure Loader::sync(Time patience) {
   NDB_CHECK(o_.syncs);
-  if (!restart_ || machine_.catalog()->feature_level < meta::kLevelWithPeerRounds) return {};
+  if (!restart_) return {};
   const os::Waiting waiting("for the rows to reach the disks");
   const Time began = os::Loop::now();
   while (patience == 0 || os::Loop::now() - began < patience) {

@@ -119,7 +119,6 @@ class Loader {
   using GroupPtr = std::unique_ptr<Group>;
 
   Failure open_blocking();
-  bool waits_for_each_commit() const;
   Failure store_epoch(NodeId node);
   void gather_keys(std::uint64_t hash, Bytes image);
   void append(Group& g, const Origin& origin, Keys keys, Bytes key, Bytes image);

@@ -17,7 +17,7 @@ ObjectNames tables_with_triggers(const ObjectStore::Entries& objects) {
 }  // namespace
 
 Failure TriggerMarks::add(const ObjectStore::Entries& objects, const meta::Catalog& catalog) {
-  if (catalog.feature_level < meta::kLevelWithSqlServers || !member_.has_certificate()) return {};
+  if (!member_.has_certificate()) return {};
   const ObjectNames tables = tables_with_triggers(objects);
   if (tables.empty()) return {};
   if (Failure failure = refresh(catalog)) return failure;

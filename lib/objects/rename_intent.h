@@ -9,7 +9,6 @@
 
 namespace ndb::objects {
 
-inline constexpr std::uint8_t kLevelWithRenameIntents = 12;
 inline constexpr std::string_view kRenameKind = "RENAME";  // of its row. That has no database, so no server installs it
 
 using RenamePairs = std::vector<std::pair<ObjectName, ObjectName>>;  // in their order; a table counts as a VIEW

@@ -165,7 +165,6 @@ void ObjectSharer::refresh(Source& source) {
     ledger_.owe_pull(name);
     ledger_.edit(name).is_misspelt = false;
     if (name.family() == kTriggers) owes_notes_ = true;
-    if (name.family() == kTriggers && member_.polls()) owes_marks_ = true;  // a plugin of release 1.2 sets none
   }
   source.denial = {};
   source.is_read = true;
@@ -234,7 +233,7 @@ void ObjectSharer::pull(Pull what) {
 // moves the catalog's version.
 void ObjectSharer::look() {
   if (checked_ != member_.catalog_version() && member_.now() >= next_look_) {
-    pull(member_.polls() ? Pull::announced : Pull::look);
+    pull(Pull::look);
     next_look_ = member_.now() + kSecond;
   } else if (is_behind()) {
     pull(Pull::tables);

@@ -43,12 +43,10 @@ class ObjectSharer {
   void settle_renames(const std::function<bool(const std::string&)>& has_ended);
 
   bool has_triggers() const { return !families_.front().known.empty() || objects_.denial; }
-  Version checked() const { return checked_; }  // of the catalog, when the stores were last read
   bool is_behind() const { return static_cast<bool>(failure_); }
   const std::string& trouble() const { return trouble_; }  // why statements are refused
   // Another server has run the statement, its result is still there, and this server has not asked before.
   bool claim(std::uint64_t statement, bool renames);
-  void announce_later() { owes_announcement_ = true; }
   Scheduler& events() { return scheduler_; }
   std::map<ObjectName, bool> list();  // whether each is shared
 
@@ -120,10 +118,10 @@ class ObjectSharer {
   std::uint64_t followed_ = 0;       // the same, when the objects last followed their tables
   Failure failure_;                  // the first of the last pull
   std::string trouble_;
-  bool owes_announcement_ = false, owes_marks_ = true;
+  bool owes_marks_ = true;
   bool owes_notes_ = true;  // the catalog's notes may differ from the triggers
   Time next_push_ = 0, next_look_ = 0;
-  Version checked_ = 0;
+  Version checked_ = 0;  // of the catalog, when the stores were last read
 };
 
 }  // namespace ndb::objects

@@ -1,6 +1,4 @@
 // The ObjectSharer's way from this server to the cluster.
-#include "meta/apply/apply_rules.h"
-#include "meta/features.h"
 #include "objects/comparison.h"
 #include "objects/sharer.h"
 
@@ -125,7 +123,6 @@ Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectSt
   const meta::LeaseId lease = member_.lease();
   if (report.refusal) return report.refusal;
   if (Failure failure = member_.check_contact()) return failure;
-  if (Failure failure = meta::level_needed(*catalog_, meta::kLevelWithSharedObjects)) return failure;
   ObjectNames tables;
   for (auto& change : entries) {
     const ObjectName& name = change.first;
@@ -144,7 +141,6 @@ Failure ObjectSharer::store(Family& family, const ObjectReport& report, ObjectSt
   if (Failure failure = source.store.write(entries, if_unchanged)) {
     if (is_lack_of_right(failure.error)) return failure;
     source.is_owed = true;  // another server was first, or the commit may have succeeded
-    if (failure.error != Error::version_moved) announce_later();
     return failure;
   }
   (void)marks_.remove_unused(tables, source.store.entries(), *catalog_);  // a stale mark does no harm to any row
@@ -170,10 +166,9 @@ Failure ObjectSharer::undo(Family& family) {
 
 PushResult::Fate ObjectSharer::give_up(Family& family, const ObjectReport& report, const ObjectStore::Entries& entries,
                                        const Objects& now, Error error) {
-  const bool lacks_level = member_.catalog() && catalog_->feature_level < meta::kLevelWithSharedObjects;
-  const bool is_final = is_lack_of_right(error) || lacks_level;
+  const bool is_final = is_lack_of_right(error);
   const bool has_shared = std::ranges::any_of(entries, [&](const auto& entry) { return is_shared(entry.first); });
-  const bool may_stay_local = is_final && !has_shared && (lacks_level || !creates_trigger(report));
+  const bool may_stay_local = is_final && !has_shared && !creates_trigger(report);
   if (report.can_be_undone && !may_stay_local) {
     for (const auto& [name, entry] : entries) {
       if (!family.objects->are_alike(state_in(family.known, name), state_in(now, name)))
@@ -283,7 +278,7 @@ void ObjectSharer::push_debts(ObjectNames others) {
   names.merge(others);
   ObjectReport report{.may_name = [&](const ObjectName& name) { return names.contains(name); }};
   for (const ObjectName& name : names) report.families |= name.family();
-  if (!names.empty() && !push(report).written.empty()) announce_later();
+  if (!names.empty()) (void)push(report);
 }
 
 // The cluster may have a change that nobody has announced, and pulling it later would undo the statement's own. It may
@@ -291,7 +286,7 @@ void ObjectSharer::push_debts(ObjectNames others) {
 void ObjectSharer::settle_debts() {
   prepare();
   if (!may_push()) return;
-  pull(member_.polls() ? Pull::announced : Pull::look);
+  pull(Pull::look);
   if (may_push()) push_debts({});
 }
 
@@ -303,11 +298,10 @@ void ObjectSharer::tend() {
   next_push_ = member_.now() + kPushEvery;
   push_debts(scheduler_.ending());
   if (owes_notes_) settle_notes({});
-  if (owes_marks_ && catalog_->feature_level >= meta::kLevelWithSqlServers) {
+  if (owes_marks_) {
     const Failure failure = marks_.add(objects_.store.entries(), *catalog_);
     owes_marks_ = failure && !is_lack_of_right(failure.error);
   }
-  if (std::exchange(owes_announcement_, false) && member_.polls()) member_.announce_change();
 }
 
 }  // namespace ndb::objects

@@ -91,8 +91,8 @@ Failure ObjectStore::create_if_missing() const {
 
 Result<bool> ObjectStore::has_changed(client::Cluster& cluster, const client::Table& table) const {
   const auto without_snapshot = [&](const client::ScanOptions& o) { return cluster.scan_fragments(table, o); };
-  const auto sums = client::Aggregates::compute(table, {.aggregates = {{client::Function::sum, kStampColumn}}},
-                                                without_snapshot, true);
+  const auto sums =
+      client::Aggregates::compute(table, {.aggregates = {{client::Function::sum, kStampColumn}}}, without_snapshot);
   if (!sums) return sums.failure();
   std::uint64_t sum = 0;
   for (const auto& [name, entry] : entries_) sum += entry.stamp;

@@ -26,8 +26,6 @@ class Member {
   virtual meta::LeaseId lease() const = 0;
   virtual bool is_current() const = 0;
   virtual Failure await_current() = 0;
-  virtual bool polls() const = 0;      // because some server is no member
-  virtual void announce_change() = 0;  // to servers that poll
 };
 
 // Objects that may be outdated on this server.

@@ -50,12 +50,6 @@ meta::Numbering DisjointNumbers::own_half() const {
 
 Failure DisjointNumbers::require(const std::string& table, bool source_may_follow) {
   if (!own().overlaps(source_)) return {};
-  const auto level = admin::read_feature_level(tool_);
-  if (!level) return level.failure();
-  if (*level < meta::kLevelWithNumberingSteps) {
-    return {Error::illegal_change,
-            fmt::format("table '{}' has AUTO_INCREMENT; run 'ndb-mgm upgrade' in both clusters first", table)};
-  }
   cluster_.refresh();
   if (own() == meta::Numbering{} && (source_ == meta::Numbering{} || source_.increment == 2)) {
     const auto numbered = has_numbered_rows();

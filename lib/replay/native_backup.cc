@@ -42,11 +42,9 @@ Failure Restorer::choose_tables() {
 }
 
 Failure Restorer::define_tables() {
-  const auto level = options_.inspect ? std::uint64_t{meta::kNewestLevel} : admin::read_feature_level(tool_);
-  if (!level) return level.failure();
   std::map<std::uint32_t, meta::Table> tables;
   for (const auto& [id, r] : restored_) {
-    auto t = definitions_.define(backup_.tables.at(id), static_cast<std::uint8_t>(*level));
+    auto t = definitions_.define(backup_.tables.at(id));
     if (!t) return t.failure();
     t->name = r.name;
     tables[id] = std::move(*t);

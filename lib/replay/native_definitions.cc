@@ -124,14 +124,14 @@ meta::Charset charset_here(const native::Column& c) {
 }
 
 // MySQL's collations of Unicode 9.0 get those that MariaDB takes for them. These count trailing blanks, too.
-Result<meta::FoundCollation> collation_here(std::uint32_t number, std::uint8_t feature_level) {
+Result<meta::FoundCollation> collation_here(std::uint32_t number) {
   static constexpr std::pair<std::uint32_t, meta::Collation> kEquivalents[] = {
       {255, meta::Collation::utf8mb4_uca1400_nopad_ai_ci},
       {305, meta::Collation::utf8mb4_uca1400_nopad_as_ci},
       {278, meta::Collation::utf8mb4_uca1400_nopad_as_cs},
       {309, meta::Collation::utf8mb4_nopad_bin}};
   for (const auto& [mysql, ours] : kEquivalents) {
-    if (number == mysql && meta::at_level(ours, feature_level).collation == ours) return meta::FoundCollation{ours};
+    if (number == mysql) return meta::FoundCollation{ours};
   }
   return meta::collation_numbered(number);
 }
@@ -160,8 +160,7 @@ void NativeDefinitions::see(const native::Table& t, const native::StoredRow& row
 }
 
 // A _bin collation takes no two keys for equal that the backup's has told apart, except for blanks at their ends.
-void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t number, std::uint8_t feature_level,
-                                         meta::Column* to) {
+void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t number, meta::Column* to) {
   const native::Column& c = t.columns[number];
   const meta::Charset charset = charset_here(c);
   const Texts seen = texts_.contains(t.id) ? texts_.at(t.id)[number] : Texts{};
@@ -169,7 +168,7 @@ void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t num
   if (!seen.valid)
     return lose(
         t, fmt::format("column '{}' holds bytes that are no {}, so it has no collation", c.name, name_of(charset)));
-  const auto found = collation_here(c.collation(), feature_level);
+  const auto found = collation_here(c.collation());
   const meta::Collation collation = found ? found->collation : bin_collation(charset);
   if (!found) lose(t, fmt::format("collation number {} is replaced by {}", c.collation(), name_of(collation)));
   if (found && !found->warning.empty()) lose(t, found->warning);
@@ -181,9 +180,7 @@ void NativeDefinitions::set_collation_of(const native::Table& t, std::size_t num
   set_collation(to, collation, characters);
 }
 
-Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, std::size_t number,
-                                                      std::uint8_t feature_level) {
-  const bool details = feature_level >= meta::kLevelWithDetails;
+Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, std::size_t number) {
   constexpr std::uint32_t kJsonPartBytes = 8100;  // MySQL gives no other BLOB such parts
   const native::Column& c = t.columns[number];
   meta::Column column{.name = c.name, .nullable = c.nullable};
@@ -192,14 +189,11 @@ Result<meta::Column> NativeDefinitions::define_column(const native::Table& t, st
   const bool collated = (is_short_text(c) || c.type == Type::text) && charset_here(c) != meta::Charset::binary;
   const bool hidden = c.name == meta::kHiddenKey && c.key && c.type == Type::ubigint && t.columns.size() > 1 &&
                       std::ranges::count_if(t.columns, &native::Column::key) == 1;
-  if (details && collated) set_collation_of(t, number, feature_level, &column);
-  if (!details && (collated || hidden))
-    lose(t, "until 'ndb-mgm upgrade', new tables compare text byte by byte, and have no hidden keys");
-  column.hidden = details && hidden;
+  if (collated) set_collation_of(t, number, &column);
+  column.hidden = hidden;
   column.auto_increment = (c.auto_increment && meta::is_integer(column.type)) || column.hidden;
   if (c.auto_increment && !column.auto_increment) lose(t, "column '" + c.name + "' loses AUTO_INCREMENT");
-  if (c.on_disk && details) column.storage = meta::Storage::disk;
-  if (c.on_disk && !details) differ(t, "until 'ndb-mgm upgrade', columns that were stored on disk are kept in memory");
+  if (c.on_disk) column.storage = meta::Storage::disk;
   if (c.has_members) lose(t, "ENUM and SET columns become BINARY, and hold the numbers of their members");
   if (c.type == Type::blob && c.scale == kJsonPartBytes) lose(t, "JSON columns become BLOB, in MySQL's binary form");
   if (c.default_value.empty() || column.auto_increment) return column;
@@ -248,10 +242,10 @@ void NativeDefinitions::add_foreign_keys(const native::Table& t, meta::Table* to
   }
 }
 
-Result<meta::Table> NativeDefinitions::define(const native::Table& t, std::uint8_t feature_level) {
+Result<meta::Table> NativeDefinitions::define(const native::Table& t) {
   meta::Table out;
   for (std::size_t i = 0; i < t.columns.size(); i++) {
-    auto column = define_column(t, i, feature_level);
+    auto column = define_column(t, i);
     if (!column) return column.failure();
     out.columns.push_back(std::move(*column));
     if (t.columns[i].type == Type::udecimal && !add_unsigned_check(static_cast<std::uint16_t>(i), &out))

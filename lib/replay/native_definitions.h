@@ -21,9 +21,8 @@ class NativeDefinitions {
   static bool depends_on_rows(const native::Table& t);
   void see(const native::Table& t, const native::StoredRow& row);
 
-  // Foreign keys name their parents by full_name(). Below meta::kLevelWithDetails, texts have no collation and a hidden
-  // key is an ordinary column.
-  Result<meta::Table> define(const native::Table& t, std::uint8_t feature_level);
+  // Foreign keys name their parents by full_name().
+  Result<meta::Table> define(const native::Table& t);
   meta::DiskObjects disk_objects() const;
   // One sentence for each kind that these tables have, by their ids. A loss changes a value, a comparison or a
   // constraint, and a difference only how the table is stored.
@@ -38,8 +37,8 @@ class NativeDefinitions {
     std::uint32_t characters = 0;
     bool valid = true;
   };
-  Result<meta::Column> define_column(const native::Table& t, std::size_t number, std::uint8_t feature_level);
-  void set_collation_of(const native::Table& t, std::size_t number, std::uint8_t feature_level, meta::Column* to);
+  Result<meta::Column> define_column(const native::Table& t, std::size_t number);
+  void set_collation_of(const native::Table& t, std::size_t number, meta::Column* to);
   void set_placement(const native::Table& t, meta::Table* to);
   void add_foreign_keys(const native::Table& t, meta::Table* to);
   void lose(const native::Table& t, const std::string& what) { losses_[what].insert(t.id); }

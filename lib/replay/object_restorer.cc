@@ -105,8 +105,6 @@ Failure ObjectRestorer::adapt(SqlObject* object, const Renaming& renaming, const
   const auto catalog = cluster_.catalog();
   if (!options_.data) return {Error::illegal_change, "it comes with the rows"};
   if (object->state.empty()) return {Error::no_such_backup, "it needs the files of all data nodes"};
-  if (catalog->feature_level < meta::kLevelWithSharedObjects)
-    return {Error::illegal_change, "it needs 'ndb-mgm upgrade'"};
   const std::string original = object->database;
   if (Failure failure = object->rename_databases(renaming)) return failure;
   if (table != nullptr) {
@@ -186,8 +184,7 @@ Result<RestoredObject> ObjectRestorer::restore(const client::Table& table, SqlOb
 // As objects/marks.h says.
 Failure ObjectRestorer::open_marks() {
   if (options_.dry_run || std::ranges::none_of(chosen_, &SqlObject::is_trigger)) return {};
-  if (os::Credentials::of_process() == nullptr || cluster_.catalog()->feature_level < meta::kLevelWithSqlServers)
-    return {};
+  if (os::Credentials::of_process() == nullptr) return {};
   const auto table = open_or_create(kMarksTable);
   if (table) marks_ = *table;
   return table.failure();

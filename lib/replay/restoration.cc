@@ -150,9 +150,6 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   if (!cluster) return cluster.failure();
   const auto catalog = (*cluster)->catalog();
   restart_ = client::last_restart(*catalog);
-  for (auto& [id, r] : restored_) {
-    if (catalog->feature_level < meta::kLevelWithJournal) r.provenance = {};
-  }
   if (Failure f = name_tables(*catalog, &definitions)) return f;
   std::deque<std::uint32_t> missing;
   std::set<std::string> databases;
@@ -187,7 +184,7 @@ Failure Restoration::create_tables(std::map<std::uint32_t, meta::Table> definiti
   return create_missing(executor, definitions, std::move(missing));
 }
 
-// Only the cluster can tell that the certificate has no right to a parent, or that its feature level allows no cycle.
+// Only the cluster can tell that the certificate has no right to a parent.
 Failure Restoration::create_table(schema::Executor& executor, meta::Table t, Restored* r) {
   while (true) {
     const Failure refusal = executor.in_turn([&] { return admin::create_table(tool_, t, true, r->provenance); });

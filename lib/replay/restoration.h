@@ -187,7 +187,6 @@ class Restoration {
   Failure create_table(schema::Executor& executor, meta::Table t, Restored* r);
   Failure check_memory(const std::map<std::uint32_t, meta::Table>& definitions,
                        const std::deque<std::uint32_t>& missing);
-  Failure drop_databases_if_unknown();
   Failure name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions);
   // Those of the missing tables and the whole ones, unless they exist.
   std::vector<meta::Database> plan_databases(const meta::Catalog& catalog, std::set<std::string> names);

@@ -93,8 +93,7 @@ Failure Restoration::aim_foreign_key(const meta::Catalog& catalog,
   }
   if (key->unchecked) return {};  // it had no parent in the backup either
   // The parent of one of NDB's keys may get another name.
-  if (name.empty() || derived || catalog.feature_level < meta::kLevelWithCycles)
-    return {Error::no_such_table, fmt::format("table '{}' is not restored", key->parent)};
+  if (name.empty() || derived) return {Error::no_such_table, fmt::format("table '{}' is not restored", key->parent)};
   key->parent = name;
   key->unchecked = true;
   tool_.note(fmt::format("foreign key '{}' of table '{}' refuses new rows until table '{}' is there", key->name,

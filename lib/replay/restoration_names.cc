@@ -165,28 +165,7 @@ void Restoration::leave_out(std::uint32_t table) {
   destinations_.erase(table);
 }
 
-// Below their feature level, only tables with a short name can do without a database.
-Failure Restoration::drop_databases_if_unknown() {
-  const auto in_database = [](const auto& d) { return !d.second.database.empty(); };
-  if (whole_databases_.empty() && std::ranges::none_of(destinations_, in_database)) return {};
-  const auto level = admin::read_feature_level(tool_);
-  if (!level || *level >= meta::kLevelWithDatabases) return level.failure();
-  whole_databases_.clear();
-  for (auto& [id, to] : destinations_) {
-    if (to.database.empty()) continue;
-    if (to.short_name.empty()) {
-      return {Error::illegal_change, fmt::format("table '{}' needs a database: run 'ndb-mgm upgrade' first, or use "
-                                                 "--rewrite-database={},main",
-                                                 restored_[id].from, shell_word(to.database))};
-    }
-    to = {{}, to.short_name};
-  }
-  losses_.add("the cluster has no databases until 'ndb-mgm upgrade', so the backup's are not kept");
-  return {};
-}
-
 Failure Restoration::name_tables(const meta::Catalog& catalog, std::map<std::uint32_t, meta::Table>* definitions) {
-  if (Failure f = drop_databases_if_unknown()) return f;
   std::map<std::string, int> wishes;  // for each name
   for (auto& [id, to] : destinations_) {
     divide_new_name(catalog.databases, databases_, &to);
@@ -216,9 +195,7 @@ std::vector<meta::Database> Restoration::plan_databases(const meta::Catalog& cat
   for (const std::string& name : names) {
     if (name.empty() || catalog.databases.find(name) != nullptr) continue;
     const meta::Database* stored = databases_.find(name);
-    missing.push_back(stored != nullptr ? at_level(*stored, catalog.feature_level) : meta::Database{name});
-    if (stored != nullptr && !same_options(*stored, missing.back()))
-      losses_.add("database '" + name + "' loses its comment or collation; these need 'ndb-mgm upgrade'");
+    missing.push_back(stored != nullptr ? *stored : meta::Database{name});
   }
   return missing;
 }

@@ -44,7 +44,7 @@ Failure Restoration::create_tablespaces(schema::Executor& executor, const meta::
       used.emplace(t.tablespace.empty() ? meta::kDefaultTablespace : lowered(t.tablespace));
   }
   const bool all = whole_backup_ && options_.schema && !options_.exclude_missing_tables;
-  const meta::DiskObjects wanted = options_.skip_disk_objects || catalog.feature_level < meta::kLevelWithDiskData
+  const meta::DiskObjects wanted = options_.skip_disk_objects
                                        ? meta::DiskObjects()
                                        : missing_disk_objects(disk_objects_, catalog.disk, all ? nullptr : &used);
   for (meta::ChangeDiskObjects change : changes_that_create(wanted)) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "meta/sql_servers.h"
 
 namespace ndb::schema {
 namespace {
@@ -19,7 +18,7 @@ class AlterPlanner {
     if (plan.route == Route::copy && facts_.subject != Subject::engine) plan.gate = gate_of(plan);
     if (plan.route != Route::online && plan.route != Route::rebuild) return plan;
     // The primary's writes must all succeed here, also one that has made the primary give the change up.
-    if (facts_.awaits_primary) plan.begins_late = facts_.restricts_rows || facts_.level < meta::kLevelWithHolds;
+    if (facts_.awaits_primary) plan.begins_late = facts_.restricts_rows;
     plan.gate = gate_of(plan);
     return plan;
   }
@@ -33,7 +32,6 @@ class AlterPlanner {
   using Subject = AlterFacts::Subject;
   using Waits = AlterPlan::Waits;
 
-  bool can_copy() const { return facts_.level >= meta::kLevelWithTableLocks; }
   bool insists_on_online() const { return facts_.lock == Lock::none || facts_.algorithm == Algorithm::inplace; }
   bool leaves_choice() const { return facts_.lock != Lock::none && facts_.algorithm == Algorithm::any; }
 
@@ -68,7 +66,7 @@ class AlterPlanner {
     if (insists_on_online() || !facts_.may_copy_implicitly) return false;
     // NOCOPY and INSTANT refuse a rebuild anyway, and their error should name the algorithm that is the default.
     if (facts_.cost != Cost::rebuilds && !leaves_choice()) return false;
-    return can_copy() && facts_.key_columns == KeyColumns::untouched;
+    return facts_.key_columns == KeyColumns::untouched;
   }
 
   const Doubt* obstacle() const {
@@ -89,8 +87,6 @@ class AlterPlanner {
   AlterPlan drop_partition() const {
     if (obstacle() != nullptr) return {Route::copy, obstacle()->reason};
     if (facts_.has_children) return {Route::copy, "deleting the rows would run the actions of foreign keys"};
-    if (facts_.level < meta::kLevelWithSqlServers)
-      return {Route::copy, "below feature level 11, only a copy stops the running statements of other servers"};
     if (facts_.affords_copy && facts_.may_copy_implicitly && leaves_choice())
       return {Route::copy, "only a copy drops the rows and the partition in one commit"};
     return {Route::scan, "a copy is too large or ruled out, so the partition must be empty"};
@@ -113,7 +109,6 @@ class AlterPlanner {
   Refusal refusal_of_copy(const AlterPlan& plan) const {
     if (!plan.overrides_clauses && facts_.algorithm >= Algorithm::inplace) return Refusal::algorithm;
     if (!plan.overrides_clauses && facts_.lock == Lock::none) return Refusal::lock;
-    if (!can_copy()) return Refusal::level;
     return facts_.may_copy_implicitly || facts_.algorithm == Algorithm::copy ? Refusal::none : Refusal::implicit_copy;
   }
 
@@ -141,7 +136,7 @@ class AlterPlanner {
   // before it replaces the table. If one of them then waited for the table, neither would go on.
   AlterPlan::Gate gate_of(const AlterPlan& plan) const {
     using enum AlterPlan::Gate;
-    if (!facts_.has_children || facts_.level < meta::kLevelWithHolds) return never;
+    if (!facts_.has_children) return never;
     if (facts_.awaits_primary) return never;  // its verdict may come behind such transactions
     if (plan.waits != Waits::all_briefly) return throughout;
     return plan.route == Route::rebuild ? at_commit : never;
@@ -164,7 +159,7 @@ std::string describe(const AlterPlan& plan) {
   constexpr const char* kWaits[] = {"nobody", "all, briefly", "writers", "all"};
   constexpr const char* kGates[] = {"", ", and the writers of its children, briefly",
                                     ", and the writers of its children"};
-  constexpr const char* kRefusals[] = {"", "ALGORITHM", "LOCK", "ndb_allow_copying_alter_table", "the feature level"};
+  constexpr const char* kRefusals[] = {"", "ALGORITHM", "LOCK", "ndb_allow_copying_alter_table"};
   const auto word = [](const auto& words, auto value) { return words[static_cast<std::size_t>(value)]; };
   std::string text = fmt::format("route: {}; waiting: {}{}; reason: {}", word(kRoutes, plan.route),
                                  word(kWaits, plan.waits), word(kGates, plan.gate), plan.reason);

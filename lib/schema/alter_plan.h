@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "meta/features.h"
 #include "schema/change.h"
 
 namespace ndb::schema {
@@ -52,7 +51,6 @@ struct AlterFacts {
   bool may_copy_implicitly = true;
   bool awaits_primary = false;  // a replica runs it before it knows whether it has succeeded
   bool has_children = false;
-  std::uint8_t level = meta::kNewestLevel;
 
   // ---- the new definition
   Cost cost = Cost::instant;
@@ -79,7 +77,7 @@ struct AlterPlan {
   enum class Waits : std::uint8_t { nobody, all_briefly, writers, all };
   // When transactions wait before they write the table's children (servers::Resource::gate_of()).
   enum class Gate : std::uint8_t { never, at_commit, throughout };
-  enum class Refusal : std::uint8_t { none, algorithm, lock, implicit_copy, level };
+  enum class Refusal : std::uint8_t { none, algorithm, lock, implicit_copy };
 
   Route route = Route::copy;
   std::string reason{};

@@ -2,6 +2,7 @@
 
 #include "client/side_table.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/features.h"
 #include "meta/widening.h"
 #include "schema/steps.h"
 
@@ -49,40 +50,12 @@ Failure Executor::update_counter(const meta::Table& old, const meta::TableChange
   return table ? client::SideTable(cluster_, *table).recount(column) : table.failure();
 }
 
-Failure Executor::take_steps(const meta::Table& old, const meta::TableChange& change) {
-  const std::vector<Step> steps = steps_of(old, change);
-  const auto is_redefinition = [](const Step& step) { return std::holds_alternative<meta::Table>(step); };
-  std::shared_ptr<const meta::Catalog> catalog;
-  const meta::Table* now = &old;
-  for (const Step& step : steps) {
-    if (now == nullptr) return {Error::no_such_table, "no such table: " + old.name};
-    Failure failure = in_turn([&]() -> Result<Version> {
-      if (!is_redefinition(step)) return schema_.alter_table(std::get<meta::AlterTable>(step), *now);
-      const auto done = rebasing(*now, [&](const meta::Table& base) {
-        return schema_.redefine_table(std::get<meta::Table>(step), base, Until::ended);
-      });
-      return done ? Result<Version>(done->version) : done.failure();
-    });
-    if (failure) return failure;
-    catalog = cluster_.catalog();
-    now = catalog->table(old.name);
-  }
-  return {};
-}
-
 Result<Redefined> Executor::submit(const meta::Table& old, const meta::TableChange& change, Until until) {
   const meta::Table definition = under_old_names(old, change);
-  const std::vector<Step> steps = steps_of(widened(old, definition, cluster_.catalog()->feature_level), change);
+  const std::vector<Step> steps = steps_of(widened(old, definition, meta::kNewestLevel), change);
   const bool is_one_step = steps.empty() || (steps.size() == 1 && std::holds_alternative<meta::Table>(steps[0]));
   const bool is_plain = as_defined(definition) == as_defined(change.table);  // RedefineTable can say it
-  const bool is_whole = !(is_one_step && is_plain) && schema_.takes_whole_statements();
-  // An SQL server adds columns without a rebuild, even if that takes several steps.
-  const bool takes_steps = !is_whole && (!is_plain || (!is_one_step && definition.server_image != old.server_image));
-  if (takes_steps && until == Until::started) return meta::level_needed({}, meta::kLevelWithChanges);
-  if (takes_steps && until == Until::ended) {
-    const Failure failure = take_steps(old, change);
-    return failure ? Result<Redefined>(failure) : Redefined{};
-  }
+  const bool is_whole = !is_one_step || !is_plain;
   Result<Redefined> done = Redefined{};
   const Failure failure = in_turn([&]() -> Result<Version> {
     done = rebasing(old, [&](const meta::Table& base) {
@@ -110,15 +83,13 @@ Result<Redefined> Executor::change(const meta::Table& old, const meta::TableChan
 Failure Executor::rename(const meta::RenameTables& renames) {
   if (renames.pairs.size() > meta::RenameTables::kPairsMax)
     return {Error::bad_definition, fmt::format("a statement renames at most {} tables", meta::RenameTables::kPairsMax)};
-  if (renames.pairs.size() > 1 && schema_.takes_whole_statements())
-    return in_turn([&] { return schema_.rename_tables(renames); });
-  for (const meta::RenameTables::Pair& pair : renames.pairs) {
-    const auto catalog = cluster_.catalog();
-    const meta::Table* t = catalog->table(pair.table);
-    if (t == nullptr) return {Error::no_such_table, "no such table: " + pair.table};
-    if (Failure f = in_turn([&] { return schema_.alter_table(pair.command(), *t); })) return f;
-  }
-  return {};
+  if (renames.pairs.empty()) return {};
+  if (renames.pairs.size() > 1) return in_turn([&] { return schema_.rename_tables(renames); });
+  const meta::RenameTables::Pair& pair = renames.pairs.front();
+  const auto catalog = cluster_.catalog();
+  const meta::Table* t = catalog->table(pair.table);
+  if (t == nullptr) return {Error::no_such_table, "no such table: " + pair.table};
+  return in_turn([&] { return schema_.alter_table(pair.command(), *t); });
 }
 
 void Executor::await_next_catalog(Version known) {

@@ -38,7 +38,6 @@ class Executor {
   Result<client::Schema::Redefined> submit(const meta::Table& old, const meta::TableChange& change, Until until);
   Result<client::Schema::Redefined> rebasing(
       const meta::Table& old, const std::function<Result<client::Schema::Redefined>(const meta::Table&)>& request);
-  Failure take_steps(const meta::Table& old, const meta::TableChange& change);
   Failure update_counter(const meta::Table& old, const meta::TableChange& change);
   void await_next_catalog(Version known);
 

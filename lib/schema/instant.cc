@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/declared.h"
+#include "meta/features.h"
 #include "meta/widening.h"
 #include "store/filter.h"
 #include "store/long_value.h"
@@ -61,13 +62,11 @@ Failure blank_references(client::Cluster& cluster, const client::Table& table, s
 
 }  // namespace
 
-Cost cost_at_level(const meta::Table& old, const meta::TableChange& change, std::uint8_t level) {
-  return cost_of(widened(old, change.table, level), change);
+Cost cost_after_widening(const meta::Table& old, const meta::TableChange& change) {
+  return cost_of(widened(old, change.table, meta::kNewestLevel), change);
 }
 
-std::optional<meta::TableChange> keeping_places(const meta::Table& old, const meta::TableChange& change,
-                                                std::uint8_t level) {
-  if (level < meta::kLevelWithInstantChanges) return std::nullopt;
+std::optional<meta::TableChange> keeping_places(const meta::Table& old, const meta::TableChange& change) {
   meta::TableChange kept{change.table};
   std::vector<meta::Column>& columns = kept.table.columns;
   columns.clear();
@@ -87,7 +86,7 @@ std::optional<meta::TableChange> keeping_places(const meta::Table& old, const me
   }
   renumber_columns(std::vector<int>(places.begin(), places.end()), &kept.table);
   declare_order(places, &kept.table);
-  if (check_change(old, kept) || cost_at_level(old, kept, level) == Cost::rebuilds) return std::nullopt;
+  if (check_change(old, kept) || cost_after_widening(old, kept) == Cost::rebuilds) return std::nullopt;
   return kept;
 }
 

@@ -8,11 +8,10 @@
 namespace ndb::schema {
 
 // These two REQUIRE: meta::check_change() passes.
-Cost cost_at_level(const meta::Table& old, const meta::TableChange& change, std::uint8_t level);
+Cost cost_after_widening(const meta::Table& old, const meta::TableChange& change);  // meta/widening.h
 // A change with the same result for users, in which every stored column keeps its place. Nothing: the table has to be
 // rebuilt anyway, or has no room for its dropped columns beside the others.
-std::optional<meta::TableChange> keeping_places(const meta::Table& old, const meta::TableChange& change,
-                                                std::uint8_t level);
+std::optional<meta::TableChange> keeping_places(const meta::Table& old, const meta::TableChange& change);
 
 // The rebuild that frees the memory of dropped columns, and stores the others in their declared order.
 Result<meta::TableChange> change_to_declared(const meta::Table& old);

@@ -15,7 +15,7 @@ std::string json_of(const meta::Table& t, bool if_not_exists = false) {
 
 const char* flag(bool is_set) { return is_set ? "1" : ""; }
 
-// A server of an earlier release may not know a key, so none is sent without need.
+// An empty option is left out.
 text::Keys with_options(text::Keys keys, const text::Keys& options) {
   std::ranges::copy_if(options, std::back_inserter(keys), [](const auto& option) { return !option.second.empty(); });
   return keys;

@@ -16,7 +16,6 @@ Request alter_request(const meta::AlterTable& change, const meta::Table& t);
 Request redefine_request(const meta::Table& definition);
 Request drop_request(const std::string& table, bool if_exists, bool unchecked);
 
-// These three need meta::kLevelWithChanges.
 Request change_request(const std::string& table, const meta::TableChange& change);
 Request request_for(const meta::RenameTables& renames);
 Request request_for(const meta::ExchangeTable& exchange);

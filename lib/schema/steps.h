@@ -1,5 +1,5 @@
-// A change as a sequence of the commands that every cluster has. Most changes are one such command. Those that are
-// several take them only below meta::kLevelWithChanges, where others can see the states in between.
+// A change as a sequence of simple commands. Most changes are one such command; the others travel as a
+// meta::ChangeTable. Only an applier takes the steps singly, where it cannot say the change in one request.
 #pragma once
 #include <variant>
 

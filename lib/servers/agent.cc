@@ -107,7 +107,6 @@ void Agent::take_answers(client::ClientMachine& machine, Time now) {
 void Agent::obey(const Orders& orders) {
   lease_ = orders.lease;
   self_.number = orders.number;
-  has_old_server_ = orders.has_old_server;
   watch_.await_drain(orders.ended);
   if (const auto sent = stream_.sent.find(orders.sequence); sent != stream_.sent.end()) {
     lease_end_ = std::max(lease_end_, sent->second + orders.lease_ms * kMillisecond);

@@ -16,7 +16,7 @@ class Agent {
   Agent(meta::SqlServer self, std::uint64_t seed) : self_(std::move(self)), prng_(seed) {}
 
   // Call it when the machine has stepped, after each of the changes below, and at the time that it returns.
-  // REQUIRES: the machine has a catalog of meta::kLevelWithSqlServers.
+  // REQUIRES: the machine has a catalog.
   Time step(client::ClientMachine& machine, Time now);
 
   // ---- membership
@@ -26,7 +26,6 @@ class Agent {
   Time serves_until() const { return has_first_round_ && !leaves_ ? lease_end_ : 0; }
   NodeId unreachable_node() const { return watch_.unreachable(); }
   NodeId overdue_node() const { return watch_.overdue(); }
-  bool has_old_server() const { return has_old_server_ || watch_.has_old_server(); }
   void report_binlog_lag(std::uint64_t lag_ms) { probe_.binlog_lag_ms = lag_ms; }
   void mention(std::string notice) { probe_.notice = std::move(notice); }      // for `ndb-mgm check`
   void complain(std::string trouble) { probe_.trouble = std::move(trouble); }  // for `ndb-mgm why`
@@ -79,7 +78,7 @@ class Agent {
 
   LeaseId lease_ = 0;
   Time lease_end_ = 0;
-  bool has_first_round_ = false, has_old_server_ = false, leaves_ = false;
+  bool has_first_round_ = false, leaves_ = false;
 
   std::map<ClaimId, Own> claims_;
   std::map<ClaimId, std::uint64_t> releases_;  // with the sequence of their report; 0 = not sent

@@ -111,10 +111,10 @@ struct Address {
 struct ProbeAnswer {
   Version term = 0;
   NodeId registrar = 0;
-  bool has_old_server = false;   // a plugin that is no member may be connected
+  bool reserved = false;         // release 1.4 reads it, and then polls the catalog
   std::uint32_t silence_ms = 0;  // a data node that is silent for longer would have been declared dead
   std::vector<Address> management{};
-  NDB_FIELDS(term, registrar, has_old_server, silence_ms, management)
+  NDB_FIELDS(term, registrar, reserved, silence_ms, management)
 };
 
 // ---- wire::Type::server_report, to the registrar
@@ -142,10 +142,10 @@ struct Orders {
   std::uint64_t sequence = 0;  // of the last report that has arrived
   std::uint32_t lease_ms = 0;  // from the sending of that report; 0 = no renewal
   Version ended = 0;           // a grant counts once all workers are drained up to this (wire::FenceState)
-  bool has_old_server = false;
+  bool reserved = false;       // as in ProbeAnswer
   std::vector<Verdict> verdicts{};
   Round round{};
-  NDB_FIELDS(lease, number, sequence, lease_ms, ended, has_old_server, verdicts, round)
+  NDB_FIELDS(lease, number, sequence, lease_ms, ended, reserved, verdicts, round)
 };
 
 // ---- a management server is a *guest*: it claims for clients that are no members, and repeats its whole list

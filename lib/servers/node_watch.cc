@@ -30,7 +30,6 @@ void NodeWatch::take_answers(client::ClientMachine& machine, Time now) {
       for (auto& other : nodes_) other.second.unanswered_since = kNever;
     }
     node.unanswered_since = kNever;
-    node.has_old_server = answer->has_old_server;
     if (answer->term >= newest_.term) newest_ = *answer;
   }
 }
@@ -51,10 +50,6 @@ void NodeWatch::probe_all(client::ClientMachine& machine, Time now, const Probe&
     if (node.call == 0) node.call = machine.calls().start({id, kControl, wire::Type::server_probe, bytes_of(probe)});
   }
   if (!nodes_.contains(newest_.registrar)) machine.refresh();
-}
-
-bool NodeWatch::has_old_server() const {
-  return std::ranges::any_of(nodes_, [](const auto& entry) { return entry.second.has_old_server; });
 }
 
 NodeId NodeWatch::unreachable() const {

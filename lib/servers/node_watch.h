@@ -17,7 +17,6 @@ class NodeWatch {
   NodeId registrar() const { return newest_.registrar; }
   const std::vector<Address>& management() const { return newest_.management; }
   Version drained() const { return drained_; }
-  bool has_old_server() const;
   NodeId unreachable() const;  // a node that serves others; 0 = none
   NodeId overdue() const;      // an early warning: that node may yet answer, or be declared dead
 
@@ -25,7 +24,6 @@ class NodeWatch {
   struct Watched {
     client::CallId call = 0;
     Time unanswered_since = kNever;
-    bool has_old_server = false;
   };
   NodeId silent_for(Time limit) const;
   void take_answers(client::ClientMachine& machine, Time now);

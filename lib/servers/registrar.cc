@@ -60,7 +60,7 @@ void Registrar::follow_jobs() {
     const bool is_allowed = catalog_->sql_servers.switching.contains(id);
     if (!is_allowed && !awaits_sql_servers(*catalog_, job)) continue;
     const meta::Table& t = *catalog_->table(job.table);
-    if (!t.children.empty() && t.alteration.target->id != t.id && catalog_->feature_level >= meta::kLevelWithHolds) {
+    if (!t.children.empty() && t.alteration.target->id != t.id) {
       jobs_.insert(kGateOfJob + id);
       locks_.claim(clock_, kJobs, {kGateOfJob + id, Claim::Kind::lock, id, {Resource::gate_of(t.name)}});
       if (!is_allowed && !locks_.is_granted(kJobs, kGateOfJob + id)) continue;
@@ -170,13 +170,8 @@ void Registrar::on_guest(NodeId guest, const GuestClaims& claims) {
   locks_.keep_only(kFirstGuest + guest, named);
 }
 
-Failure Registrar::check_name_is_free(const std::string& name, std::uint64_t connection) const {
+Failure Registrar::check_name_is_free(const std::string& name) const {
   if (is_in_grace()) return {Error::not_ready, {}};
-  for (const auto& [id, lease] : leases_) {
-    for (const Claim* claim : locks_.named_locks_of(id)) {
-      if (connection != 0 && claim->connection == connection && claim->resources.front().name == name) return {};
-    }
-  }
   if (locks_.is_wanted({Space::name, {}, name})) return {Error::row_locked, "another client has a lock of this name"};
   return {};
 }
@@ -234,7 +229,7 @@ void Registrar::step(Time now) {
 void Registrar::answer(LeaseId id, Lease& lease) {
   Stream& stream = lease.stream;
   const meta::SqlServer& server = catalog_->sql_servers.members.at(id);
-  Orders orders{id, server.number, stream.sequence, 0, catalog_->sql_servers.ended, host_.has_old_server()};
+  Orders orders{id, server.number, stream.sequence, 0, catalog_->sql_servers.ended};
   orders.verdicts = locks_.take_verdicts(id);
   if (stream.sent_round != locks_.round() && !is_in_grace()) {
     orders.round = locks_.round_for(id);
@@ -242,8 +237,7 @@ void Registrar::answer(LeaseId id, Lease& lease) {
   }
   if (lease.round < stream.sent_round) lease.owes_since = std::min(lease.owes_since, clock_);
   const bool was_asked = std::exchange(stream.wants_answer, false) || stream.unanswered.size() > 1;
-  const bool has_news = std::exchange(stream.knows_old_server, orders.has_old_server) != orders.has_old_server ||
-                        !orders.verdicts.empty() || orders.round.number != 0;
+  const bool has_news = !orders.verdicts.empty() || orders.round.number != 0;
   if (!was_asked && !has_news) return;
   if (stream.is_renewed) orders.lease_ms = server.lease_ms;
   do {

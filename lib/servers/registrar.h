@@ -26,7 +26,6 @@ class Registrar {
     virtual void propose(const meta::ChangeSqlServers& change) = 0;  // unless the same one is under way
     virtual Failure check_rights(const Caller& caller, const Claim& claim) const = 0;
     virtual std::map<std::string, std::uint64_t> taken_names() const = 0;  // LockManager::decide()
-    virtual bool has_old_server() const = 0;
     virtual Time lease_length() const = 0;
 
    protected:
@@ -42,8 +41,7 @@ class Registrar {
   // After each of these calls, and with every limits::kBeat. REQUIRES: the node's own lease is valid.
   void step(Time now);
 
-  // For a named lock in the catalog. A member's `connection` may copy its own lock there; others pass 0.
-  Failure check_name_is_free(const std::string& name, std::uint64_t connection) const;
+  Failure check_name_is_free(const std::string& name) const;  // for a named lock in the catalog
   std::vector<NamedLocks::Item> named_locks(std::size_t most) const;
   std::vector<NamedLocks::Item> kill(const wire::Kill& order);  // returns those that it concerns
   std::vector<std::string> waits() const { return locks_.waits(); }
@@ -57,7 +55,6 @@ class Registrar {
     std::uint64_t sent_round = 0;
     bool wants_answer = true;
     bool is_renewed = false;  // by the last report
-    bool knows_old_server = false;
   };
   struct Lease {
     Time expires = 0;

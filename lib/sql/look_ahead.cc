@@ -56,7 +56,6 @@ bool LookAhead::find_place(const std::vector<Condition>& all) {
   if ((!cursor_.passes && s.cursors.size() == 1) || !lookup_of(t, cursor_.plan, all, &lookup_)) return false;
   auto place = s.lookups.find(cursor_.plan_text);
   const bool is_new = place == s.lookups.end();
-  if (is_new && !client::Lookups::possible(*s.cluster->catalog(), lookup_.way)) return false;
   std::string filter;
   if ((is_new || !place->second.filter_varies) && all.size() > lookup_.conditions.size()) {
     std::vector<Condition> others = all;

@@ -365,7 +365,7 @@ handler::WriteOptions write_options(const VirtualTable& t) {
   // Only a statement that is a transaction of its own sends its writes together. Others must get their own failures,
   // and see the cascades of those before. OR FAIL keeps the rows before the one that fails.
   const bool collects = sqlite3_get_autocommit(s.db) != 0 && !s.commits_later && is_named(t) &&
-                        !(sqlite3_vtab_on_conflict(s.db) == SQLITE_FAIL && s.transaction.has_marks());
+                        sqlite3_vtab_on_conflict(s.db) != SQLITE_FAIL;
   return {t.ignores ? ignore : t.resolves ? replace : fail, collects, t.numbered, true};
 }
 
@@ -374,7 +374,7 @@ handler::WriteOptions write_options(const VirtualTable& t) {
 bool waits_for_next_row(const VirtualTable& t) {
   const Session::State& s = *t.state;
   return t.rows_to_change > 0 && sqlite3_vtab_on_conflict(s.db) == SQLITE_ABORT && is_named(t) &&
-         s.transaction.has_marks() && !handler::newest(t.table, *s.cluster->catalog()).has_rules();
+         !handler::newest(t.table, *s.cluster->catalog()).has_rules();
 }
 
 // `in_place`: it updates or removes a row that the statement has locked, and no other one.
@@ -452,7 +452,7 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   had ? s.seen.note_match(s.transaction) : s.seen.note_insert(s.transaction);  // it may have waited for a restart
   if (done) return *done ? SQLITE_OK : SQLITE_CONSTRAINT;  // SQLite does not count a row that it ignores
   const bool repeat = is_temporary(done.error()) || done.error() == Error::no_such_table;  // the whole transaction
-  if (repeat || (s.embedded && !s.transaction.has_marks())) s.transaction.give_up();
+  if (repeat) s.transaction.give_up();
   return failed(t, done.failure());
 }
 

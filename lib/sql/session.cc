@@ -182,7 +182,7 @@ Failure Session::statement(const std::string& text, Sink& sink) {
   if (first == std::vector<std::string>{"SHOW", "WARNINGS"}) return show_warnings(warnings_, sink), Failure{};
   warnings_.clear();
   WarningKeeper keeper(sink, &warnings_);
-  if (const auto level = isolation_in_statement(plain)) return set_isolation(*level);
+  if (const auto level = isolation_in_statement(plain)) return choose_isolation(*state_, *level);
   bool checks = foreign_key_checks();
   const auto set = settings_.run(plain, first.empty() || first[0] == ";", &checks, keeper);
   if (!set) return in_database(plain, keeper);
@@ -217,7 +217,6 @@ Failure Session::one(const std::string& statement, Sink& sink) {
   }
   state_->refresh_catalog();
   if (auto shown = show(*state_->cluster, statement, sink, state_->database)) return *shown;
-  if (uses_savepoint(w) && !state_->transaction.has_marks()) return {Error::no_marks, {}};
   if (const char* why = refusal(w)) return {Error::illegal_change, why};
   if (w.size() > 2 && w[0] == "CREATE" && w[2] == "TABLE") {
     if (Failure f = check_temporary_table(statement)) return f;
@@ -239,12 +238,10 @@ Failure Session::one(const std::string& statement, Sink& sink) {
       retry.pause();
       continue;
     }
-    // SQLite has undone the statement, if the cluster can do that and the rest of the transaction is worth keeping.
-    const auto fails_alone = [&] {
-      return !temporary && f.error != Error::internal && state_->transaction.has_marks();
-    };
+    // SQLite has undone the statement, if the rest of the transaction is worth keeping.
+    const bool fails_alone = !temporary && f.error != Error::internal;
     const bool lost = state_->transaction.failed() || (uses_savepoint(w) && state_->failure);  // RELEASE may commit
-    if (f && !alone && in_transaction() && (lost || (state_->changing && !fails_alone()))) {
+    if (f && !alone && in_transaction() && (lost || (state_->changing && !fails_alone))) {
       execute_own(*state_, "ROLLBACK");
       state_->end();
       f.text = f.sentence() + "; the transaction was rolled back";
@@ -324,13 +321,6 @@ Failure Session::start_transaction(const std::string& statement, Sink& sink) {
   return begun.failure();
 }
 
-Failure Session::set_isolation(const std::string& level) {
-  const Result<bool> applies = choose_isolation(*state_, level);
-  if (applies && !*applies)
-    return {Error::illegal_change, "isolation levels need feature level 10; 'ndb-mgm upgrade' raises it"};
-  return applies.failure();
-}
-
 Failure Session::wait_for(Result<Version> done) {
   return done ? Waits(*state_, *schema_, false).await(*done) : done.failure();
 }
@@ -362,18 +352,7 @@ DefinitionContext Session::definition_context(const meta::Catalog& catalog) cons
   return {.catalog = &catalog, .home = state_->resolved.home, .foreign_key_checks = foreign_key_checks()};
 }
 
-// `column`: of a command that adds one; may be null.
-Failure Session::fit_to_level(meta::Table* table, meta::Column* column) {
-  if (!has_details(*table) && (column == nullptr || !has_details(*column))) return {};
-  const auto level = schema_->feature_level();
-  if (!level || *level >= meta::kLevelWithDetails) return level.failure();
-  drop_optional_details(table);
-  if (column != nullptr) drop_optional_details(column);
-  return {};
-}
-
 Result<Version> Session::create(CreateTable create, Sink& sink) {
-  if (Failure f = fit_to_level(&create.table, nullptr)) return f;
   if (Failure f = check_is_no_view(*state_->cluster, create.table))
     return create.if_not_exists ? Version{0} : Result<Version>(f);
   const auto made = schema_->create_table(create.table, create.if_not_exists);
@@ -430,8 +409,7 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     state_->cluster->refresh();
     const auto catalog = state_->cluster->catalog();
     auto alter = parse_alter(statement, *catalog, state_->time_now(), definition_context(*catalog));
-    failure =
-        alter ? fit_to_level(&alter->whole.table, alter->change ? &alter->change->column : nullptr) : alter.failure();
+    failure = alter.failure();
     if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table) {
       alter->change->database = state_->resolved.home.name;
       if (alter->table) failure = check_new_name(*state_->cluster, *alter->table, *alter->change);
@@ -476,8 +454,7 @@ Failure Session::carry_out(const Alter& alter, Sink& sink) {
     const Failure room = builds ? executor.change(*alter.table, alter.whole, planned).failure() : Failure{};
     if (room.error == Error::not_enough_memory) return room;
     // In the feed, a change precedes the commits that are not durable yet.
-    if (!destroys && state_->cluster->catalog()->feature_level >= meta::kLevelWithJournal)
-      state_->cluster->wait_for_disks(2 * kSecond);
+    if (!destroys) state_->cluster->wait_for_disks(2 * kSecond);
     if (Failure f = wait_for(schema_->alter_table(*alter.change, *alter.table))) return f;
     if (Failure f = until == ended && builds ? executor.await_indexes(alter.table->name) : Failure{}) return f;
     if (Failure f = until == ended ? executor.await_columns(alter.table->name, before) : Failure{}) return f;

@@ -8,7 +8,7 @@
 //  * A statement outside BEGIN that fails with a temporary error before its first row is repeated, until
 //    kClientDeadline.
 //  * A failing statement between BEGIN and COMMIT undoes only itself. A temporary error of a change or of a lock rolls
-//    the whole transaction back, and the sentence says so. So does any failing change below meta::kLevelWithMarks.
+//    the whole transaction back, and the sentence says so.
 //  * Readers see committed rows (read committed). A statement that changes rows locks those that it reads.
 //    So does every statement of a write transaction (locking_reads.h), and one with a locking clause.
 //
@@ -88,12 +88,10 @@ class Session {
   Failure one(const std::string& statement, Sink& sink);
   Failure run(std::string statement, Sink& sink, bool* gave_rows);
   Failure secure_commits();
-  Failure set_isolation(const std::string& level);
   Failure start_transaction(const std::string& statement, Sink& sink);
   Failure pragma_durable(const std::string& statement, Sink& sink);
   Failure statement(const std::string& text, Sink& sink);
   DefinitionContext definition_context(const meta::Catalog& catalog) const;
-  Failure fit_to_level(meta::Table* table, meta::Column* column);
   Result<Version> create(struct CreateTable create, Sink& sink);
   Failure create_table(const std::string& statement, Sink& sink);
   Failure drop_table(const std::string& statement);

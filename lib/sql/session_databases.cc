@@ -59,9 +59,7 @@ Failure Session::about_databases(const DatabaseStatement& x, Sink& sink) {
   if (!collation) return collation.failure();
   meta::Database wanted{name, *collation, false, now != nullptr ? now->details : meta::DatabaseDetails{}};
   if (x.charset.given()) wanted.details.server_collation.clear();
-  const meta::FoundCollation stored = at_level(*collation, state_->cluster->catalog()->feature_level);
-  if (Failure f = check_level_has(*collation, stored.collation)) return f;
-  set_default_collation(&wanted, stored.collation);
+  set_default_collation(&wanted, *collation);
   if (Failure f = x.verb == DatabaseStatement::Verb::drop && now != nullptr ? secure_commits() : Failure{}) return f;
   Failure failure = in_turn([&] {
     return wait_for(x.verb == DatabaseStatement::Verb::create ? schema_->create_database({wanted, x.if_needed})

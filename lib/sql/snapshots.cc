@@ -48,7 +48,7 @@ std::optional<std::string> isolation_in_statement(const std::string& statement) 
   return fmt::format("{}", fmt::join(w.begin() + 4, w.end(), " "));
 }
 
-Result<bool> choose_isolation(Session::State& s, const std::string& level) {
+Failure choose_isolation(Session::State& s, const std::string& level) {
   constexpr std::string_view kLevels[] = {"read uncommitted", "read committed", "repeatable read", "serializable"};
   const auto* found = std::ranges::find(kLevels, lowered(level));
   if (found == std::end(kLevels) && lowered(level) != "default")
@@ -60,7 +60,7 @@ Result<bool> choose_isolation(Session::State& s, const std::string& level) {
   if (found != std::end(kLevels)) s.chosen_level = static_cast<client::Isolation>(found - kLevels);
   s.transaction.end_snapshot();
   s.apply_level();
-  return !s.chosen_level || s.transaction.options().isolation == s.chosen_level;
+  return {};
 }
 
 Result<Epoch> begin_snapshot(Session::State& s) {

@@ -14,7 +14,7 @@ Result<Epoch> begin_snapshot(Session::State& s);
 
 // The words behind SET [SESSION] TRANSACTION ISOLATION LEVEL; nothing: it is another statement.
 std::optional<std::string> isolation_in_statement(const std::string& statement);
-// For all later transactions: one of SQL's four levels, or DEFAULT. False: the cluster has no levels.
-Result<bool> choose_isolation(Session::State& s, const std::string& level);
+// For all later transactions: one of SQL's four levels, or DEFAULT.
+Failure choose_isolation(Session::State& s, const std::string& level);
 
 }  // namespace ndb::sql

@@ -54,7 +54,6 @@ Failure check_server_can_log() {
 }
 
 Failure check_cluster_can_log(const meta::Catalog& catalog) {
-  if (catalog.feature_level < meta::kLevelWithSqlServers) return log_needs("feature level 11; run 'ndb-mgm upgrade'");
   admin::Client management;
   management.connectstring = connectstring_with_node_id();
   const auto stored = admin::read_config(management);

@@ -25,8 +25,7 @@ bool must_be_undone(THD* thd, const std::string& name, Error refusal) {
   if (is_temporary(refusal) || objects::is_lack_of_right(refusal) || thd->slave_thread) return false;
   const bool can_never_be_shared = refusal == Error::not_supported || refusal == Error::bad_definition;
   if (can_never_be_shared && settings::local_tables(thd) != settings::LocalTables::refuse) return false;
-  const auto catalog = dictionary().catalog();
-  if (!catalog || (*catalog)->feature_level < meta::kLevelWithDatabaseDetails) return false;
+  if (!dictionary().catalog()) return false;
   if (thd->lex->sql_command == SQLCOM_ALTER_DB) return is_listed_database(name);
   return thd->get_stmt_da()->is_ok() && thd->get_stmt_da()->affected_rows() != 0;  // it has made the folder
 }

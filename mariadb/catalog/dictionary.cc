@@ -5,21 +5,14 @@
 #include "hiding_tables.h"
 #include "local_census.h"
 #include "membership.h"
-#include "meta/features.h"
 #include "meta/names.h"
-#include "mysql_collations.h"
 #include "os/files.h"
 #include "server_image.h"
-#include "settings.h"
 
 namespace ndb::mariadb {
 namespace {
 
 constexpr Time kCatalogPatience = 5 * kSecond;  // then the server counts as out of contact
-// A server takes short leases for this long after it has seen a new view. Others rely on half of that.
-constexpr Time kShortLeasesFor = 2 * kSecond;
-
-Time short_lease() { return settings::definition_lease() / 12; }
 
 }  // namespace
 
@@ -66,14 +59,6 @@ Dictionary& dictionary() {
   return instance;
 }
 
-void Dictionary::renew(THD* thd) {
-  if (!membership().polls() || !connections().in_contact()) return;
-  const Time session_age = static_cast<Time>(microsecond_interval_timer() - thd->thr_create_utime) * kMicrosecond;
-  const Time lease = asked_at_ < view_seen_at_ + kShortLeasesFor ? short_lease() : settings::definition_lease();
-  const Time since = os::monotonic_now() - std::min(session_age, lease);
-  if (asked_at_ < since) refresh(since);
-}
-
 bool Dictionary::refresh(Time since) {
   const std::lock_guard lock(refreshing_);
   if (asked_at_ >= since) return answered_;
@@ -112,30 +97,15 @@ Failure Dictionary::await(Version version) {
   return {};
 }
 
-// All data nodes have the present view, so every lease from now on begins with it.
-Time Dictionary::end_of_leases() {
-  const std::lock_guard lock(refreshing_);
-  const Time now = os::monotonic_now();
-  if (now >= short_leases_until_) long_leases_end_ = now + settings::definition_lease();
-  if (const auto known = catalog(); known && (*known)->feature_level >= meta::kLevelWithChanges)
-    short_leases_until_ = view_began_after_ + kShortLeasesFor / 2;
-  return std::max(long_leases_end_, now + short_lease());
-}
-
 void Dictionary::adopt(const std::shared_ptr<const meta::Catalog>& catalog) {
   const auto old = this->catalog();
   if (old && (*old == catalog || (*old)->version > catalog->version)) return;
-  if (!old || (*old)->view != catalog->view) {
-    view_began_after_ = old && answered_ ? asked_at_.load() : 0;
-    view_seen_at_ = os::monotonic_now();
-  }
   const bool databases = !old || !((*old)->databases == catalog->databases);
   if (databases) match_database_folders(*catalog);
-  fit_mysql_collations(catalog->feature_level);
   find_hidden_tables(old ? old->get() : nullptr, *catalog);
   SCOPE_EXIT([&] {
     catalog_version_ = catalog->version;
-    membership().follow_level();
+    membership().note_catalog();
     if (databases) local_census().outdate();
   });
   const std::lock_guard lock(mutex_);

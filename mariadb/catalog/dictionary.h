@@ -1,10 +1,6 @@
 // What the server knows of the cluster's tables.
 //
 // The registrar's rounds bring each change before it returns (membership/duty_thread.h).
-//
-// While some server is no member, all of them also poll. A statement then uses definitions that are at most
-// ndb_definition_lease old, and newer than its session, and a change waits that long before it returns. Changes come in
-// series, so after one, all servers take shorter leases for a while, and the next waits less.
 #pragma once
 #include "server.h"
 
@@ -46,13 +42,11 @@ struct KnownTable {
 
 class Dictionary {
  public:
-  void renew(THD* thd);              // if the servers poll, and the lease has ended
   Failure advance(Version version);  // to that of a round
   // Asks the cluster, unless an answer is from `since` or later. False: it does not answer.
   bool refresh(Time since);
   bool refresh_if_in_contact(Time since);
   Failure await(Version version);  // after a change by this server: until it and the data nodes know that
-  Time end_of_leases();            // after await(): from when on no server trusts an older definition
   void forget();
   void restore_folders();  // MariaDB has removed that of a database which the cluster still has
 
@@ -70,9 +64,6 @@ class Dictionary {
   std::mutex refreshing_;
   std::atomic<Time> asked_at_{0};
   std::atomic<bool> answered_{false};
-  std::atomic<Time> view_seen_at_{0};
-  Time view_began_after_ = 0;
-  Time long_leases_end_ = 0, short_leases_until_ = 0;  // of the other servers
   mutable std::mutex mutex_;
   std::shared_ptr<const meta::Catalog> catalog_;
   std::map<TableId, std::shared_ptr<const KnownTable>> known_;

@@ -29,11 +29,10 @@ namespace {
 Result<std::shared_ptr<const KnownTable>> look_up(THD* thd, const TableName& name) {
   if (name.table.ends_with(meta::kCopySuffix) || is_object_table(name)) return Failure{Error::no_such_table, {}};
   const Time now = os::monotonic_now();
-  dictionary().renew(thd);
   auto known = dictionary().find(name);
   if (known.error() != Error::no_such_table) return known;
   Statement* statement = Statement::existing(thd);
-  const bool has_claim = statement != nullptr && !membership().polls() && !statement->change().locks.empty();
+  const bool has_claim = statement != nullptr && !statement->change().locks.empty();
   return !has_claim && dictionary().refresh_if_in_contact(now) ? dictionary().find(name) : known;
 }
 
@@ -72,7 +71,7 @@ int define_by_image(THD* thd, TABLE_SHARE* share, const std::string& frm) {
                                               share->table_name.str, series / 100, series % 100, cause)});
 }
 
-// Below meta::kLevelWithChanges, no image is current between two steps of an ALTER TABLE on another server.
+// No image is current between two of the steps by which ndb-apply may follow a change.
 Result<std::shared_ptr<const KnownTable>> await_image(THD* thd, const TableName& name) {
   const auto lacks_rules = [](const KnownTable& k) {
     return k.frm.empty() && !k.table.definition().server_rule.empty();
@@ -159,7 +158,6 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
 int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, handlerton::discovered_list* result) {
   if (engine != ndbcluster_hton) return 0;
   THD* thd = current_thd;
-  dictionary().renew(thd);
   const TableName place{std::string(view_of(*database)), {}};
   const bool for_position = looks_for_position(thd, place.database);
   if (const Failure f = for_position ? check_position_is_readable(thd) : drop_database_first(thd, place.database))

@@ -229,7 +229,6 @@ AlterFacts facts_of_statement(const TABLE& old, const Alter_info& statement) {
   static_assert(Alter_info::ALTER_TABLE_ALGORITHM_INSTANT == static_cast<int>(AlterFacts::Algorithm::instant));
   static_assert(Alter_info::ALTER_TABLE_LOCK_EXCLUSIVE == static_cast<int>(AlterFacts::Lock::exclusive));
   THD* thd = old.in_use;
-  const auto catalog = dictionary().catalog();
   const uint event = thd->rgi_slave != nullptr ? thd->rgi_slave->gtid_ev_flags_extra : 0;
   return {.subject = subject_of_alteration(old, statement),
           .algorithm = static_cast<AlterFacts::Algorithm>(statement.algorithm(thd)),
@@ -237,8 +236,7 @@ AlterFacts facts_of_statement(const TABLE& old, const Alter_info& statement) {
           .is_strict = thd->is_strict_mode(),
           .may_copy_implicitly = settings::allows_copying_alter(thd) || !is_ours(old.s->db_type()),
           .awaits_primary = (event & Gtid_log_event::FL_START_ALTER_E1) != 0,
-          .has_children = old.file->referenced_by_foreign_key(),
-          .level = catalog ? (*catalog)->feature_level : meta::kNewestLevel};
+          .has_children = old.file->referenced_by_foreign_key()};
 }
 
 AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info& info, const Alteration& alteration) {

@@ -227,15 +227,14 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   }
   auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
   if (!change) return change.failure();
-  const auto catalog = dictionary().catalog();
-  if (!catalog) return catalog.failure();
-  const std::uint8_t level = (*catalog)->feature_level;
-  auto kept = recreates_ ? std::nullopt : schema::keeping_places(old_, *change, level);
+  if (Failure f = dictionary().catalog().failure()) return f;
+  auto kept = recreates_ ? std::nullopt : schema::keeping_places(old_, *change);
   change_ = std::move(kept && kept->table.server_image.size() <= limits::kMetaTextBytesMax ? *kept : *change);
-  cost_ = schema::cost_at_level(old_, change_, level);
+  cost_ = schema::cost_after_widening(old_, change_);
   if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
   if (Failure f = check_new_keys_are_testable()) return f;
-  if (const meta::ForeignKey* key = schema::untestable_key(widened(old_, change_.table, level), change_))
+  const meta::Table wide = widened(old_, change_.table, meta::kNewestLevel);
+  if (const meta::ForeignKey* key = schema::untestable_key(wide, change_))
     return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
   const meta::Table both = bridge(old_, change_);
   if (cost() == schema::Cost::rebuilds && both.columns.size() > old_.columns.size() && check_definition(both))

@@ -418,9 +418,6 @@ Failure apply_comment(THD* thd, meta::Table* t) {
 std::optional<meta::Collation> collation_of(const CHARSET_INFO* collation) {
   const auto found = meta::collation_named(canonical_name(*collation));
   if (!found || !found->warning.empty()) return std::nullopt;
-  const auto catalog = dictionary().catalog();
-  if (catalog && at_level(found->collation, (*catalog)->feature_level).collation != found->collation)
-    return std::nullopt;
   return found->collation;
 }
 
@@ -498,8 +495,7 @@ Failure check_keys_on_generated_columns(const TABLE& form, const meta::Table& t)
 void add_supporting_indexes(meta::Table* t, const meta::Table* original) {
   const bool unordered = original != nullptr && original->hidden_key() >= 0 &&
                          std::ranges::count(original->ordered, schema::kInsertionOrder, &meta::OrderedIndex::name) == 0;
-  const bool is_full = t->ordered.size() == limits::kFewOrderedIndexes;  // one more would need a higher feature level
-  if (t->hidden_key() >= 0 && !unordered && !is_full)
+  if (t->hidden_key() >= 0 && !unordered)
     t->ordered.push_back({std::string(schema::kInsertionOrder), {{t->primary_key.front()}}});
   choose_numbered_keys(t, original);
   for (const meta::ForeignKey& key : t->foreign) {

@@ -237,17 +237,7 @@ void choose_numbered_keys(meta::Table* t, const meta::Table* original) {
   for (const meta::ForeignKey& key : t->foreign) {
     const meta::ForeignKey* former = original == nullptr ? nullptr : former_key(*original, *t, key);
     const bool is_by_number = former == nullptr ? joins_different_members(*t, key) : is_numbered(*original, *former);
-    if (!is_by_number) continue;
-    if (const auto catalog = dictionary().catalog();
-        catalog && (*catalog)->feature_level < meta::kLevelWithNumberedKeys) {
-      warn_of_key_by_text(current_thd, key);
-      continue;
-    }
-    make_numbered(t, key);
-    if (former != nullptr) continue;
-    warn(current_thd, fmt::format("foreign key '{}' joins different members by their numbers, but clients of release "
-                                  "1.3 compare their texts",
-                                  key.name));
+    if (is_by_number) make_numbered(t, key);
   }
 }
 

@@ -187,9 +187,7 @@ Failure plan_copy(const TABLE& source) {
     facts.doubts = {{schema::Doubt::Kind::obstacle, "MariaDB always copies the table for such a statement"}};
     if (Failure f = adopt_plan(thd, plan_alter(facts))) return f;
   }
-  const AlterPlan::Refusal refusal = notes_of(thd).alter_plan->refusal;
-  if (refusal == AlterPlan::Refusal::level && is_ours(source.s->db_type())) return copy_needs_upgrade();
-  if (refusal != AlterPlan::Refusal::implicit_copy) return {};
+  if (notes_of(thd).alter_plan->refusal != AlterPlan::Refusal::implicit_copy) return {};
   return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "An implicit copy",
                       "ndb_allow_copying_alter_table is OFF", "ALGORITHM=COPY");
 }

@@ -6,7 +6,7 @@
 //   =========== the job is released, or one entry changes the definition
 //   afterwards  the job cleans up, and indexes are built                                    others read and write
 //
-// Below meta::kLevelWithHolds, a job commits by itself in prepare().
+// If the server's certificate allows no claims, a job cannot be held, and commits by itself in prepare().
 #pragma once
 #include "server.h"
 

@@ -23,7 +23,6 @@ Failure PartitionRemoval::choose_partitions(const Alter_info& statement) {
 }
 
 Failure PartitionRemoval::stop_writers() {
-  if (!TableCopy::is_possible()) return {};
   const auto cluster = Session::of(table_.in_use).connection();
   if (!cluster) return cluster.failure();
   auto lock = HeldLock::take(table_.in_use, *cluster, {{t_.name, meta::TableLockMode::read}});

@@ -4,8 +4,6 @@
 //   writers wait     a scan finds the keys              a scan finds no row, or else the statement is refused
 //   everybody waits  one transaction deletes the rows
 //   ================ its durable commit =============== one entry changes the definition
-//
-// Below feature level 10, TRUNCATE PARTITION takes no locks.
 #pragma once
 #include "server.h"
 

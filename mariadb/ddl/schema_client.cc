@@ -70,8 +70,7 @@ std::uint64_t SchemaClient::table_lock() const {
 // Work outside a statement is on tables that no session can use.
 bool SchemaClient::is_member() const {
   if (thd_ != nullptr) return membership().is_active();
-  const auto catalog = dictionary().catalog();
-  return catalog && (*catalog)->feature_level >= meta::kLevelWithSqlServers;
+  return dictionary().catalog().ok();
 }
 
 Failure SchemaClient::lock_on_other_servers(const meta::Table& t) {
@@ -135,7 +134,7 @@ Failure SchemaClient::prepare_name(const TableName& name) {
     return {Error::no_such_database, {}};
   }
   const meta::Database database = thd_ != nullptr ? local_database(thd_, name.database) : meta::Database{name.database};
-  return publish_database(at_level(database, (*catalog)->feature_level));
+  return publish_database(database);
 }
 
 Failure SchemaClient::create(const meta::Table& t) {
@@ -149,8 +148,7 @@ Failure SchemaClient::create(const meta::Table& t) {
 }
 
 Failure SchemaClient::create_copy(const meta::Table& copy, const meta::Table& source) {
-  const auto catalog = dictionary().catalog();
-  if (catalog && (*catalog)->feature_level >= meta::kLevelWithHolds) copied_ = source.name;
+  copied_ = source.name;
   SCOPE_EXIT([this] { copied_.clear(); });
   return create(copy);
 }
@@ -208,8 +206,7 @@ Failure SchemaClient::redefine(const meta::Table& t, const meta::TableChange& ch
 
 // A hold lasts for as long as the statement's claims, which a certificate may not allow.
 bool SchemaClient::can_hold() {
-  const auto catalog = dictionary().catalog();
-  if (!catalog || (*catalog)->feature_level < meta::kLevelWithHolds) return false;
+  if (!dictionary().catalog()) return false;
   if (lock_for_change(thd_, {})) return true;  // the work meets this failure again
   return !Statement::of(thd_).change().locks.empty();
 }
@@ -320,12 +317,10 @@ Failure SchemaClient::publish_database(const meta::Database& database) {
   auto catalog = dictionary().catalog();
   if (Failure f = catalog ? check_database_name(**catalog, database.name) : catalog.failure()) return f;
   const meta::Database* known = find_database(**catalog, database.name);
-  const meta::Database stored = at_level(database, (*catalog)->feature_level);
   const auto change = [&] {
-    return known != nullptr ? schema_->alter_database({stored}) : schema_->create_database({stored, true});
+    return known != nullptr ? schema_->alter_database({database}) : schema_->create_database({database, true});
   };
-  if (Failure f = known != nullptr && same_options(*known, stored) ? Failure{} : in_turn(change)) return f;
-  if (stored != database) return {Error::illegal_change, "its collation or comment needs 'ndb-mgm upgrade'"};
+  if (Failure f = known != nullptr && same_options(*known, database) ? Failure{} : in_turn(change)) return f;
   catalog = dictionary().catalog();  // another spelling may have come first
   return catalog ? check_database_name(**catalog, database.name) : catalog.failure();
 }

@@ -65,10 +65,7 @@ Result<Words> read_words(THD* thd, const TableName& name) {
 
 // `path`: "database/table", spelled as the names of files are.
 Result<Words> words_at(THD* thd, const std::string& path) {
-  const auto catalog = dictionary().catalog();
-  if (!catalog) return catalog.failure();
-  if ((*catalog)->feature_level < meta::kLevelWithStopWords)
-    return unsupported("a table of stop words before 'ndb-mgm upgrade'");
+  if (Failure f = dictionary().catalog().failure()) return f;
   if (std::ranges::count(path, '/') != 1) return unsuitable("its name is not of the form 'database/table'");
   const TableName name = TableName::of_path(("./" + path).c_str());
   if (!is_local_table(name)) return unsuitable("this server has no such local table");

@@ -13,10 +13,6 @@
 
 namespace ndb::mariadb {
 
-Failure copy_needs_upgrade() {
-  return unsupported("an ALTER TABLE that copies the table below feature level 10; run 'ndb-mgm upgrade'");
-}
-
 meta::Table named_as_copy(meta::Table t) {
   place(&t, std::string(t.database), std::string(own_name(t)) + std::string(meta::kCopySuffix));
   return t;
@@ -58,11 +54,6 @@ Failure complete_arrival(THD* thd) {
 TableCopy* TableCopy::of(THD* thd) {
   Statement* statement = Statement::existing(thd);
   return statement != nullptr ? statement->copy().get() : nullptr;
-}
-
-bool TableCopy::is_possible() {
-  const auto catalog = dictionary().catalog();
-  return !catalog || (*catalog)->feature_level >= meta::kLevelWithTableLocks;
 }
 
 Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents,

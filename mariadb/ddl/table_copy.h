@@ -17,7 +17,6 @@
 
 namespace ndb::mariadb {
 
-Failure copy_needs_upgrade();
 meta::Table named_as_copy(meta::Table t);
 Failure check_is_no_copy(const TableName& name);  // of a new table
 Failure await_readers(TABLE& table);              // of this server; new ones wait until the statement ends
@@ -34,7 +33,6 @@ class TableCopy {
   // `companion`: another table that changes with the exchange.
   static Result<TableCopy*> begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents = {},
                                   const std::optional<meta::LockedTable>& companion = {});
-  static bool is_possible();       // at the cluster's feature level
   static TableCopy* of(THD* thd);  // null: the statement copies no table of the cluster
 
   // `result`: what the table is to become. The rows are tested against its foreign keys from `first_new_key` on.

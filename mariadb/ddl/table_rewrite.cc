@@ -36,13 +36,13 @@ Failure prepare_to_fill(const TABLE& table, const meta::Table& t) {
   if (lex.sql_command != SQLCOM_CREATE_TABLE || lex.first_select_lex()->item_list.is_empty()) return {};
   notes_of(table.in_use).table_to_fill = view_of(table.s->normalized_path);
   const auto catalog = dictionary().catalog();
-  if (!catalog || (*catalog)->feature_level < meta::kLevelWithEarlyLocks) return {};
+  if (!catalog) return {};
   if ((*catalog)->table(t.name) != nullptr) return {};  // the cluster will refuse the name
   return begin_to_fill(table, t);
 }
 
 Failure begin_to_fill(const TABLE& table, const meta::Table& t) {
-  if (!is_filled_by_statement(table) || !TableCopy::is_possible()) return {};
+  if (!is_filled_by_statement(table)) return {};
   if (Statement::of(table.in_use).rewrite_lock() != nullptr) return {};
   const Failure failure = begin_rewrite(table.in_use, t);
   return failure.error == Error::no_write_right ? Failure{} : failure;  // the SELECT may have no rows

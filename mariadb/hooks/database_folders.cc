@@ -33,12 +33,12 @@ std::string line_in_list(const std::string& folder, const meta::Database& d) {
 }
 
 // `keeps_comment`: the cluster cannot store one.
-void make_folder(const std::string& folder, const meta::Database& d, bool keeps_comment) {
+void make_folder(const std::string& folder, const meta::Database& d) {
   const std::string path = in_data_directory(folder), options = path + "/" MY_DB_OPT_FILE, wanted = options_text(d);
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
     return sql_print_warning("NDB: cannot make the folder '%s': %s", path.c_str(), std::strerror(errno));
-  const std::string now = *os::read_file(options);
-  if (wanted.empty() || now == wanted || (keeps_comment && now.starts_with(wanted))) return;
+  if (wanted.empty()) return;
+  if (const auto now = os::read_file(options); now && *now == wanted) return;
   if (const Failure f = os::write_file_atomically(options, wanted, 0660))
     sql_print_warning("NDB: %s", f.sentence().c_str());
   my_dbopt_cleanup();
@@ -122,8 +122,7 @@ void match_database_folders(const meta::Catalog& catalog) {
     list += line + "\n";
     const bool is_new = unsettled.contains(folder) || std::find(known.begin(), known.end(), line) == known.end();
     if (is_new) backlog().forget_database(decoded_name(folder));
-    if (is_new || !os::exists(in_data_directory(folder + "/" MY_DB_OPT_FILE)))
-      make_folder(folder, d, catalog.feature_level < meta::kLevelWithDatabaseDetails);
+    if (is_new || !os::exists(in_data_directory(folder + "/" MY_DB_OPT_FILE))) make_folder(folder, d);
   };
   keep({std::string(meta::kDefaultDatabase)});
   std::ranges::for_each(catalog.databases.all(), keep);

@@ -3,11 +3,10 @@
 #include <mysql/plugin_auth.h>
 
 #include "admission.h"
-#include "dictionary.h"
 #include "guard.h"
-#include "object_thread.h"
 #include "password_errors.h"
 #include "session.h"
+#include "standing.h"
 #include "statement_hooks.h"
 
 namespace ndb::mariadb {
@@ -34,8 +33,6 @@ void begin_login(THD* thd) {
   const bool has_account = thd->get_command() == COM_CHANGE_USER;  // MariaDB has looked it up already
   note_statement_begins(thd);
   hold_answers(thd);
-  dictionary().renew(thd);
-  object_thread().catch_up(thd);
   if (has_account) return;
   if (!standing().is_certain_since(statement_began(thd))) standing().await_pull(thd);
   note_statement_begins(thd);

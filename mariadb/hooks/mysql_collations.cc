@@ -13,14 +13,7 @@ constexpr std::size_t kFirstAliasSlot = MY_ALL_CHARSETS_SIZE - kMysqlCollations.
 // MariaDB looks a name up in its list, and then takes the collation with the number of that entry.
 std::array<charset_info_st, kMysqlCollations.size()> collation_aliases{};
 
-std::atomic<std::uint8_t> level_of_aliases{meta::kNewestLevel};
-
-meta::FoundCollation nearest_collation(const char* name) {
-  meta::FoundCollation nearest = *meta::collation_named(name);
-  const meta::FoundCollation stored = at_level(nearest.collation, level_of_aliases);
-  if (stored.collation == nearest.collation) return nearest;
-  return {stored.collation, nearest.warning + "; " + stored.warning};
-}
+meta::FoundCollation nearest_collation(const char* name) { return *meta::collation_named(name); }
 
 const CHARSET_INFO* target_of_alias(const char* name) {
   return get_charset_by_name(name_of(nearest_collation(name).collation), MYF(0));
@@ -38,14 +31,6 @@ void add_mysql_collations() {
     alias.coll_name = {name, std::strlen(name)};
     alias.state = 0;  // no list shows it
     all_charsets[kFirstAliasSlot + i] = &alias;
-  }
-}
-
-void fit_mysql_collations(std::uint8_t feature_level) {
-  if (level_of_aliases.exchange(feature_level) == feature_level) return;
-  for (charset_info_st& alias : collation_aliases) {
-    if (alias.coll_name.str == nullptr) continue;
-    if (const CHARSET_INFO* target = target_of_alias(alias.coll_name.str)) alias.number = target->number;
   }
 }
 

@@ -6,7 +6,6 @@ namespace ndb::mariadb {
 
 // Both REQUIRE: no session runs.
 void add_mysql_collations();
-void fit_mysql_collations(std::uint8_t feature_level);  // to those that the cluster has
 void remove_mysql_collations();
 
 void note_replaced_collation(THD* thd);  // after a statement

@@ -1,13 +1,11 @@
 #include "named_locks.h"
 
-#include "dictionary.h"
+#include "connections.h"
 #include "function_builder.h"
 #include "guard.h"
-#include "meta/features.h"
 #include "os/files.h"
 #include "session.h"
 #include "settings.h"
-#include "table_locks.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -118,7 +116,7 @@ class LockCall {
     if (failure) return failure;
     const Value here = get_here(kLocalTurnSeconds);
     if (!here) return Error::cancelled;
-    if (here == 1) held_[name_] = {std::move(lock), copy_for_old_plugins()};
+    if (here == 1) held_[name_] = std::move(lock);
     return here == 1;
   }
 
@@ -139,64 +137,31 @@ class LockCall {
     }
   }
 
-  bool is_shared() const {
-    const auto catalog = dictionary().catalog();
-    return settings::shares_locks(thd_) && !thd_->slave_thread &&
-           (!catalog || (*catalog)->feature_level >= meta::kLevelWithTableLocks);
-  }
-  bool has_lost_it() const { return held_.at(name_).is_lost(); }
+  bool is_shared() const { return settings::shares_locks(thd_) && !thd_->slave_thread; }
+  bool has_lost_it() const { return held_.at(name_)->is_lost(); }
 
   Value holder_elsewhere() const {
-    if (!is_shared()) return std::nullopt;
-    if (membership().is_active()) {
-      const auto verdict = ClusterLock::ask(thd_, {{servers::Space::name, {}, name_}});
-      if (!verdict || verdict->state != servers::Verdict::State::blocked) return std::nullopt;
-      return verdict->connection;
-    }
-    if (!dictionary().refresh_if_in_contact(os::monotonic_now())) return std::nullopt;
-    return holder_of_name(name_);
+    if (!is_shared() || !membership().is_active()) return std::nullopt;
+    const auto verdict = ClusterLock::ask(thd_, {{servers::Space::name, {}, name_}});
+    if (!verdict || verdict->state != servers::Verdict::State::blocked) return std::nullopt;
+    return verdict->connection;
   }
 
   // A lost lock stays with the session until it has a new one.
   Failure take_in_cluster(Time began, double timeout) {
-    if (!membership().is_active()) return take_in_catalog(began, timeout);
+    if (!membership().is_active()) return {Error::unreachable, connections().trouble()};
     if (held_.size() >= kNamedLocksOfSessionMax)
       return {Error::not_supported, fmt::format("a session holds at most {} named locks", kNamedLocksOfSessionMax)};
     if (Failure f = membership().await_current(thd_)) return f;
-    if (const auto lost = held_.find(name_); lost != held_.end() && lost->second.at_registrar != nullptr)
-      lost->second.in_catalog.reset();
     auto lock = std::make_unique<ClusterLock>(thd_, servers::Claim{.resources = {{servers::Space::name, {}, name_}}});
     if (Failure f = lock->await(deadline_of(began, timeout) - os::monotonic_now(), "User lock")) return f;
-    held_[name_] = {std::move(lock), copy_for_old_plugins()};
+    held_[name_] = std::move(lock);
     return {};
-  }
-
-  // Their IS_USED_LOCK() looks only into the catalog. The lock excludes them even if this fails.
-  std::unique_ptr<HeldLock> copy_for_old_plugins() const {
-    if (!membership().polls()) return nullptr;
-    auto copy = HeldLock::try_name(name_, static_cast<std::uint32_t>(thd_->thread_id));
-    return copy ? std::move(*copy) : nullptr;
-  }
-
-  Failure take_in_catalog(Time began, double timeout) {
-    constexpr Time kLongestPause = 10 * kMillisecond;
-    const char* stage = thd_proc_info(thd_, "User lock");
-    SCOPE_EXIT([&] { thd_proc_info(thd_, stage); });
-    for (Time pause = kMillisecond;; pause = std::min(2 * pause, kLongestPause)) {
-      auto lock = HeldLock::try_name(name_, static_cast<std::uint32_t>(thd_->thread_id));
-      if (lock) return held_[name_] = {nullptr, std::move(*lock)}, Failure{};
-      if (thd_->killed != NOT_KILLED || !thd_->is_connected()) return {Error::cancelled, {}};
-      const bool is_over = static_cast<double>(os::monotonic_now() - began) / kSecond >= timeout;
-      if (lock.error() != Error::row_locked || is_over) return lock.failure();
-      thd_wait_begin(thd_, THD_WAIT_USER_LOCK);
-      my_sleep(static_cast<ulong>(pause / kMicrosecond));
-      thd_wait_end(thd_);
-    }
   }
 
   THD* thd_;
   const std::string name_;
-  std::map<std::string, SessionLocks::NamedLock>& held_;
+  SessionLocks::NamedLocks& held_;
   Item* items_;
 };
 

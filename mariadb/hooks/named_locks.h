@@ -1,6 +1,5 @@
 // GET_LOCK() and its family across servers. MariaDB's own functions keep the sessions of one server apart, and count
-// repeated calls. The session that has a name there also takes it from the registrar, or in the catalog
-// below feature level 11.
+// repeated calls. The session that has a name there also takes it from the registrar.
 #pragma once
 #include "server.h"
 

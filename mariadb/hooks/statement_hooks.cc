@@ -25,10 +25,8 @@ bool begins_statement(std::string_view command) {
 }
 
 void begin_statement(THD* thd, std::string_view command) {
-  dictionary().renew(thd);
   durability::follow(thd);
   forget_old_definitions(thd);
-  object_thread().catch_up(thd);
   if (command == "Execute") {
     admit_parsed(thd);
     if (may_define(*thd->lex)) Statement::of(thd).end_promptly();

@@ -168,19 +168,14 @@ void Intention::await_claim(const ClusterLock& lock) {
 }
 
 Failure publish(THD* thd, Changed what) {
-  if (thd != nullptr && membership().is_active() && membership().ends_waits_of(*thd))
+  if (!membership().is_active()) return {};
+  if (thd != nullptr && membership().ends_waits_of(*thd))
     return {Error::unreachable, "this server " + membership().trouble()};
   const LockWait shown(thd, "Waiting for the other servers");
-  const Time polled_by = membership().polls() ? dictionary().end_of_leases() : 0;
-  Failure failure;
-  if (membership().is_active()) {
-    ClusterLock round(nullptr, {.kind = ClaimKind::publication,
-                                .version = dictionary().catalog_version(),
-                                .has_objects = what == Changed::objects});
-    failure = round.await(3 * meta::kLeaseMax, nullptr);
-  }
-  if (const Time left = polled_by - os::monotonic_now(); left > 0) my_sleep(static_cast<ulong>(left / kMicrosecond));
-  return failure;
+  ClusterLock round(nullptr, {.kind = ClaimKind::publication,
+                              .version = dictionary().catalog_version(),
+                              .has_objects = what == Changed::objects});
+  return round.await(3 * meta::kLeaseMax, nullptr);
 }
 
 bool has_claimed(my_thread_id connection, const servers::Resource& table) {

@@ -58,7 +58,7 @@ void Membership::start() {
   if (opt_bootstrap) return;
   stop_at_ = kNever;
   is_started_ = true;
-  follow_level();
+  note_catalog();
   thread_ = std::thread([this] { run(); });
   if (is_active() && has_serving_node()) wait(kJoinPatience, [this] { return number_ != 0; });
   connection_ids().follow(number_);
@@ -75,10 +75,7 @@ void Membership::stop() {
   connection_ids().restore_counter();
 }
 
-void Membership::follow_level() {
-  const auto catalog = dictionary().catalog();
-  is_active_ = is_started_ && catalog && (*catalog)->feature_level >= meta::kLevelWithSqlServers;
-}
+void Membership::note_catalog() { is_active_ = is_started_ && dictionary().catalog(); }
 
 void Membership::run() {
   my_thread_init();
@@ -137,7 +134,6 @@ void Membership::show_state() {
     lease_ = lease;
   }
   if (lease != 0) number_ = agent_->self().number;
-  has_old_server_ = agent_ != nullptr && agent_->has_old_server();
   unreachable_node_ = agent_ != nullptr ? agent_->unreachable_node() : NodeId{0};
   serves_until_ = agent_ != nullptr ? agent_->serves_until() : 0;
   changed_.notify_all();

@@ -18,12 +18,10 @@ class Membership {
   void start();  // if the cluster answers, it returns when the server has its number
   void stop();   // gives the lease back
 
-  void follow_level();  // the dictionary has a new catalog
+  void note_catalog();  // the dictionary has a new one
 
-  // False below feature level 11, and before the first contact.
+  // False before the first contact, and in a server that runs with --bootstrap.
   bool is_active() const { return is_active_; }
-  // Some server is no member. All then ask the cluster before their statements, and sleep after their changes.
-  bool polls() const { return !is_active_ || has_old_server_; }
   meta::LeaseId lease() const { return lease_; }
   std::uint16_t number() const { return number_; }
   // No change has returned that this server does not know of. It is always true unless is_active().
@@ -55,7 +53,7 @@ class Membership {
   client::Host* host_ = nullptr;
   std::string object_trouble_;
   Time stop_at_ = kNever;
-  std::atomic<bool> is_started_{false}, is_active_{false}, has_old_server_{false}, has_long_lapse_{false};
+  std::atomic<bool> is_started_{false}, is_active_{false}, has_long_lapse_{false};
   std::atomic<meta::LeaseId> lease_{0};
   std::atomic<std::uint16_t> number_{0};
   std::atomic<Time> serves_until_{0}, lapse_{0};

@@ -47,7 +47,7 @@ void SessionLocks::end_statement(const THD& thd) {
 
 Failure SessionLocks::check_may_write() const {
   if (has_lost_tables_) return {Error::fenced, "this session has lost its table locks; run UNLOCK TABLES"};
-  const auto lost = std::ranges::find_if(named_, [](const auto& lock) { return lock.second.is_lost(); });
+  const auto lost = std::ranges::find_if(named_, [](const auto& lock) { return lock.second->is_lost(); });
   if (lost == named_.end()) return {};
   return {Error::fenced, fmt::format("this session has lost the named lock '{}'; release it", lost->first)};
 }

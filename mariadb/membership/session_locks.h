@@ -11,13 +11,7 @@ namespace ndb::mariadb {
 
 class SessionLocks {
  public:
-  struct NamedLock {
-    std::unique_ptr<ClusterLock> at_registrar;
-    std::unique_ptr<HeldLock> in_catalog;  // instead below feature level 11, and besides for older plugins
-    bool is_lost() const {
-      return at_registrar != nullptr ? at_registrar->is_lost() : static_cast<bool>(in_catalog->check());
-    }
-  };
+  using NamedLocks = std::map<std::string, std::unique_ptr<ClusterLock>>;
   struct ReadLock {
     enum class Reach : std::uint8_t { nothing, definitions, commits } reach = Reach::nothing;
     std::unique_ptr<HeldLock> of_programs;  // that are no SQL servers
@@ -27,7 +21,7 @@ class SessionLocks {
     bool holds_everywhere() const;
   };
 
-  std::map<std::string, NamedLock>& named() { return named_; }
+  NamedLocks& named() { return named_; }
   ReadLock& read_lock() { return read_lock_; }
   // A refused change can end LOCK TABLES without the application's knowledge. The session then stays fenced.
   void note_lost_tables() { has_lost_tables_ = true; }
@@ -41,7 +35,7 @@ class SessionLocks {
   meta::LeaseId lease() const { return transaction_lease_; }
 
  private:
-  std::map<std::string, NamedLock> named_;
+  NamedLocks named_;
   ReadLock read_lock_;
   bool has_lost_tables_ = false;
   query_id_t statement_ = 0;

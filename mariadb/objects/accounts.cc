@@ -77,7 +77,7 @@ class Accounts final : public LocalObjects {
     return std::string(state.substr(0, bytes));
   }
 
-  Result<Objects> read(const meta::Catalog& catalog) override {
+  Result<Objects> read(const meta::Catalog&) override {
     Objects accounts, administrators;
     for (const char* table : kGrantTables) {
       auto rows = SystemTable(thd_, table).read();
@@ -91,7 +91,7 @@ class Accounts final : public LocalObjects {
       }
     }
     for (const auto& [role, rows] : administrators) {
-      if (accounts.contains(role) && catalog.feature_level >= meta::kLevelWithSqlServers) accounts[role] += rows;
+      if (accounts.contains(role)) accounts[role] += rows;
     }
     return accounts;
   }

@@ -21,8 +21,6 @@ extern Event_queue* queue_of_scheduler asm("_ZN6Events11event_queueE");
 
 namespace {
 
-constexpr std::string_view kEventLock("\0events", 7);  // GET_LOCK() cannot name it
-constexpr Time kLeadAsked = 200 * kMillisecond;
 // The server that has defined an event is the likeliest to have all that it needs.
 constexpr Time kDelayOfOthers = 400 * kMillisecond, kDelayIfDoubtful = 3 * kSecond;
 constexpr my_time_t kLookBack_s = 60;              // for a due time that has passed while the event was being shared
@@ -137,14 +135,13 @@ void EventRunner::try_run(const ObjectName& name, my_time_t due_s) {
   Event_timed event;
   if (!load(name, &event)) return;
   const Fitness fitness = fitness_for(thd_, event);
-  const bool has_rivals = lead_ == nullptr;
-  if (fitness == Fitness::doubtful && has_rivals && late < kDelayIfDoubtful) return;
+  if (fitness == Fitness::doubtful && late < kDelayIfDoubtful) return;
   MDL_request writing;  // a backup's lock would stop the run, and this thread
   MDL_REQUEST_INIT(&writing, MDL_key::BACKUP, "", "", MDL_BACKUP_DML, MDL_EXPLICIT);
   if (thd_->mdl_context.try_acquire_lock(&writing) || writing.ticket == nullptr) return;
   SCOPE_EXIT([&] { thd_->mdl_context.release_lock(writing.ticket); });
   Result<bool> is_claimed = false;
-  if (fitness != Fitness::unfit || !has_rivals) is_claimed = store_.claim_run(name, static_cast<std::uint64_t>(due_s));
+  if (fitness != Fitness::unfit) is_claimed = store_.claim_run(name, static_cast<std::uint64_t>(due_s));
   if (!is_claimed) return;
   if (fitness == Fitness::unfit && unfit_.insert(name).second)
     sql_print_warning("NDB: this server cannot run %s: its definer has no right to it here", name.title().c_str());
@@ -162,26 +159,13 @@ void EventRunner::try_run(const ObjectName& name, my_time_t due_s) {
 }
 
 bool EventRunner::may_run_events() {
-  const std::string name(kEventLock);
-  const bool is_wanted = has_scheduler() && std::ranges::any_of(ledger_.shared(), &ObjectName::is_event);
-  const bool needs_lead = is_wanted && membership().polls() && !check_contact();
-  if (!needs_lead || (lead_ != nullptr && lead_->check())) lead_.reset();
-  if (std::exchange(was_read_only_, opt_readonly != 0) != (opt_readonly != 0) && was_read_only_) {
-    lead_.reset();
-    next_try_ = os::monotonic_now() + kDelayIfDoubtful;
-  }
-  const bool other_leads = needs_lead && lead_ == nullptr && holder_of_name(name);
-  if (!has_scheduler() || other_leads) {
+  if (!has_scheduler()) {
     due_s_.clear();
     idle_until_s_ = event_clock_s();
     return false;
   }
-  if (needs_lead && lead_ == nullptr && os::monotonic_now() >= next_try_) {
-    next_try_ = os::monotonic_now() + kLeadAsked;
-    if (auto lock = HeldLock::try_name(name, 0)) lead_ = std::move(*lock);
-  }
-  if (membership().polls() && lead_ == nullptr) return false;
-  return is_wanted && membership().is_current();
+  if (!membership().is_active() || !membership().is_current()) return false;
+  return std::ranges::any_of(ledger_.shared(), &ObjectName::is_event);
 }
 
 void EventRunner::run_due_events() {

@@ -1,12 +1,9 @@
 // Runs the shared events, which no server keeps in the queue of its own scheduler. Each server whose scheduler is on
 // computes their due times, and claims a run in the event's row before it starts MariaDB's worker. The servers that are
 // less fit for an event claim it later, so they get it only if no other one has.
-//
-// A plugin of release 1.2 runs all events while it holds a named lock. While the servers poll, so do the others.
 #pragma once
 #include "object_store.h"
 #include "objects/ledger.h"
-#include "table_locks.h"
 
 class Event_timed;
 
@@ -40,12 +37,9 @@ class EventRunner final : public objects::Scheduler {
   THD* thd_;
   ObjectStore& store_;
   const Ledger& ledger_;
-  std::unique_ptr<HeldLock> lead_;
   ObjectNames changed_, ending_, unfit_;
   std::map<ObjectName, my_time_t> due_s_, local_runs_s_;
   my_time_t idle_until_s_ = 0;
-  Time next_try_ = 0;
-  bool was_read_only_ = false;
 };
 
 }  // namespace ndb::mariadb

@@ -34,11 +34,6 @@ std::pair<std::size_t, std::size_t> next_quoted(const THD& thd, std::size_t from
   return {thd.query_length(), 0};
 }
 
-bool cluster_shares_objects() {
-  const auto catalog = dictionary().catalog();
-  return !catalog || (*catalog)->feature_level >= meta::kLevelWithSharedObjects;
-}
-
 // Without a host, the name may be that of a role.
 std::vector<ObjectName> accounts_named(const THD& thd, const LEX_USER& user) {
   if (user.user.str == current_user.str) return {{"ACCOUNT", thd.security_ctx->priv_host, thd.security_ctx->priv_user}};
@@ -164,7 +159,7 @@ ObjectReport report_of(THD* thd, bool is_running) {
   ObjectReport report{.families = families_of(*thd->lex), .statement = hash_of_statement(*thd)};
   const bool is_routine = report.families == (kRoutines | kAccounts);
   report.creates = is_routine ? unsigned{kRoutines} : report.families;
-  report.shares_new = settings::shares_objects(thd) && cluster_shares_objects();
+  report.shares_new = settings::shares_objects(thd);
   constexpr enum_sql_command kGiveNames[] = {SQLCOM_CREATE_TABLE, SQLCOM_ALTER_TABLE, SQLCOM_RENAME_TABLE,
                                              SQLCOM_CREATE_VIEW};
   if (std::ranges::count(kGiveNames, command) != 0) report.may_move_table = report.shares_new && !thd->is_error();

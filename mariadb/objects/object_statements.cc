@@ -106,7 +106,6 @@ Result<PushResult> push_in_thread(THD* thd, ObjectReport report) {
   report.needs_lock = false;
   object_thread().post([report](ObjectSharer& sharer) {  // for whatever the first attempt leaves
     (void)sharer.push(report);
-    sharer.announce_later();
   });
   return report.refusal;
 }
@@ -119,10 +118,6 @@ Result<PushResult> lock_and_push(THD* thd, ObjectReport report) {
     result = push_in_thread(thd, report);
   }
   if (!result || result->written.empty()) return result;
-  if (membership().polls()) {
-    if (const Failure failure = announce_change())
-      warn(thd, "the other servers get this change later: " + failure.sentence());
-  }
   note_change(thd, Changed::objects);
   return result;
 }
@@ -261,8 +256,7 @@ Failure expect_objects(THD* thd, const ObjectNames& names) {
 }
 
 Failure intend_rename(THD* thd) {
-  const auto catalog = dictionary().catalog();
-  if (thd->bootstrap || !catalog || (*catalog)->feature_level < objects::kLevelWithRenameIntents) return {};
+  if (thd->bootstrap || !dictionary().catalog()) return {};
   const servers::Resource claim = claim_of_rename(*thd);
   if (Failure failure = lock_for_change(thd, {claim})) return failure;
   if (!Statement::of(thd).change().locked.contains(claim)) return {};  // it may not change shared objects

@@ -10,7 +10,6 @@
 #include "os/credentials.h"
 #include "os/files.h"
 #include "schema_client.h"
-#include "table_locks.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -29,8 +28,6 @@ class ObjectMember final : public objects::Member {
   meta::LeaseId lease() const override { return membership().lease(); }
   bool is_current() const override { return membership().is_current(); }
   Failure await_current() override { return membership().await_current(current_thd); }
-  bool polls() const override { return membership().polls(); }
-  void announce_change() override { (void)mariadb::announce_change(); }
 
   Failure create_table(const meta::Table& table) override {
     Failure failure = SchemaClient(nullptr).create(table);
@@ -64,12 +61,6 @@ std::uint64_t own_server() { return block_hash(fmt::format("{} {}", glob_hostnam
 Failure check_contact() {
   if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
   return dictionary().catalog().failure();
-}
-
-// Taking a lock makes a new version of the catalog.
-Failure announce_change() {
-  const std::string name = fmt::format("{}objects {}", '\0', os::random_seed());
-  return HeldLock::try_name(name, 0).failure();
 }
 
 objects::Member& object_member() {

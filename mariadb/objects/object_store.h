@@ -12,7 +12,6 @@ Failure check_name_is_not_reserved(const TableName& name);
 
 std::uint64_t own_server();  // as in ObjectStore::Entry
 Failure check_contact();
-Failure announce_change();  // to servers that poll
 objects::Member& object_member();
 
 }  // namespace ndb::mariadb

@@ -98,15 +98,6 @@ bool ObjectThread::settle(std::uint64_t ticket, Time most) {
   return true;
 }
 
-void ObjectThread::catch_up(THD* thd) {
-  if (!membership().polls() || checked_ == dictionary().catalog_version() || !connections().in_contact()) return;
-  const std::uint64_t ticket = request_pull(true);
-  thd_wait_begin(thd, THD_WAIT_META_DATA_LOCK);
-  while (!settle(ticket, PullQueue::kLate) && thd->killed == NOT_KILLED) {
-  }
-  thd_wait_end(thd);
-}
-
 void ObjectThread::pull_requested(ObjectSharer& sharer) {
   std::unique_lock lock(mutex_);
   const std::uint64_t ticket = pulls_.newest();
@@ -115,7 +106,6 @@ void ObjectThread::pull_requested(ObjectSharer& sharer) {
   const Time began = os::monotonic_now();
   sharer.pull(reads_stores ? ObjectSharer::Pull::announced : ObjectSharer::Pull::tables);
   sharer.settle_renames(has_rename_ended);
-  checked_ = sharer.checked();
   has_triggers_ = sharer.has_triggers();
   lock.lock();
   pulls_.finish(ticket, began);
@@ -153,7 +143,6 @@ Failure ObjectThread::run(THD* thd, Work work) {
 void ObjectThread::beat(ObjectSharer& sharer) {
   sharer.tend();
   if (membership().is_current()) sharer.settle_renames(has_rename_ended);
-  checked_ = sharer.checked();
   tell_of_trouble(sharer.trouble());
 }
 

@@ -2,7 +2,7 @@
 //
 // The cluster tells each member of a change, and the thread pulls it before the member acknowledges. If that fails or
 // takes too long, the doubt is recorded instead (standing.h). So statements wait for the thread only if they change
-// objects themselves, or while the servers poll.
+// objects themselves.
 #pragma once
 #include "server.h"
 
@@ -30,7 +30,6 @@ class ObjectThread {
   std::uint64_t request_pull(bool reads_stores);
   // True: that pull is done, or all that it concerns is refused until it is.
   bool settle(std::uint64_t ticket, Time most);
-  void catch_up(THD* thd);  // with the dictionary's catalog, while the servers poll
 
   // The wait is bounded, and KILL ends it. The work then runs later. REQUIRES: the session has locked no system table.
   Failure run(THD* thd, Work work);
@@ -51,7 +50,6 @@ class ObjectThread {
   std::uint64_t queued_ = 0, worked_ = 0;
   PullQueue pulls_;
   bool is_running_ = false, begins_early_ = false;
-  std::atomic<Version> checked_{0};  // of the catalog, when the stores were last read
   std::atomic<bool> has_triggers_{false};
   Time trouble_since_ = kNever;
   std::string told_trouble_;

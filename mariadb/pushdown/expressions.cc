@@ -91,10 +91,7 @@ class Translator {
   explicit Translator(const Binding& binding) : binding_(binding) {}
 
   std::optional<Computed> finish(Term term) {
-    const auto catalog = dictionary().catalog();
-    if (!catalog || (*catalog)->feature_level < store::kLevelWithExpressions ||
-        !store::Expression::parse(term.code, binding_.table().shape()))
-      return std::nullopt;
+    if (!store::Expression::parse(term.code, binding_.table().shape())) return std::nullopt;
     return Computed{std::move(term.code), term.scale, term.is_time, std::move(columns_)};
   }
 

@@ -33,9 +33,8 @@ NumberSource::NumberSource(THD* thd, client::Cluster* own, const client::Table& 
   if (!column || table.definition().side == 0) cluster_ = Error::no_such_table;
   if (!cluster_) return;
   column_ = *column;
-  const auto catalog = (*cluster_)->catalog();
-  numbering_ = meta::numbering_of(*catalog);
-  has_blocks_ = block_ > 1 || catalog->feature_level < meta::kLevelWithCounters;
+  numbering_ = meta::numbering_of(*(*cluster_)->catalog());
+  has_blocks_ = block_ > 1;
   if (has_blocks_) cluster_ = connections().get();
 }
 

@@ -119,7 +119,7 @@ class Servers:
     def start(self) -> None:
         self.stop()
         options = OPTIONS.format(engine="ndbcluster", folder=self.cluster.box)
-        self.cluster.create(options + "plugin_load_add = ha_ndb\nndb_definition_lease = 0\nndb_wait_connected = 60\n"
+        self.cluster.create(options + "plugin_load_add = ha_ndb\nndb_wait_connected = 60\n"
                             "ndb_local_tables = ALLOW\n",
                             "HeartbeatIntervalDbDb=5000")
         self.start_plain()

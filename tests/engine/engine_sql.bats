@@ -97,7 +97,6 @@ SQL
   warns 'CREATE TABLE tree (id INT PRIMARY KEY, up INT REFERENCES tree (id) ON UPDATE CASCADE)' 'its own table'
   on 1 "CREATE TABLE kind (e ENUM('a', 'b') PRIMARY KEY, n INT, v TINYINT AS (n))"
   warns 'ALTER TABLE kind FORCE' 'virtual column'
-  warns "CREATE TABLE other (e ENUM('b', 'a') REFERENCES kind (e))" 'by their numbers'
   run on 1 "CREATE TABLE list (id INT PRIMARY KEY, up INT REFERENCES list (id) ON DELETE CASCADE); ALTER TABLE list FORCE;
             CREATE TABLE same (e ENUM('a', 'b') REFERENCES kind (e) ON UPDATE CASCADE)" --show-warnings
   [[ $status == 0 && -z $output ]]

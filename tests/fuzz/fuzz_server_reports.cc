@@ -14,7 +14,6 @@ struct QuietHost final : Registrar::Host {
   void propose(const meta::ChangeSqlServers&) override {}
   Failure check_rights(const Caller&, const Claim&) const override { return {}; }
   std::map<std::string, std::uint64_t> taken_names() const override { return {}; }
-  bool has_old_server() const override { return false; }
   Time lease_length() const override { return kSecond; }
 };
 

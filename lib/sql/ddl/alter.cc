@@ -359,7 +359,7 @@ Failure AlterParser::plan() {
   if (!whole) return whole.failure();
   a_.whole = std::move(*whole);
   if (drops || is_stored_as_declared(*a_.table)) return {};
-  if (auto kept = schema::keeping_places(*a_.table, a_.whole, catalog_.feature_level)) a_.whole = std::move(*kept);
+  if (auto kept = schema::keeping_places(*a_.table, a_.whole)) a_.whole = std::move(*kept);
   return {};
 }
 
@@ -376,7 +376,7 @@ Failure AlterParser::check_server_definition() {
 
 // INSTANT promises that no row is read, NOCOPY that none is rewritten.
 Failure AlterParser::check_algorithm() const {
-  const schema::Cost cost = schema::cost_at_level(*a_.table, a_.whole, catalog_.feature_level);
+  const schema::Cost cost = schema::cost_after_widening(*a_.table, a_.whole);
   const bool rebuilds = cost == schema::Cost::rebuilds;
   if (context_.algorithm == Algorithm::any || cost == schema::Cost::instant ||
       (!rebuilds && context_.algorithm == Algorithm::nocopy))

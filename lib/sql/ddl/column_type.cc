@@ -147,17 +147,8 @@ Result<bool> CharsetClauses::take(TokenReader& w, DefinitionContext& context) {
   const auto found = meta::collation_named(name);
   if (!found) return found.failure();
   context.warn(found->warning);
-  const auto stored =
-      at_level(found->collation, context.catalog != nullptr ? context.catalog->feature_level : UINT8_MAX);
-  if (Failure f = check_level_has(found->collation, stored.collation)) return f;
-  collation_ = stored.collation;
+  collation_ = found->collation;
   return true;
-}
-
-Failure check_level_has(Collation wanted, Collation at_level) {
-  if (wanted == at_level) return {};
-  return bad_definition(
-      fmt::format("collation {} needs a higher feature level; run 'ndb-mgm upgrade'", name_of(wanted)));
 }
 
 Result<Collation> CharsetClauses::choose(Collation inherited) const {

@@ -60,6 +60,4 @@ inline std::string quoted(const std::string& name) { return quoted(std::string_v
 inline std::string quoted(std::string& name) { return quoted(std::string_view(name)); }
 inline std::string quoted(const char* name) { return quoted(std::string_view(name)); }
 
-Failure check_level_has(meta::Collation wanted, meta::Collation at_level);
-
 }  // namespace ndb::sql

@@ -84,18 +84,6 @@ Result<CreateTable> parse_create_table(const std::string& statement, DefinitionC
   return create;
 }
 
-void drop_optional_details(meta::Column* c) {
-  if (c->size_limit > UINT8_MAX) c->size_limit = 0;
-  if (c->storage == meta::Storage::memory) c->storage = meta::Storage::as_table;
-}
-
-void drop_optional_details(meta::Table* t) {
-  t->comment.clear();
-  schema::store_index_comments({}, &t->server_image);
-  for (meta::Column& c : t->columns) drop_optional_details(&c);
-  for (meta::ForeignKey& key : t->foreign) key.unchecked = false;
-}
-
 Failure check_temporary_table(const std::string& statement) {
   Scratch db;
   sqlite3_exec(db.db, statement.c_str(), nullptr, nullptr, nullptr);  // .. AS SELECT finds no table here

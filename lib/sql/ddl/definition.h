@@ -18,11 +18,6 @@ struct CreateTable {
 };
 Result<CreateTable> parse_create_table(const std::string& statement, DefinitionContext context = {});
 
-// Removes what release 1.0 accepted without keeping it, for a cluster below meta::kLevelWithDetails: the comment of a
-// table, the size of MEDIUMTEXT, and the effect of foreign_key_checks.
-void drop_optional_details(meta::Table* t);
-void drop_optional_details(meta::Column* c);
-
 // SQLite stores temporary tables, and would round values of types that it lacks: such columns are refused.
 Failure check_temporary_table(const std::string& statement);
 

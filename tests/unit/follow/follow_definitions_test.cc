@@ -39,7 +39,7 @@ struct Follower {
   std::optional<Conflict> conflict;
   int orders = 0;
 
-  explicit Follower(std::uint8_t level) { story.ok(meta::RaiseLevel{level}); }
+  Follower() { story.ok(meta::RaiseLevel{meta::kNewestLevel}); }
 
   void carry_out(const Order& order, const text::Keys& from) {
     orders++;
@@ -65,7 +65,6 @@ struct Follower {
   Target start() const {
     Target target{.options = options, .source = source, .catalog = std::make_shared<meta::Catalog>(story.c)};
     target.status = stored;
-    target.follows_events = source.has_events && target.has_identities();
     client::JournalReader reader(true);
     for (const auto& [number, event] : story.c.journal.events) {
       Reader r(*event);
@@ -99,7 +98,7 @@ struct Follower {
 };
 
 Follower with_events(Options options = {}) {
-  Follower f(meta::kLevelWithJournal);
+  Follower f;
   f.options = options;
   f.source.has_events = true;
   return f;
@@ -226,7 +225,7 @@ TEST_CASE("a restart does not bring back a database that this cluster has droppe
 }
 
 TEST_CASE("without events, columns are known by their places, and a dropped table stays") {
-  Follower f(meta::kLevelWithJournal - 1);
+  Follower f;
   f.follow({event_of_line(1, *state_of("id=1 a=2 b=3").table, nullptr)});
   feed::Event drop;
   drop.before = state_of("id=1", "u");

@@ -23,7 +23,6 @@ bool draw_facts(unsigned number, AlterFacts* f) {
   };
   f->algorithm = draw(Algorithm::instant);
   f->lock = draw(AskedLock::exclusive);
-  f->level = static_cast<std::uint8_t>(9 + draw(meta::kNewestLevel - 9));
   for (bool* fact : {&f->is_strict, &f->may_copy_implicitly, &f->awaits_primary, &f->has_children}) *fact = draw(true);
   if (f->subject == Subject::dropped_partition) f->affords_copy = draw(true);
   if (f->subject != Subject::definition) return number == 0;
@@ -36,9 +35,8 @@ bool draw_facts(unsigned number, AlterFacts* f) {
 bool has_doubt(const AlterFacts& f, Doubt::Kind kind) { return !f.doubts.empty() && f.doubts.front().kind == kind; }
 
 const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {
-  if (f.level < 10) return "the level has no copy";
   if (p.waits < Waits::writers) return "writes would be lost";
-  const bool needs_gate = f.has_children && f.level >= 12 && !f.awaits_primary && f.subject != Subject::engine;
+  const bool needs_gate = f.has_children && !f.awaits_primary && f.subject != Subject::engine;
   if (needs_gate != (p.gate == AlterPlan::Gate::throughout)) return "the gate is wrong";
   if (!f.may_copy_implicitly && f.algorithm != Algorithm::copy) return "the copy is forbidden";
   if (f.algorithm > Algorithm::inplace) return "NOCOPY and INSTANT never copy";
@@ -63,9 +61,9 @@ const char* fault_of_change_in_place(const AlterFacts& f, const AlterPlan& p) {
   if ((p.waits >= Waits::writers) != (f.lock >= AskedLock::shared)) return "LOCK is ignored";
   if (f.awaits_primary) {
     if (p.gate != AlterPlan::Gate::never) return "the replica would wait for itself";
-    return p.begins_late == (f.restricts_rows || f.level < 12) ? nullptr : "the job begins at the wrong time";
+    return p.begins_late == f.restricts_rows ? nullptr : "the job begins at the wrong time";
   }
-  const bool needs_gate = f.has_children && f.level >= 12 && (p.route == Route::rebuild || p.waits >= Waits::writers);
+  const bool needs_gate = f.has_children && (p.route == Route::rebuild || p.waits >= Waits::writers);
   return needs_gate == (p.gate != AlterPlan::Gate::never) ? nullptr : "the gate is wrong";
 }
 
@@ -73,15 +71,15 @@ const char* fault_of_plan(const AlterFacts& f, const AlterPlan& p) {
   if (p.reason.empty()) return "it has no reason";
   if (p.refusal != AlterPlan::Refusal::none) {
     const bool is_plain = f.algorithm == Algorithm::any && f.lock == AskedLock::any;
-    return is_plain && f.may_copy_implicitly && f.level >= 10 ? "a plain statement is refused" : nullptr;
+    return is_plain && f.may_copy_implicitly ? "a plain statement is refused" : nullptr;
   }
   if (p.route == Route::copy) return fault_of_copy(f, p);
   if (f.subject == Subject::definition) return fault_of_change_in_place(f, p);
   if (f.subject == Subject::engine || f.subject == Subject::moved_partition) return "only a copy will do";
   if (f.subject == Subject::placement && p.waits != Waits::nobody) return "a reorganisation takes a lock";
-  if (f.subject == Subject::dropped_partition && (f.has_children || f.level < 11)) return "the scan is unsafe";
+  if (f.subject == Subject::dropped_partition && f.has_children) return "the scan is unsafe";
   if (f.subject == Subject::dropped_partition && p.route != Route::scan) return "it takes two commits";
-  if (f.affords_copy && f.may_copy_implicitly && f.algorithm == Algorithm::any && f.level >= 10)
+  if (f.affords_copy && f.may_copy_implicitly && f.algorithm == Algorithm::any)
     return "a partition with rows is refused without need";
   const bool reads_partition = p.route == Route::deletion || p.route == Route::scan;
   return reads_partition && p.waits < Waits::writers ? "rows would outlast their partition" : nullptr;

@@ -107,7 +107,7 @@ bool carry_out(Catalog* c, CommandBody body) {
 Catalog with_table(const Table& t) {
   static const Catalog empty = [] {
     Story s = small_cluster(2);
-    s.ok(RaiseLevel{kLevelWithChanges});
+    s.ok(RaiseLevel{kNewestLevel});
     return s.c;
   }();
   Catalog c = empty;

@@ -19,9 +19,9 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-Story story_with(const Table& t, std::uint8_t level = kNewestLevel) {
+Story story_with(const Table& t) {
   Story s = small_cluster();
-  s.c.feature_level = level;
+  s.c.feature_level = kNewestLevel;
   s.ok(CreateTable{t});
   return s;
 }
@@ -36,7 +36,7 @@ Table of_integers(const Names& names) {
 
 Table change_instantly(Story& s, const Table& wanted) {
   const Table old = *s.c.table("t");
-  const auto kept = schema::keeping_places(old, *schema::change_by_names(old, wanted), s.c.feature_level);
+  const auto kept = schema::keeping_places(old, *schema::change_by_names(old, wanted));
   REQUIRE(kept);
   REQUIRE(s.ok(ChangeTable{"t", kept.value_or(TableChange{})}).ids.empty());
   Table t = *s.c.table("t");
@@ -75,7 +75,6 @@ TEST_CASE("columns are dropped, added and moved in place, and no old value retur
   CHECK((all.size() == 5 && all[0].i == 3 && all[2].i == 1 && all[4].i == 2));
   CHECK(client::with_all_columns(t, std::span(values).first(2)).empty());
   CHECK(schema::cost_of(t, *schema::change_to_declared(t)) == schema::Cost::rebuilds);
-  CHECK_FALSE(schema::keeping_places(t, *schema::change_to_declared(t), kLevelWithInstantChanges - 1));
 }
 
 TEST_CASE("a dropped column of each type has a default, and is blanked with it") {
@@ -132,28 +131,25 @@ TEST_CASE("a table without room for another dropped column is rebuilt") {
   Table t = table_named("t"), next = t;
   t.columns[1].length = next.columns[1].length = 20'000;
   next.columns[1].name = "w";
-  CHECK_FALSE(schema::keeping_places(t, *schema::change_by_names(t, next), kNewestLevel));
+  CHECK_FALSE(schema::keeping_places(t, *schema::change_by_names(t, next)));
 }
 
-TEST_CASE("a wider column needs no job from level 12 on, and its hidden tables follow") {
-  const std::uint8_t level = GENERATE(kLevelWithKeyOrder, kLevelWithInstantChanges);
+TEST_CASE("a wider column needs no job, and its hidden tables follow") {
   Table t = table_named("t");
   t.columns[1].nullable = false;
   t.primary_key = {1};
   t.unique = {{"u", {0}}};
   t.ordered = {{.name = "g", .parts = {{0}}, .global = true}};
-  if (level == kLevelWithInstantChanges) t.fulltext = {{"f", {1}}};
-  Story s = story_with(t, level);
+  t.fulltext = {{"f", {1}}};
+  Story s = story_with(t);
   t.columns[1].length = 200;
-  const bool is_instant = s.ok(RedefineTable{t}).ids.empty();
-  REQUIRE(is_instant == (level == kLevelWithInstantChanges));
-  if (!is_instant) return;
+  REQUIRE(s.ok(RedefineTable{t}).ids.empty());
   const Table& now = *s.c.table("t");
   CHECK(s.c.table(now.unique[0].table)->columns.back().length == 200);
   CHECK(s.c.table(now.ordered[0].directory)->columns.back().length == 200);
   CHECK(s.c.table(now.fulltext[0].table)->columns == word_table(now, now.fulltext[0]).columns);
   t.columns[1].length = 2000;  // sort keys would outgrow the buffers of programs with the old definition
-  CHECK(needs_rebuild(widened(now, t, level), t));
+  CHECK(needs_rebuild(widened(now, t, kNewestLevel), t));
 }
 
 TEST_CASE("only last members that leave the invalid value alone widen an ENUM") {
@@ -180,12 +176,12 @@ TEST_CASE("a table needs the highest level of anything in it") {
   Table t = table_named("t");
   CHECK(level_needed_by(t) == 0);
   t.comment = "note";
-  CHECK(level_needed_by(t) == kLevelWithDetails);
+  CHECK(level_needed_by(t) == 9);
   t.fulltext = {{"f", {1}}};
-  CHECK(level_needed_by(t) == kLevelWithFullText);
+  CHECK(level_needed_by(t) == 10);
   t.foreign = {{"k", {1}, "p", {"e"}}};
   make_numbered(&t, t.foreign[0]);
   Table next = table_named("t");
   next.former = Definition(t);
-  CHECK(level_needed_by(next) == kLevelWithNumberedKeys);
+  CHECK(level_needed_by(next) == 12);
 }

@@ -49,7 +49,6 @@ class RegistrarNode final : public Registrar::Host {
   void propose(const meta::ChangeSqlServers&) override {}
   Failure check_rights(const Caller&, const Claim&) const override { return {}; }
   std::map<std::string, std::uint64_t> taken_names() const override { return {}; }
-  bool has_old_server() const override { return false; }
   Time lease_length() const override { return 2 * kSecond; }
 
   std::unique_ptr<Registrar> registrar_;

@@ -10,7 +10,6 @@ namespace {
 // Each of the databases main, shop and crm has a table t, whose one row tells them apart.
 struct ThreeTables : tests::SqlWorld {
   ThreeTables() {
-    fake.catalog.feature_level = meta::kNewestLevel;
     for (const char* name : {"shop", "crm"}) fake.change(meta::CreateDatabase{{name}});
     for (const std::string name : {"main", "shop", "crm"}) {
       REQUIRE(sql("CREATE TABLE " + name + ".t (id INT PRIMARY KEY, v VARCHAR(9), price DECIMAL(30,2) DEFAULT 0.5)") ==

@@ -162,7 +162,6 @@ TEST_CASE("a transaction's reads see the index rows and cascades of the writes t
   People w;
   const auto child =
       sql::parse_create_table("CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE)");
-  w.fake.catalog.feature_level = meta::kLevelWithPieces;
   REQUIRE(w.fake.change(meta::CreateTable{child->table}).text == "");
   REQUIRE(w.sql("INSERT INTO c VALUES (1, 2)") == "");
   using client::Value;
@@ -181,7 +180,6 @@ TEST_CASE("a transaction's reads see the index rows and cascades of the writes t
 
 TEST_CASE("one request that changes the keys of both parents of a row cascades twice") {
   People w;
-  w.fake.catalog.feature_level = meta::kLevelWithPieces;
   const auto child = sql::parse_create_table(
       std::string(
           "CREATE TABLE c (id INT, a INT REFERENCES p (id) ON UPDATE CASCADE, b INT REFERENCES p (id) ON UPDATE "
