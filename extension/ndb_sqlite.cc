@@ -134,7 +134,7 @@ void ndb_sql(sqlite3_context* context, int, sqlite3_value** argument) {
   x.state.database = x.session->database();
   x.state.durable = x.session->durable();
   x.state.undoable = x.session->undoable();
-  x.state.transaction.end_snapshot();  // of an open cursor; the program's next query must see these changes
+  x.state.transaction.read_view().end_snapshot();  // of an open cursor; the program's next query must see these changes
   x.state.open_reads.end_transaction();
   x.state.transaction.check_foreign_keys(x.session->foreign_key_checks());
   if (x.session->in_transaction()) {

@@ -253,7 +253,7 @@ Failure Binding::decode(Bytes image, const Decoding& to, handler::Transaction& x
       whole.clear();
       const bool needed = is_read || bitmap_is_set(form_.write_set, f.field->field_index);
       if (needed) {
-        const handler::CommittedRows rows = x.values_of(table(), image, to.whole || to.locked);
+        const handler::CommittedRows rows = x.read_view().values_of(table(), image, to.whole || to.locked);
         const auto take = [&](Bytes piece) { whole += piece; };
         Failure failure = to.ahead != nullptr ? to.ahead->read_value(rows, f.column, value, &whole)
                                               : rows.read_value(table(), value, take);

@@ -56,7 +56,7 @@ void set_transaction_calls(handlerton* engine) {
   engine->savepoint_rollback = transaction_call(
       [](THD* thd, void* place) { return Session::of(thd).roll_back_to(load<Mark>(static_cast<const char*>(place))); });
   engine->savepoint_rollback_can_release_mdl =
-      transaction_call([](THD* thd) { return !Session::of(thd).transaction().has_changes(); });
+      transaction_call([](THD* thd) { return !Session::of(thd).transaction().writes().has_changes(); });
 }
 
 void set_calls(handlerton* engine) {

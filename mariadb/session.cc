@@ -87,7 +87,7 @@ Failure Session::join(handlerton* engine) {
     if (Failure f = locks_.open_table(thd_)) return f;
     if (Failure f = locks_.begin_statement()) return f;
     choose_isolation();
-    had_moment_ = x_.has_moment();
+    had_moment_ = x_.read_view().has_moment();
     buffer_.begin_statement(!in_transaction());
     affected_before_ = thd_->affected_rows;
     in_statement_ = true;
@@ -124,8 +124,8 @@ void Session::begin_snapshot(handlerton* engine) {
   const bool has_levels = x_.options().lock_wait.has_value();
   if (has_levels && thd_->tx_isolation != ISO_REPEATABLE_READ) return;
   snapshot_failure_ = log_position_.begin_snapshot([&] {
-    x_.end_snapshot();
-    return has_levels ? x_.fix_moment() : x_.begin_snapshot();
+    x_.read_view().end_snapshot();
+    return has_levels ? x_.read_view().fix_moment() : x_.read_view().begin_snapshot();
   });
 }
 
@@ -234,7 +234,8 @@ void Session::blame_culprit() {
 
 int Session::fail(const Failure& cause) {
   has_failed_statement_ = true;
-  const bool compares = x_.conflicts() != nullptr || (sources_ != nullptr && sources_->x.conflicts() != nullptr);
+  const bool compares =
+      x_.read_view().conflicts() != nullptr || (sources_ != nullptr && sources_->x.read_view().conflicts() != nullptr);
   if (cause.error == handler::kSnapshotConflict && compares) return snapshot_isolation::report_conflict(thd_, cause);
   blame_culprit();
   const Failure failure = explain_fence(buffer_.explain(cause));
@@ -245,9 +246,10 @@ int Session::fail(const Failure& cause) {
   if ((timed_out || failure.error == Error::row_locked) && !x_.interrupted())
     thd_->mark_transaction_to_rollback(thd_->transaction_rollback_request || settings::rolls_back_on_timeout());
   const bool waited = buffer_.is_out_of_patience() && failure.error == Error::lock_timeout;
-  const bool redefined = failure.error == Error::no_such_table || failure.error == Error::no_such_index ||
-                         (failure.error == Error::snapshot_table_changed && !had_moment_ && !x_.has_snapshot());
-  const bool as_in_ndb = x_.has_snapshot() && ends_snapshot(failure.error);  // it ends the transaction
+  const bool redefined =
+      failure.error == Error::no_such_table || failure.error == Error::no_such_index ||
+      (failure.error == Error::snapshot_table_changed && !had_moment_ && !x_.read_view().has_snapshot());
+  const bool as_in_ndb = x_.read_view().has_snapshot() && ends_snapshot(failure.error);  // it ends the transaction
   // The client's next try must not meet the same old definition.
   if (redefined ||
       (is_temporary(failure.error) && failure.error != Error::lock_timeout && failure.error != Error::deadlock))
@@ -266,7 +268,7 @@ int Session::fail(const Failure& cause) {
 
 void Session::end_statement() {
   if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
-  if (x_.active()) listed_.set_changed_rows(x_.changed_rows());
+  if (x_.active()) listed_.set_changed_rows(x_.writes().changed_rows());
   in_statement_ = statement_writes_ = false;
 }
 
@@ -275,10 +277,10 @@ void Session::end_transaction() {
   row_waits_.end_transaction();
   listed_.end();
   buffer_.end_transaction();
-  x_.end_snapshot();
+  x_.read_view().end_snapshot();
   if (sources_ != nullptr && std::exchange(sources_->is_in_use, false)) {
     sources_->buffer.end_transaction();
-    sources_->x.end_snapshot();
+    sources_->x.read_view().end_snapshot();
   }
   snapshot_failure_ = {};
   if (writes_) log_position_.note_commit();
@@ -300,7 +302,7 @@ Failure Session::commit_writes(bool ends_transaction) {
   }
   if (Failure failure = begin_commit()) return failure;
   // Another engine may have committed by now, so KILL must not turn the mere release of locks into an error.
-  SCOPE_VALUE(ignores_kill_, !x_.has_changes() && !has_trait(*thd_->lex, kQueries));
+  SCOPE_VALUE(ignores_kill_, !x_.writes().has_changes() && !has_trait(*thd_->lex, kQueries));
   const bool is_durable = settings::durable(thd_);
   if (Failure failure = buffer_.commit(is_durable)) return failure;
   return is_durable ? seen_.await(x_) : Failure{};
@@ -308,7 +310,7 @@ Failure Session::commit_writes(bool ends_transaction) {
 
 // The cluster cannot keep a transaction beyond its session. One that has only read needs no second phase.
 int Session::prepare_xa() {
-  bool has_written = x_.has_changes();
+  bool has_written = x_.writes().has_changes();
   for (Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
     const bool is_this_engine = engine->ht() == ndbcluster_hton || engine->ht() == ndb_hton;
     if (is_this_engine && engine->is_trx_read_write()) has_written = true;
@@ -380,7 +382,7 @@ int Session::roll_back(bool all) {
 
 int Session::set_savepoint(handler::Transaction::Mark* mark) {
   *mark = 0;
-  if (cluster_ == nullptr || x_.has_snapshot()) return 0;
+  if (cluster_ == nullptr || x_.read_view().has_snapshot()) return 0;
   choose_isolation();
   const Result<handler::WriteBuffer::Savepoint> savepoint = buffer_.set_savepoint();
   if (!savepoint) return fail(savepoint.failure());

@@ -42,10 +42,10 @@ void note_assignment(THD* thd) {
 // At SERIALIZABLE every read locks, so InnoDB takes a snapshot for this purpose alone.
 Failure begin_statement(THD* thd, handler::Transaction& x) {
   const bool is_on = applies(thd);
-  x.detect_conflicts(is_on);
-  if (!is_on || x.active() || x.has_moment()) return {};
+  x.read_view().detect_conflicts(is_on);
+  if (!is_on || x.active() || x.read_view().has_moment()) return {};
   if (x.options().isolation != client::Isolation::serializable) return {};
-  return x.fix_moment().failure();
+  return x.read_view().fix_moment().failure();
 }
 
 int report_conflict(THD* thd, const Failure& conflict) {

@@ -9,7 +9,7 @@ namespace {
 
 // The committed rows that the transaction's own ones replace.
 Result<std::vector<std::string>> replaced_rows(Transaction& x, const client::Table& table, const OwnRows& own) {
-  auto images = x.committed().read_keys(table, own.primary_keys());
+  auto images = x.read_view().committed().read_keys(table, own.primary_keys());
   if (images) std::erase(*images, "");
   return images;
 }
@@ -49,7 +49,7 @@ bool put_own_rows_in_place(Transaction& x, const client::Table& table, const Own
 
 bool may_aggregate_with_own_rows(Transaction& x, const client::Table& table, double rows) {
   constexpr double kRowsForRoundTrip = 500, kRowsForOwnRow = 8;  // that a scan reads in the same time
-  const OwnRows* own = x.changed(table.id());
+  const OwnRows* own = x.writes().changed(table.id());
   if (own == nullptr) return may_aggregate(x, table);
   if (!x.reads_moments()) return false;
   if (rows < kRowsForRoundTrip + kRowsForOwnRow * static_cast<double>(own->all().size())) return false;
@@ -57,8 +57,8 @@ bool may_aggregate_with_own_rows(Transaction& x, const client::Table& table, dou
 }
 
 Result<std::uint64_t> count_visible_rows(Transaction& x, const client::Table& table) {
-  Result<std::uint64_t> committed = x.committed().count(table);
-  const OwnRows* own = x.changed(table.id());
+  Result<std::uint64_t> committed = x.read_view().committed().count(table);
+  const OwnRows* own = x.writes().changed(table.id());
   if (!committed || own == nullptr) return committed;
   const auto replaced = replaced_rows(x, table, *own);
   if (!replaced) return replaced.failure();
@@ -66,14 +66,14 @@ Result<std::uint64_t> count_visible_rows(Transaction& x, const client::Table& ta
   return *committed - replaced->size() + written;
 }
 
-bool may_aggregate(Transaction& x, const client::Table& table) { return x.changed(table.id()) == nullptr; }
+bool may_aggregate(Transaction& x, const client::Table& table) { return x.writes().changed(table.id()) == nullptr; }
 
 Result<std::optional<client::Aggregates>> try_aggregate(Transaction& x, const client::Table& table,
                                                         client::AggregateOptions options) {
   options.interrupted = x.interrupted;
-  const OwnRows* own = x.changed(table.id());
+  const OwnRows* own = x.writes().changed(table.id());
   if (own != nullptr && !put_own_rows_in_place(x, table, *own, &options)) return std::optional<client::Aggregates>();
-  const auto start = [&](const client::ScanOptions& o) { return x.committed().scan(table, o); };
+  const auto start = [&](const client::ScanOptions& o) { return x.read_view().committed().scan(table, o); };
   auto groups = client::Aggregates::compute(table, options, start);
   const Error e = groups.error();
   if (e == Error::ok && !groups->has_other_spellings()) return std::optional(std::move(*groups));

@@ -13,7 +13,7 @@ namespace {
 // The foreign keys that a new row passes before it can be a duplicate in the table `keyed`.
 std::vector<const client::Reference*> references_before(Transaction& x, const client::Table& table, TableId keyed) {
   if (table.definition().foreign.empty() || !x.checks_foreign_keys()) return {};
-  const client::TableRules* rules = x.rules_of(table);
+  const client::TableRules* rules = x.writes().rules_of(table);
   if (rules == nullptr || rules->index_order == nullptr) return {};
   return rules->index_order->parents_before(keyed);
 }
@@ -71,7 +71,7 @@ std::optional<std::string> ConflictProbe::encode(KeyId key, const ValueOf& row) 
 }
 
 ConflictProbe::Holders ConflictProbe::own_holders(KeyId key, Bytes encoded) const {
-  OwnRows* own = x_.changed(table_.id());
+  OwnRows* own = x_.writes().changed(table_.id());
   if (own == nullptr) return {};
   if (key != kPrimaryKeyId) return own->with(table_, key - 1, encoded);
   const OwnRows::Row* row = own->find(encoded);
@@ -108,8 +108,8 @@ Result<bool> ConflictProbe::share_key(KeyId key, Bytes image) {
   if (!encoded) return false;
   if (!own_holders(key, *encoded).empty()) return true;
   bool exists = false;
-  const Transaction::Key wanted{&table_of(key), *encoded, Lock::shared};
-  if (Failure f = x_.lock({&wanted, 1}, {}, [&](std::size_t, Bytes row) { exists = !row.empty(); })) return f;
+  const LockSet::Key wanted{&table_of(key), *encoded, Lock::shared};
+  if (Failure f = x_.locks().lock({&wanted, 1}, {}, [&](std::size_t, Bytes row) { exists = !row.empty(); })) return f;
   return exists;
 }
 
@@ -118,7 +118,7 @@ Failure ConflictProbe::name_index(Failure failure, Bytes image) {
   if (failure.error != Error::unique_violation) return failure;
   std::vector<Bytes> suspects;
   if (!image.empty()) suspects.push_back(image);
-  if (const OwnRows* own = x_.changed(table_.id())) {
+  if (const OwnRows* own = x_.writes().changed(table_.id())) {
     for (std::size_t i = 0; i < std::min(own->all().size(), kRowsTried); i++) {
       if (const OwnRows::Row& row = own->all()[i]) suspects.emplace_back(*row);
     }
@@ -141,7 +141,7 @@ void ConflictProbe::add(const ValueOf& row) {
 }
 
 // Two statements that leave out the same row must not wait for each other, so it looks before it locks.
-Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
+Failure ConflictProbe::plan_for_ignore(std::vector<LockSet::Key>* locks) {
   std::vector<bool> has_duplicate(rows_.size());
   seen_free_.clear();
   for (KeyId key = 0; key < own_keys(); key++) {
@@ -153,7 +153,7 @@ Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
     const auto found = client::Lookups(x_.cluster(), table_of(key), {}).find(asked);
     if (!found) return found.failure();
     for (std::size_t i = 0; i < rows.size(); i++) {
-      const bool is_absent = (*found)[i] == "" || x_.own(table_of(key).id(), asked[i]) != nullptr;
+      const bool is_absent = (*found)[i] == "" || x_.writes().own(table_of(key).id(), asked[i]) != nullptr;
       has_duplicate[rows[i]] = has_duplicate[rows[i]] || !is_absent;
       if (is_absent) seen_free_.emplace(key, std::move(asked[i]));
     }
@@ -171,35 +171,35 @@ Failure ConflictProbe::plan_for_ignore(std::vector<Transaction::Key>* locks) {
   return {};
 }
 
-bool ConflictProbe::is_at_hand(const Transaction::Key& key) const {
-  if (key.bytes.empty() || x_.own(key.table->id(), key.bytes) != nullptr) return true;
-  return x_.held(*key.table, key.bytes, key.lock) != nullptr;
+bool ConflictProbe::is_at_hand(const LockSet::Key& key) const {
+  if (key.bytes.empty() || x_.writes().own(key.table->id(), key.bytes) != nullptr) return true;
+  return x_.locks().held(*key.table, key.bytes, key.lock) != nullptr;
 }
 
-Transaction::Key ConflictProbe::lock_for_insert(KeyId key, Bytes encoded) const {
+LockSet::Key ConflictProbe::lock_for_insert(KeyId key, Bytes encoded) const {
   return {&table_of(key), encoded, key < own_keys() ? Lock::exclusive : Lock::shared};
 }
 
 Failure ConflictProbe::reserve_added() {
-  std::vector<Transaction::Key> locks, useless;
+  std::vector<LockSet::Key> locks, useless;
   std::vector<KeyId> ids;
   std::set<std::pair<TableId, Bytes>> asked;
   for (const std::vector<std::string>& keys : rows_) {
     for (KeyId id = 0; id < keys.size(); id++) {
-      const Transaction::Key key = lock_for_insert(id, keys[id]);
+      const LockSet::Key key = lock_for_insert(id, keys[id]);
       if (is_at_hand(key) || !asked.emplace(key.table->id(), key.bytes).second) continue;
       locks.push_back(key);
       ids.push_back(id);
     }
   }
   const Locking locking{.wait = client::Wait::refuse, .recalls = true, .absent_keys = true};
-  Failure failure = x_.lock(locks, locking, [&](std::size_t i, Bytes image) {
+  Failure failure = x_.locks().lock(locks, locking, [&](std::size_t i, Bytes image) {
     const bool is_parent = locks[i].lock == Lock::shared;
     if (image.empty() == is_parent) return useless.push_back(locks[i]);
     reserved_.emplace(ids[i], locks[i].bytes);
   });
   if (failure && failure.error != Error::row_locked) return failure;
-  return x_.unlock(useless);
+  return x_.locks().unlock(useless);
 }
 
 void ConflictProbe::use_reserved(Bytes image) {
@@ -212,15 +212,15 @@ void ConflictProbe::use_reserved(Bytes image) {
 Failure ConflictProbe::release_reserved() {
   const auto unused = std::exchange(reserved_, {});
   if (unused.empty() || !x_.open()) return {};
-  std::vector<Transaction::Key> keys;
+  std::vector<LockSet::Key> keys;
   for (const auto& [id, bytes] : unused) {
-    if (x_.own(table_of(id).id(), bytes) == nullptr) keys.push_back(lock_for_insert(id, bytes));
+    if (x_.writes().own(table_of(id).id(), bytes) == nullptr) keys.push_back(lock_for_insert(id, bytes));
   }
-  return x_.unlock(keys);
+  return x_.locks().unlock(keys);
 }
 
 Failure ConflictProbe::lock_added() {
-  std::vector<Transaction::Key> locks;
+  std::vector<LockSet::Key> locks;
   if (Failure f = ignores_ ? plan_for_ignore(&locks) : Failure{}) return f;
   // Adds the parents that the row needs before the first of its keys that satisfies `is_met`.
   const auto add_parents = [&](const std::vector<std::string>& keys, const auto& is_met) {
@@ -242,7 +242,7 @@ Failure ConflictProbe::lock_added() {
   const Locking locking{.recalls = true, .absent_keys = true};
   std::erase_if(locks, is_needless);
   std::vector<std::string> in_the_way;
-  Failure f = x_.lock(locks, locking, [&](std::size_t i, Bytes image) {
+  Failure f = x_.locks().lock(locks, locking, [&](std::size_t i, Bytes image) {
     if (ignores_ || image.empty() || locks[i].table == &table_) return;
     if (locks[i].lock == Lock::shared) return;  // a parent
     Writer key;
@@ -255,20 +255,20 @@ Failure ConflictProbe::lock_added() {
     add_parents(keys, [&](KeyId key) { return !known_holders(key, keys[key]).value_or(Holders()).empty(); });
   for (const std::string& key : in_the_way) locks.push_back({&table_, key, Lock::exclusive});
   std::erase_if(locks, is_needless);
-  return x_.lock(locks, locking, [](std::size_t, Bytes) {});
+  return x_.locks().lock(locks, locking, [](std::size_t, Bytes) {});
 }
 
 // Nothing: the transaction has neither written nor locked the key.
 std::optional<ConflictProbe::Holders> ConflictProbe::known_holders(KeyId key, Bytes encoded) const {
   if (Holders own = own_holders(key, encoded); !own.empty()) return own;
-  if (key == kPrimaryKeyId && x_.own(table_.id(), encoded) != nullptr) return Holders();
-  const std::string* held = x_.held(table_of(key), encoded, ignores_ ? Lock::shared : Lock::exclusive);
+  if (key == kPrimaryKeyId && x_.writes().own(table_.id(), encoded) != nullptr) return Holders();
+  const std::string* held = x_.locks().held(table_of(key), encoded, ignores_ ? Lock::shared : Lock::exclusive);
   if (held == nullptr) return std::nullopt;
   if (held->empty()) return Holders();
   if (key == kPrimaryKeyId) return Holders{std::string(encoded)};
   Writer holder;
   if (key_in(table_, key - 1, *held, &holder) != Error::ok) return std::nullopt;
-  if (x_.own(table_.id(), holder.view()) != nullptr) return Holders();  // it has given the value up since
+  if (x_.writes().own(table_.id(), holder.view()) != nullptr) return Holders();  // it has given the value up since
   return Holders{std::string(holder.view())};
 }
 
@@ -294,9 +294,9 @@ bool ConflictProbe::may_lack_parent_before(KeyId key, Bytes image) const {
     if (!name) return false;
     const auto parent = std::ranges::find(parents_, ref->keyed, [](const Parent& p) { return p.table.id(); });
     if (parent == parents_.end() || name->key.empty()) return true;
-    if (ref->keyed != ref->parent && x_.changed(ref->parent) != nullptr) return true;
-    if (const OwnRows::Row* own = x_.own(ref->keyed, name->key)) return !own->has_value();
-    const std::string* held = x_.held(parent->table, name->key, Lock::shared);
+    if (ref->keyed != ref->parent && x_.writes().changed(ref->parent) != nullptr) return true;
+    if (const OwnRows::Row* own = x_.writes().own(ref->keyed, name->key)) return !own->has_value();
+    const std::string* held = x_.locks().held(parent->table, name->key, Lock::shared);
     return held == nullptr || held->empty();
   });
 }
@@ -307,8 +307,8 @@ bool ConflictProbe::has_parents(const ValueOf& row) const {
     const std::optional<std::string> bytes = encode(key, row);
     if (!bytes) return false;
     if (bytes->empty()) continue;
-    const OwnRows::Row* mine = x_.own(table_of(key).id(), *bytes);
-    const std::string* held = x_.held(table_of(key), *bytes, Lock::shared);
+    const OwnRows::Row* mine = x_.writes().own(table_of(key).id(), *bytes);
+    const std::string* held = x_.locks().held(table_of(key), *bytes, Lock::shared);
     if (mine != nullptr ? !mine->has_value() : held == nullptr || held->empty()) return false;
   }
   return knows_all_parents_;

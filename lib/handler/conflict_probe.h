@@ -74,9 +74,9 @@ class ConflictProbe {
   Holders own_holders(KeyId key, Bytes encoded) const;
   std::optional<Holders> known_holders(KeyId key, Bytes encoded) const;
   Result<Holders> read_holders(KeyId key, const Search& search) const;
-  Transaction::Key lock_for_insert(KeyId key, Bytes encoded) const;
-  bool is_at_hand(const Transaction::Key& key) const;
-  Failure plan_for_ignore(std::vector<Transaction::Key>* locks);
+  LockSet::Key lock_for_insert(KeyId key, Bytes encoded) const;
+  bool is_at_hand(const LockSet::Key& key) const;
+  Failure plan_for_ignore(std::vector<LockSet::Key>* locks);
 
   Transaction& x_;
   const client::Table& table_;

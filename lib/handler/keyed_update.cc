@@ -35,10 +35,10 @@ Result<bool> patch_row(Transaction& x, const client::Table& table, Bytes key, By
       !table.shape().is_newer(*before) && table.shape().apply_update(*before, patch, after) == Error::ok;
   if (is_known && may_move_in_index(table, *before, after.view())) {
     store::KeyBuffer buffer;
-    x.remember(table, table.shape().key_of(*before, buffer), std::string(after.view()));
+    x.writes().remember(table, table.shape().key_of(*before, buffer), std::string(after.view()));
     return true;
   }
-  x.note_lock(table, key, *before, {.lock = client::Lock::exclusive, .recalls = true});
+  x.locks().note_lock(table, key, *before, {.lock = client::Lock::exclusive, .recalls = true});
   return false;
 }
 
@@ -48,8 +48,8 @@ Result<bool> try_keyed_update(WriteBuffer& buffer, const client::Table& table, B
   NDB_CHECK(!buffer.has_batch());
   Transaction& x = buffer.transaction();
   if (table.definition().has_long_values()) return false;
-  if (x.own(table.id(), key) != nullptr) return false;
-  if (x.held(table, key, client::Lock::exclusive) != nullptr) return false;
+  if (x.writes().own(table.id(), key) != nullptr) return false;
+  if (x.locks().held(table, key, client::Lock::exclusive) != nullptr) return false;
   Result<bool> is_written = false;
   const Failure failure = buffer.attempt([&] {
     buffer.set_statement_savepoint();

@@ -36,9 +36,9 @@ bool LeafProbe::are_gone(const Children& children) const {
   if (!children.committed) return false;
   store::KeyBuffer buffer;
   for (Reader rows(*children.committed); rows.left() > 0;) {
-    if (x_.own(table_.id(), table_.shape().key_of(rows.bytes32(), buffer)) == nullptr) return false;
+    if (x_.writes().own(table_.id(), table_.shape().key_of(rows.bytes32(), buffer)) == nullptr) return false;
   }
-  OwnRows* own = x_.changed(table_.id());
+  OwnRows* own = x_.writes().changed(table_.id());
   return own == nullptr || own->scan(children.order, {children.place, false}, {children.place, true}, false).at_end();
 }
 

@@ -57,7 +57,7 @@ Result<Verdict> Loader::send() {
   bytes_ = 0;
   if (Failure failure = await_batch()) return failure;
   if (rows.empty()) return Verdict();
-  if (!needs_sent_rows()) buffer_.transaction().forget_sent_rows();
+  if (!needs_sent_rows()) buffer_.transaction().writes().forget_sent_rows();
   const bool probes = is_worth_probing();
   const bool replaces = writer_.policy().on_conflict == OnConflict::replace;
   has_sent_ = awaits_batch_ = true;

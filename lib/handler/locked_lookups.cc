@@ -9,11 +9,11 @@ using FoundRows = std::vector<client::Lookups::Rows>;
 
 Result<FoundRows> lock_keys(Transaction& x, const client::Table& table, std::span<const std::string> keys,
                             Locking locking) {
-  std::vector<Transaction::Key> wanted;
+  std::vector<LockSet::Key> wanted;
   for (const std::string& key : keys) wanted.push_back({&table, key, locking.lock});
   FoundRows found(keys.size());
   Writer row;
-  Failure f = x.lock(wanted, locking, [&](std::size_t i, Bytes image) {
+  Failure f = x.locks().lock(wanted, locking, [&](std::size_t i, Bytes image) {
     row.clear();
     if (!image.empty()) row.bytes32(image);
     found[i] = row.view();
@@ -41,7 +41,7 @@ Result<FoundRows> lock_unique_keys(Transaction& x, const client::Table& table, s
   }
   Result<FoundRows> rows = lock_keys(x, table, row_keys, locking);
   if (!rows) return rows;
-  ProvisionalLocks* provisional = locking.provisional ? x.provisional_locks() : nullptr;
+  ProvisionalLocks* provisional = locking.provisional ? x.locks().provisional_locks() : nullptr;
   std::size_t answered = 0;
   for (; answered < places.size() && (*rows)[answered]; answered++) {
     (*found)[places[answered]] = std::move((*rows)[answered]);
@@ -51,13 +51,13 @@ Result<FoundRows> lock_unique_keys(Transaction& x, const client::Table& table, s
   if (answered == places.size()) return found;
 
   // The owner will wait for the refused row, and must not hold the later index rows then.
-  std::vector<Transaction::Key> too_early;
+  std::vector<LockSet::Key> too_early;
   for (std::size_t place = places[answered]; place < keys.size(); place++) {
     const client::Lookups::Rows index_row = std::exchange((*found)[place], std::nullopt);
     if (!index_row) continue;
     if (!index_row->empty() || x.locks_ranges()) too_early.push_back({&hidden, keys[place], locking.lock});
   }
-  if (Failure f = x.unlock(too_early)) return f;
+  if (Failure f = x.locks().unlock(too_early)) return f;
   return found;
 }
 
@@ -70,9 +70,10 @@ std::vector<client::RangeOptions> ranges_of(const client::Table& table, const cl
 
 Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& table, const client::Lookups& lookups,
                                         std::span<const std::string> keys, Locking locking) {
-  const Result<std::vector<bool>> locked = x.try_lock_ranges(table, ranges_of(table, lookups, keys), locking.lock);
+  const Result<std::vector<bool>> locked =
+      x.locks().try_lock_ranges(table, ranges_of(table, lookups, keys), locking.lock);
   if (!locked) return locked.failure();
-  Result<FoundRows> found = x.newest().look_up(lookups, keys);
+  Result<FoundRows> found = x.read_view().newest().look_up(lookups, keys);
   if (!found) return found;
   for (std::size_t i = 0; i < found->size(); i++) {
     if (!(*locked)[i]) (*found)[i].reset();
@@ -83,10 +84,11 @@ Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& tab
 Result<FoundRows> read_then_lock_rows(Transaction& x, const client::Table& table, const client::Lookups& lookups,
                                       std::span<const std::string> keys, Locking locking) {
   const Result<std::size_t> unwritten =
-      x.awaits_writers(locking) ? x.count_ranges_without_writers(table, ranges_of(table, lookups, keys)) : keys.size();
+      x.locks().awaits_writers(locking) ? x.locks().count_ranges_without_writers(table, ranges_of(table, lookups, keys))
+                                        : keys.size();
   if (!unwritten) return unwritten.failure();
   if (*unwritten == 0) return FoundRows(keys.size());
-  Result<FoundRows> found = x.newest().look_up(lookups, keys.first(*unwritten));
+  Result<FoundRows> found = x.read_view().newest().look_up(lookups, keys.first(*unwritten));
   if (!found) return found;
   found->resize(keys.size());
   std::vector<std::string> row_keys;
@@ -96,7 +98,7 @@ Result<FoundRows> read_then_lock_rows(Transaction& x, const client::Table& table
     const client::Lookups::Rows& rows = (*found)[i];
     for (Reader r(rows ? Bytes(*rows) : Bytes()); r.left() > 0;) {
       const Bytes image = r.bytes32(), key = table.shape().key_of(image, buffer);
-      if (x.own(table.id(), key) != nullptr) continue;
+      if (x.writes().own(table.id(), key) != nullptr) continue;
       locking.row_bytes = std::max(locking.row_bytes, static_cast<std::uint32_t>(image.size()));
       row_keys.emplace_back(key);
       seen.emplace_back(i, image);
@@ -134,9 +136,9 @@ Failure withhold_changed(Transaction& x, const client::Table& table, client::Acc
                          std::span<const std::string> keys, FoundRows& found) {
   const bool is_filtered = !std::exchange(access.filter, {}).empty();
   const client::Lookups lookups(x.cluster(), table, access);
-  const Result<FoundRows> then = x.committed().look_up(lookups, keys);
+  const Result<FoundRows> then = x.read_view().committed().look_up(lookups, keys);
   if (!then) return then.failure();
-  const Result<FoundRows> now = is_filtered ? x.newest().look_up(lookups, keys) : found;
+  const Result<FoundRows> now = is_filtered ? x.read_view().newest().look_up(lookups, keys) : found;
   if (!now) return now.failure();
   store::KeyBuffer buffer;
   for (std::size_t i = 0; i < keys.size(); i++) {
@@ -147,7 +149,7 @@ Failure withhold_changed(Transaction& x, const client::Table& table, client::Acc
     }
     for (Reader r(*old_rows); r.left() > 0;) {
       const Bytes image = r.bytes32();
-      x.conflicts()->note_read(table, table.shape().key_of(image, buffer), image);
+      x.read_view().conflicts()->note_read(table, table.shape().key_of(image, buffer), image);
     }
   }
   return {};
@@ -158,7 +160,7 @@ Failure withhold_changed(Transaction& x, const client::Table& table, client::Acc
 Result<FoundRows> lock_and_look_up(Transaction& x, const client::Table& table, const client::Lookups& lookups,
                                    std::span<const std::string> keys, Locking locking) {
   Result<FoundRows> found = lock_by_access(x, table, lookups, keys, locking);
-  if (!found || x.conflicts() == nullptr) return found;
+  if (!found || x.read_view().conflicts() == nullptr) return found;
   if (Failure failure = withhold_changed(x, table, lookups.access(), keys, *found)) return failure;
   return found;
 }

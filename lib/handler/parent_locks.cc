@@ -9,8 +9,8 @@ namespace {
 Failure lock_parent_key(Transaction& x, const client::Table& parent, const client::RowName& name) {
   const auto index = std::ranges::find(parent.unique(), name.table, &client::Table::id);
   if (index == parent.unique().end() && name.table != parent.id()) return {Error::stale_view, {}};
-  const Transaction::Key key{index == parent.unique().end() ? &parent : &*index, name.key, client::Lock::shared};
-  return x.lock({&key, 1}, {}, [](std::size_t, Bytes) {});
+  const LockSet::Key key{index == parent.unique().end() ? &parent : &*index, name.key, client::Lock::shared};
+  return x.locks().lock({&key, 1}, {}, [](std::size_t, Bytes) {});
 }
 
 Failure lock_parent_range(Transaction& x, const client::Table& parent, const meta::ForeignKey& key,
@@ -21,7 +21,7 @@ Failure lock_parent_range(Transaction& x, const client::Table& parent, const met
     const Error e = set_range(store::SortOrder(*index, parent.shape()), values, {}, {}, &range.emplace());
     if (e != Error::ok) return {};  // no row can have these values
   }
-  return x.lock_range(parent, range, {.lock = client::Lock::shared}).failure();
+  return x.locks().lock_range(parent, range, {.lock = client::Lock::shared}).failure();
 }
 
 }  // namespace

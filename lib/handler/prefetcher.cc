@@ -48,7 +48,7 @@ Failure Prefetcher::fetch_batch(client::Wait wait) {
   return cache_.fetch([&](std::span<const std::string> keys) {
     note_request();
     note_rows(static_cast<double>(keys.size() * TableCopy::kRowsPerKey));
-    auto found = locking.lock == client::Lock::none ? x_.committed().look_up(lookups(), keys)
+    auto found = locking.lock == client::Lock::none ? x_.read_view().committed().look_up(lookups(), keys)
                                                     : lock_and_look_up(x_, table_, lookups(), keys, locking);
     for (LookupCache::Rows& rows : *found) {
       if (rows && Reader(*rows).u32() + sizeof(std::uint32_t) < rows->size()) sort(*rows);
@@ -84,7 +84,7 @@ Failure Prefetcher::copy_if_cheaper() {
   if (scan * table_.shape().image_bytes_min() > IndexCopy::kBytesOfAllMax) return {};
   client::ScanOptions all{.filter = options_.access.filter, .columns = options_.access.columns};
   all.range = {options_.order->id(), {}, {}, false, true, false, UINT16_MAX};
-  Result<client::Scan> rows = x_.committed().scan(table_, all);
+  Result<client::Scan> rows = x_.read_view().committed().scan(table_, all);
   auto copy = std::make_unique<IndexCopy>(*options_.order);
   const Result<bool> fits = rows ? copy->fill(*rows, x_.interrupted) : rows.failure();
   if (fits && *fits) copy_ = std::move(copy);

@@ -6,8 +6,8 @@ namespace ndb::handler {
 
 Failure RangeConflicts::open(const std::optional<client::RangeOptions>& range) {
   NDB_CHECK(range.has_value() == (order_ != nullptr));
-  if (Failure failure = start(then_, x_.committed(), range)) return failure;
-  if (Failure failure = start(now_, x_.newest(), range)) return failure;
+  if (Failure failure = start(then_, x_.read_view().committed(), range)) return failure;
+  if (Failure failure = start(now_, x_.read_view().newest(), range)) return failure;
   if (range) {
     const meta::Table& definition = table_.definition();
     descends_ = range->descending;
@@ -53,7 +53,7 @@ Result<std::uint64_t> RangeConflicts::sum_of_rest(Side& side) {
 
 bool RangeConflicts::is_own(Bytes image) const {
   store::KeyBuffer buffer;
-  return x_.own(table_.id(), table_.shape().key_of(image, buffer)) != nullptr;
+  return x_.writes().own(table_.id(), table_.shape().key_of(image, buffer)) != nullptr;
 }
 
 // For a row that exists now, and differs from the snapshot's. A lock that it gets ends with the conflict.
@@ -61,10 +61,10 @@ Failure RangeConflicts::check_changed(Bytes image) {
   if (is_own(image)) return {};
   if (locking_.wait != client::Wait::skip) return snapshot_conflict(table_);
   store::KeyBuffer buffer;
-  const Transaction::Key key{&table_, table_.shape().key_of(image, buffer), locking_.lock};
+  const LockSet::Key key{&table_, table_.shape().key_of(image, buffer), locking_.lock};
   bool is_free = false;
   const auto note = [&](std::size_t, Bytes locked) { is_free = !locked.empty(); };
-  if (Failure failure = x_.lock({&key, 1}, locking_, note)) return failure;
+  if (Failure failure = x_.locks().lock({&key, 1}, locking_, note)) return failure;
   return is_free ? snapshot_conflict(table_) : Failure{};
 }
 
@@ -87,7 +87,7 @@ Failure RangeConflicts::compare_through(std::optional<Bytes> place) {
 
 // Reads a table without an order again, to find the rows that have changed. What remains of the difference are deletes.
 Failure RangeConflicts::discount_skipped_rows() {
-  if (Failure failure = start(now_, x_.newest(), {})) return failure;
+  if (Failure failure = start(now_, x_.read_view().newest(), {})) return failure;
   const store::RowShape& shape = table_.shape();
   store::KeyBuffer buffer;
   while (!now_.at_end && difference_ != 0) {
@@ -97,7 +97,7 @@ Failure RangeConflicts::discount_skipped_rows() {
       keys.emplace_back(shape.key_of(images.emplace_back(now_.image), buffer));
       if (Failure failure = advance(now_)) return failure;
     }
-    const Result<std::vector<std::string>> old_images = x_.committed().read_keys(table_, keys);
+    const Result<std::vector<std::string>> old_images = x_.read_view().committed().read_keys(table_, keys);
     if (!old_images) return old_images.failure();
     for (std::size_t i = 0; i < keys.size(); i++) {
       const Bytes old_image = (*old_images)[i];
@@ -116,7 +116,7 @@ Failure RangeConflicts::check_through(Bytes image) {
   }
   if (difference_ == 0) return {};
   store::KeyBuffer buffer;
-  return x_.check_locked(table_, table_.shape().key_of(image, buffer), image);
+  return x_.read_view().check_locked(table_, table_.shape().key_of(image, buffer), image);
 }
 
 Failure RangeConflicts::check_rest() {

@@ -23,7 +23,7 @@ Failure RangePieces::look_ahead() {
   reached_.clear();
   if (order_ == nullptr || !rest_.range || (rows_ > kPieceRowsMax && !is_first_)) return {};
   rest_.range->wanted = std::min(rows_, kPieceRowsMax);
-  auto scan = x_.newest().scan(table_, rest_);
+  auto scan = x_.read_view().newest().scan(table_, rest_);
   if (!scan) return scan.failure();
   Bytes image;
   for (std::uint32_t n = 0; n < rows_; n++) {
@@ -47,22 +47,22 @@ std::pair<client::ScanOptions, client::ScanOptions> RangePieces::split() const {
   return {std::move(piece), std::move(rest)};
 }
 
-Result<Transaction::RowsOfRange> RangePieces::lock(const client::ScanOptions& piece, Locking locking) {
-  if (!x_.awaits_writers(locking)) return x_.lock_range(table_, piece.range, locking);
-  if (Failure f = x_.await_writers(table_, piece.range, locking.wait)) return f;
-  return Transaction::RowsOfRange();
+Result<LockSet::RowsOfRange> RangePieces::lock(const client::ScanOptions& piece, Locking locking) {
+  if (!x_.locks().awaits_writers(locking)) return x_.locks().lock_range(table_, piece.range, locking);
+  if (Failure f = x_.locks().await_writers(table_, piece.range, locking.wait)) return f;
+  return LockSet::RowsOfRange();
 }
 
-Result<client::ScanOptions> RangePieces::lock_next(Locking locking, Transaction::RowsOfRange* rows) {
+Result<client::ScanOptions> RangePieces::lock_next(Locking locking, LockSet::RowsOfRange* rows) {
   if (locking.lock == client::Lock::none) return at_end_ = true, rest_;
   if (is_first_) rows_ = std::max(rows_, locking.needed);
   for (;; rows_ = std::max(rows_ / kPieceGrowth, 1u)) {
     if (Failure f = look_ahead()) return f;
     auto [piece, rest] = split();
-    const bool has_spare_rows = !is_first_ && rows_ > 1 && x_.can_try_locks();
+    const bool has_spare_rows = !is_first_ && rows_ > 1 && x_.locks().can_try_locks();
     Locking of_piece = locking;
     if (has_spare_rows) of_piece.wait = client::Wait::refuse;
-    Result<Transaction::RowsOfRange> locked = lock(piece, of_piece);
+    Result<LockSet::RowsOfRange> locked = lock(piece, of_piece);
     if (has_spare_rows && locked.error() == Error::row_locked) continue;
     if (!locked) return locked.failure();
     if (rows != nullptr) *rows = std::move(*locked);

@@ -15,13 +15,13 @@ class RangePieces {
 
   bool at_end() const { return at_end_; }
   // Returns the scan of that piece, which is needless if its rows have come with the lock.
-  Result<client::ScanOptions> lock_next(Locking locking, Transaction::RowsOfRange* rows = nullptr);
+  Result<client::ScanOptions> lock_next(Locking locking, LockSet::RowsOfRange* rows = nullptr);
   Bytes reached() const { return reached_; }  // the last sort key of that piece. REQUIRES: !at_end()
 
  private:
   Failure look_ahead();
   std::pair<client::ScanOptions, client::ScanOptions> split() const;  // into that piece and the rest
-  Result<Transaction::RowsOfRange> lock(const client::ScanOptions& piece, Locking locking);
+  Result<LockSet::RowsOfRange> lock(const client::ScanOptions& piece, Locking locking);
 
   Transaction& x_;
   const client::Table& table_;

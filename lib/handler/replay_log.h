@@ -20,10 +20,10 @@ class ReplayLog {
     writes_.clear();
   }
 
-  void add(Transaction::TakenLock lock) { append(locks_, std::move(lock)); }
+  void add(LockSet::TakenLock lock) { append(locks_, std::move(lock)); }
   void add(Write write) { append(writes_, std::move(write)); }  // that the cluster has accepted
 
-  const std::vector<Transaction::TakenLock>& locks() const { return locks_; }
+  const std::vector<LockSet::TakenLock>& locks() const { return locks_; }
   const std::vector<Write>& writes() const { return writes_; }
 
  private:
@@ -34,7 +34,7 @@ class ReplayLog {
   }
 
   bool is_complete_ = false;
-  std::vector<Transaction::TakenLock> locks_;
+  std::vector<LockSet::TakenLock> locks_;
   std::vector<Write> writes_;
 };
 

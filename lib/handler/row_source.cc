@@ -34,7 +34,7 @@ void RowSource::Queue::clear() {
 }
 
 void RowSource::nothing() {
-  committed_ = reads_newest() ? x_.newest() : x_.committed();
+  committed_ = reads_newest() ? x_.read_view().newest() : x_.read_view().committed();
   pieces_.reset();
   conflicts_.reset();
   own_ = {};
@@ -56,17 +56,18 @@ void RowSource::nothing() {
 Failure RowSource::found(const Result<bool>& found) {
   image_ = one_;
   at_end_ = !found || !*found;
-  if (x_.conflicts() != nullptr && !at_end_ && !reads_newest()) note_row_of_snapshot();
+  if (x_.read_view().conflicts() != nullptr && !at_end_ && !reads_newest()) note_row_of_snapshot();
   return found.failure();
 }
 
 Failure RowSource::by_key(Bytes key, Fetched fetched) {
   nothing();
-  if (const auto* mine = x_.own(table_.id(), key)) {
+  if (const auto* mine = x_.writes().own(table_.id(), key)) {
     one_ = mine->value_or("");
-    const bool opens_snapshot = !reads_newest() && x_.locks_ranges() && !x_.has_moment() && !x_.has_snapshot();
+    const bool opens_snapshot =
+        !reads_newest() && x_.locks_ranges() && !x_.read_view().has_moment() && !x_.read_view().has_snapshot();
     if (opens_snapshot) {
-      if (const Result<Epoch> moment = x_.fix_moment(); !moment) return moment.failure();
+      if (const Result<Epoch> moment = x_.read_view().fix_moment(); !moment) return moment.failure();
     }
     return found(mine->has_value());
   }
@@ -82,11 +83,12 @@ Result<bool> RowSource::take_one(Bytes fetched) {
 }
 
 Result<bool> RowSource::lock_one(Bytes key) {
-  const std::string* held = locking_.recalls ? x_.held(table_, key, locking_.lock) : nullptr;
+  const std::string* held = locking_.recalls ? x_.locks().held(table_, key, locking_.lock) : nullptr;
   one_ = held != nullptr ? Bytes(*held) : Bytes();
-  const Transaction::Key wanted{&table_, key, locking_.lock};
-  if (Failure f = held != nullptr ? Failure{}
-                                  : x_.lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) { one_ = image; }))
+  const LockSet::Key wanted{&table_, key, locking_.lock};
+  if (Failure f = held != nullptr ? Failure{} : x_.locks().lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) {
+        one_ = image;
+      }))
     return f;
   if (one_.empty() && locking_.wait == client::Wait::skip) return false;  // it may only be locked
   if (Failure f = check_locked(key, one_)) return f;
@@ -96,27 +98,28 @@ Result<bool> RowSource::lock_one(Bytes key) {
 // One row is one moment, and needs no snapshot unless it has long values.
 Result<bool> RowSource::read_alone(const std::function<Result<bool>()>& settled,
                                    const std::function<Result<bool>()>& in_moment) {
-  if (x_.reads_moments() && !x_.has_moment() && !x_.has_snapshot()) {
+  if (x_.reads_moments() && !x_.read_view().has_moment() && !x_.read_view().has_snapshot()) {
     Result<bool> exists = settled();
     const bool has_references = exists && *exists && table_.definition().has_long_values() &&
                                 one_.find(store::kReferenceMark) != std::string::npos;
     if (!has_references && exists.error() != Error::row_changed) return exists;
   }
-  committed_ = x_.committed();
+  committed_ = x_.read_view().committed();
   return in_moment();
 }
 
 Failure RowSource::read_value(const store::Value& value, const std::function<void(Bytes)>& take) const {
   store::KeyBuffer buffer;
-  const bool is_own = x_.has_changes() && x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
-  return (is_own ? x_.newest() : committed_).read_value(table_, value, take);
+  const bool is_own =
+      x_.writes().has_changes() && x_.writes().own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
+  return (is_own ? x_.read_view().newest() : committed_).read_value(table_, value, take);
 }
 
 Failure RowSource::by_unique(std::size_t index, client::Values values, Fetched fetched) {
   nothing();
-  if (Failure f = locks() && !locking_.recalls ? x_.flush_for_locks() : Failure{})
+  if (Failure f = locks() && !locking_.recalls ? x_.locks().flush_for_locks() : Failure{})
     return f;  // its cascades may change the row
-  if (OwnRows* own = x_.changed(table_.id())) {
+  if (OwnRows* own = x_.writes().changed(table_.id())) {
     Writer key;
     if (const Error e = encode_unique_key(table_, index, values, key); e != Error::ok) return {e, {}};
     if (const auto keys = own->with(table_, index, key.view()); !keys.empty()) return by_key(*keys.begin());
@@ -128,24 +131,24 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
   const client::Table& hidden = table_.unique()[index];
   Writer index_key, key;
   if (const Error e = encode_unique_key(table_, index, values, index_key); e != Error::ok) return e;
-  if (const std::string* held = locking_.recalls ? x_.held(hidden, index_key.view(), locking_.lock) : nullptr) {
+  if (const std::string* held = locking_.recalls ? x_.locks().held(hidden, index_key.view(), locking_.lock) : nullptr) {
     if (held->empty()) return false;
     if (const Error e = key_in(table_, index, *held, &key); e != Error::ok) return e;
-    return x_.own(table_.id(), key.view()) != nullptr ? Result<bool>(false) : lock_one(key.view());
+    return x_.writes().own(table_.id(), key.view()) != nullptr ? Result<bool>(false) : lock_one(key.view());
   }
   x_.begin();
-  if (Failure f = x_.flush_for_locks()) return f;
+  if (Failure f = x_.locks().flush_for_locks()) return f;
   Result<bool> exists = x_.client().read_unique(table_, index, values, &one_, locking_.lock, locking_.wait);
   store::KeyBuffer buffer;
   if (!exists) return exists;
   const bool locks_index = locking_.wait == client::Wait::wait;
   if (!*exists) {
-    if (locking_.wait != client::Wait::skip) x_.note_lock(hidden, index_key.view(), {}, locking_);
+    if (locking_.wait != client::Wait::skip) x_.locks().note_lock(hidden, index_key.view(), {}, locking_);
     return false;
   }
   const Bytes row_key = table_.shape().key_of(one_, buffer);
-  x_.note_lock(table_, row_key, one_, locking_);
-  ProvisionalLocks* provisional = locking_.provisional ? x_.provisional_locks() : nullptr;
+  x_.locks().note_lock(table_, row_key, one_, locking_);
+  ProvisionalLocks* provisional = locking_.provisional ? x_.locks().provisional_locks() : nullptr;
   if (provisional != nullptr && locks_index) provisional->add(table_, row_key, hidden, index_key.view(), locking_.lock);
   if (Failure f = check_locked(row_key, one_)) return f;
   return true;
@@ -160,7 +163,7 @@ Failure RowSource::by_unique_unchanged(std::size_t index, client::Values values,
                     : locking_.alone ? read_alone(settled, read)
                                      : read());
   store::KeyBuffer buffer;
-  at_end_ = at_end_ || x_.own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
+  at_end_ = at_end_ || x_.writes().own(table_.id(), table_.shape().key_of(image_, buffer)) != nullptr;
   return f;
 }
 
@@ -259,7 +262,8 @@ Failure RowSource::given(const std::vector<std::string>& images, client::ScanOpt
 }
 
 Failure RowSource::scan_fetched(const client::ScanOptions& options, Bytes fetched) {
-  const bool has_own = x_.changed(table_.id()) != nullptr, descends = options.range && options.range->descending;
+  const bool has_own = x_.writes().changed(table_.id()) != nullptr,
+             descends = options.range && options.range->descending;
   own_keys_ = {};
   nothing();
   if (Failure f = has_own || descends ? set_options(options, true) : Failure{}) return f;
@@ -337,7 +341,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   if (Failure f = set_options(std::move(options), sorted)) return f;
   if (locks()) {
     x_.begin();
-    if (Failure f = x_.flush_for_locks()) return f;
+    if (Failure f = x_.locks().flush_for_locks()) return f;
   }
   locked_first_.clear();
   const bool has_level = has_isolation_level();
@@ -356,7 +360,9 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
     const Result<bool> has_rows = waits ? lock_while_reading() : false;
     if (!has_rows) return has_rows.failure();
     if (*has_rows) return next();
-    if (Failure f = x_.awaits_writers(locking_) ? x_.await_writers(table_, options_.range, locking_.wait) : Failure{})
+    if (Failure f = x_.locks().awaits_writers(locking_)
+                        ? x_.locks().await_writers(table_, options_.range, locking_.wait)
+                        : Failure{})
       return f;
     if (Failure f = waits ? lock_all_first() : Failure{}) return f;
   }
@@ -408,10 +414,10 @@ Failure RowSource::next() {
       if (ahead_ != nullptr && ready_.empty()) ahead_.reset();
       if (ahead_ != nullptr && scan_ && ++returned_ % kLockedTogether == 0) scan_->keep_going();
       image_ = (ready_.empty() ? scanned_ : ready_).pop();
-      if (locks() && x_.conflicts() != nullptr) {
+      if (locks() && x_.read_view().conflicts() != nullptr) {
         if (Failure f = check_scanned_row()) return f;
       }
-      if (own_keys_.empty() && !x_.has_changes()) {
+      if (own_keys_.empty() && !x_.writes().has_changes()) {
         at_end_ = false;
         return {};
       }
@@ -470,15 +476,15 @@ Failure RowSource::more() {
 void RowSource::note_row_of_snapshot() {
   store::KeyBuffer buffer;
   const Bytes key = table_.shape().key_of(image_, buffer);
-  if (x_.own(table_.id(), key) == nullptr) x_.conflicts()->note_read(table_, key, image_);
+  if (x_.writes().own(table_.id(), key) == nullptr) x_.read_view().conflicts()->note_read(table_, key, image_);
 }
 
 Failure RowSource::check_locked(Bytes key, Bytes image) {
-  return locking_.ignores_snapshot ? Failure{} : x_.check_locked(table_, key, image);
+  return locking_.ignores_snapshot ? Failure{} : x_.read_view().check_locked(table_, key, image);
 }
 
 Failure RowSource::compare_with_snapshot(const std::optional<client::RangeOptions>& range) {
-  if (!locks() || !x_.locks_ranges() || x_.conflicts() == nullptr || locking_.ignores_snapshot) return {};
+  if (!locks() || !x_.locks_ranges() || x_.read_view().conflicts() == nullptr || locking_.ignores_snapshot) return {};
   auto conflicts = std::make_unique<RangeConflicts>(x_, table_, order_, locking_);
   if (Failure f = conflicts->open(range)) return f;
   conflicts_ = std::move(conflicts);

@@ -159,9 +159,9 @@ class RowSource {
   std::optional<client::Scan> scan_;
   std::optional<Queue> with_lock_;  // instead of the scan: the rows that have come with the lock on their range
   Queue scanned_;
-  Queue ready_;                                           // these come first, and need no lock any more
-  std::shared_ptr<const Transaction::LockedRows> ahead_;  // the first rows of scanned_
-  std::optional<RowClaims::Tick> unlocked_since_;         // the start of the scan, while the transaction holds no lock
+  Queue ready_;                                       // these come first, and need no lock any more
+  std::shared_ptr<const LockSet::LockedRows> ahead_;  // the first rows of scanned_
+  std::optional<RowClaims::Tick> unlocked_since_;     // the start of the scan, while the transaction holds no lock
   std::size_t returned_ = 0;
   std::size_t piece_ = 0;      // so many bytes of rows at once
   std::size_t locked_ = 0;     // rows of the scan, in full batches

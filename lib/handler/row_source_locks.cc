@@ -37,12 +37,12 @@ std::vector<Bytes> RowSource::keys_of_next(std::size_t most, Writer& room) const
 // Of the rows that lock_ahead() has asked for. False: it holds none of them.
 Result<bool> RowSource::take_locks_ahead(const EachLocked& each) {
   const auto ahead = std::exchange(ahead_, nullptr);
-  Result<bool> held = ahead != nullptr && ahead->locking.lock == locking_.lock ? x_.await_locks(*ahead) : false;
+  Result<bool> held = ahead != nullptr && ahead->locking.lock == locking_.lock ? x_.locks().await_locks(*ahead) : false;
   if (!held || !*held) return held;
   store::KeyBuffer buffer;
   for (Reader locked(ahead->images.view()); locked.left() > 0; locked_++) {
     const Bytes seen = scanned_.pop(), image = locked.bytes32();
-    if (x_.has_buffer()) x_.note_lock(table_, table_.shape().key_of(seen, buffer), image, locking_);
+    if (x_.locks().has_buffer()) x_.locks().note_lock(table_, table_.shape().key_of(seen, buffer), image, locking_);
     each(seen, image);
   }
   return true;
@@ -55,7 +55,7 @@ Result<bool> RowSource::lock_next_rows(const EachLocked& each) {
   const std::vector<Bytes> keys = keys_of_next(most, room);
   if (most >= kLockedTogether) locked_ += keys.size();
   std::vector<Bytes> seen(keys.size());
-  std::vector<Transaction::Key> wanted;
+  std::vector<LockSet::Key> wanted;
   wanted.reserve(keys.size());
   Locking locking = locking_;
   Reader rows(scanned_.rest());
@@ -69,19 +69,19 @@ Result<bool> RowSource::lock_next_rows(const EachLocked& each) {
     for (std::size_t i = 0; i < keys.size(); i++) take(i, seen[i]);
     return false;
   }
-  if (x_.has_snapshot()) return Error::read_only_snapshot;
+  if (x_.read_view().has_snapshot()) return Error::read_only_snapshot;
   for (const Bytes key : keys) wanted.push_back({&table_, key, locking.lock});
   const bool has_spare_rows = locking.needed != 0 && granted_ >= locking.needed && keys.size() > 1;
-  if (has_spare_rows && x_.can_try_locks()) {
+  if (has_spare_rows && x_.locks().can_try_locks()) {
     const std::size_t bytes_before = scanned_.rest().size();
     const client::Wait patience = std::exchange(locking.wait, client::Wait::refuse);
-    const Failure failure = x_.lock(wanted, locking, take);
+    const Failure failure = x_.locks().lock(wanted, locking, take);
     if (failure && failure.error != Error::row_locked) return failure;
     if (scanned_.rest().size() != bytes_before) return true;
     locking.wait = patience;
     wanted.resize(1);
   }
-  if (Failure failure = x_.lock(wanted, locking, take)) return failure;
+  if (Failure failure = x_.locks().lock(wanted, locking, take)) return failure;
   return true;
 }
 
@@ -120,14 +120,14 @@ Failure RowSource::lock_some() {
 
 // Those of the last request. A scan that kept them while it waits for an earlier row could close a cycle.
 Failure RowSource::give_back_locks(std::size_t count) {
-  ProvisionalLocks* locks = locking_.provisional ? x_.provisional_locks() : nullptr;
+  ProvisionalLocks* locks = locking_.provisional ? x_.locks().provisional_locks() : nullptr;
   if (locks == nullptr || locking_.absent_keys) return {};
   const std::vector<ProvisionalLocks::Grant> grants = locks->withdraw_last(count);
-  std::vector<Transaction::Key> keys;
+  std::vector<LockSet::Key> keys;
   for (const ProvisionalLocks::Grant& grant : grants) {
-    if (x_.own(grant.table->id(), grant.key) == nullptr) keys.push_back({grant.table, grant.key, grant.lock});
+    if (x_.writes().own(grant.table->id(), grant.key) == nullptr) keys.push_back({grant.table, grant.key, grant.lock});
   }
-  return x_.unlock(keys);
+  return x_.locks().unlock(keys);
 }
 
 // Reads the rest of the range again, from the place that this row had. The rows before it are ready, or were returned.
@@ -153,7 +153,7 @@ Failure RowSource::lock_ahead() {
   if (Failure f = scanned_.empty() && !scan_over_ ? more() : Failure{}) return f;
   if (scanned_.empty()) return {};
   Writer room;
-  auto rows = x_.lock_ahead(table_, keys_of_next(lock_batch(), room), locking_);
+  auto rows = x_.locks().lock_ahead(table_, keys_of_next(lock_batch(), room), locking_);
   if (rows) ahead_ = std::move(*rows);
   return rows.failure();
 }
@@ -165,7 +165,7 @@ void RowSource::skip_locked_rows(client::ScanOptions* options) {
   const wire::SkipLocked asker{x_.client().id(), locking_.lock == client::Lock::exclusive};
   options->skip_locked = asker;
   if (options->range && options->range->wanted != 0) options->range->wanted += kSpareRows;
-  if (asker.txn == TxnId{} && asker.exclusive != 0 && !x_.has_changes()) unlocked_since_ = RowClaims::now();
+  if (asker.txn == TxnId{} && asker.exclusive != 0 && !x_.writes().has_changes()) unlocked_since_ = RowClaims::now();
 }
 
 // As lock_some(), but it keeps no lock on a row that it does not return.
@@ -184,20 +184,20 @@ Failure RowSource::lock_free_rows() {
   }
   if (most >= kLockedTogether) locked_ += seen.size();
   ready_.clear();
-  const bool is_provisional = locking_.provisional && x_.provisional_locks() != nullptr;
-  std::vector<Transaction::Key> unwanted;
+  const bool is_provisional = locking_.provisional && x_.locks().provisional_locks() != nullptr;
+  std::vector<LockSet::Key> unwanted;
   const auto take = [&](std::size_t i, Bytes image) {
     const bool is_displaced = sorted_ && !order_->same(seen[i], image);
     if (!is_displaced && matches(image)) {
       ready_.push(image);
       granted_++;
       unlocked_since_.reset();
-    } else if (!is_provisional && x_.own(table_.id(), keys[i]) == nullptr) {
+    } else if (!is_provisional && x_.writes().own(table_.id(), keys[i]) == nullptr) {
       unwanted.push_back({&table_, keys[i], locking_.lock});
     }
   };
-  Failure failure = x_.lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking_, take);
-  if (!failure) failure = x_.unlock(unwanted);
+  Failure failure = x_.locks().lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking_, take);
+  if (!failure) failure = x_.locks().unlock(unwanted);
   if (failure) ready_.clear();
   return failure;
 }

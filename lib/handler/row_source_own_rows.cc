@@ -10,7 +10,7 @@ namespace ndb::handler {
 Result<bool> RowSource::bring_up_to_date() {
   store::KeyBuffer buffer;
   const Bytes key = table_.shape().key_of(image_, buffer);
-  const auto* mine = x_.own(table_.id(), key);
+  const auto* mine = x_.writes().own(table_.id(), key);
   if (mine == nullptr && !own_keys_.contains(table_.shape(), key)) return true;
   Result<bool> exists = mine != nullptr ? mine->has_value() : committed_.read(table_, key, &one_);
   if (mine != nullptr && *exists) one_ = **mine;
@@ -21,7 +21,7 @@ Result<bool> RowSource::bring_up_to_date() {
 void RowSource::open_own_rows() {
   own_ = {};
   own_keys_ = {};
-  OwnRows* changed = x_.changed(table_.id());
+  OwnRows* changed = x_.writes().changed(table_.id());
   if (changed == nullptr) return;
   own_keys_ = changed->keys();
   const client::RangeOptions range = options_.range.value_or(client::RangeOptions{});
@@ -77,14 +77,14 @@ bool RowSource::merge_own_rows() {
 
 // Whether the scan meets the changed rows as they will stay committed, and not as they were before they were locked.
 bool RowSource::sees_own_rows_as_locked() const {
-  if (x_.has_collected()) return false;
-  return reads_newest() || !x_.has_written_since_moment();
+  if (x_.writes().has_collected()) return false;
+  return reads_newest() || !x_.read_view().has_written_since_moment();
 }
 
 // The options for the data nodes.
 Result<client::ScanOptions> RowSource::skip_shadowed_prefix(bool is_stable) {
   client::ScanOptions rest = options_;
-  OwnRows* changed = x_.changed(table_.id());
+  OwnRows* changed = x_.writes().changed(table_.id());
   if (changed == nullptr || !rest.range) return rest;
   if (!is_stable && !sees_own_rows_as_locked()) return rest;
   ShadowedPrefix& prefix = shadowed_.emplace(*changed, options_, locking_.lock, is_stable);

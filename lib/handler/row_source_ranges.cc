@@ -5,7 +5,7 @@ namespace ndb::handler {
 
 Failure RowSource::scan_next_piece() {
   if (Failure f = check_end_of_range()) return f;
-  Transaction::RowsOfRange rows;
+  LockSet::RowsOfRange rows;
   const Result<client::ScanOptions> piece = pieces_ ? pieces_->lock_next(locking_, &rows) : Error::internal;
   if (!piece) return piece.failure();
   if (rows) {
@@ -22,8 +22,8 @@ Failure RowSource::scan_next_piece() {
 
 // For a scan whose owner may stop before it reaches them. One without an order has no row that it must reach.
 Result<bool> RowSource::may_meet_writers(const std::optional<client::RangeOptions>& range) {
-  if (locking_.to_end || !sorted_ || !range || !x_.awaits_writers(locking_)) return false;
-  const Result<std::size_t> unwritten = x_.count_ranges_without_writers(table_, {&*range, 1});
+  if (locking_.to_end || !sorted_ || !range || !x_.locks().awaits_writers(locking_)) return false;
+  const Result<std::size_t> unwritten = x_.locks().count_ranges_without_writers(table_, {&*range, 1});
   if (!unwritten) return unwritten.failure();
   return *unwritten == 0;
 }
@@ -32,10 +32,10 @@ Result<bool> RowSource::may_meet_writers(const std::optional<client::RangeOption
 Result<bool> RowSource::lock_while_reading() {
   if (!options_.range) return false;
   const Locking locking{.lock = locking_.lock, .provisional = locking_.provisional};
-  const Result<Transaction::RowsOfRange> locked =
-      x_.try_lock_rows(table_, *options_.range, locking, [&](Bytes image) { return matches(image); });
+  const Result<LockSet::RowsOfRange> locked =
+      x_.locks().try_lock_rows(table_, *options_.range, locking, [&](Bytes image) { return matches(image); });
   if (!locked) return locked.failure();
-  const Transaction::RowsOfRange& rows = *locked;
+  const LockSet::RowsOfRange& rows = *locked;
   if (!rows) return false;
   store::KeyBuffer buffer;
   for (const std::string& image : *rows)

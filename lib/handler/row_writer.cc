@@ -46,7 +46,7 @@ Write RowWriter::make(Write::Operation operation, Bytes before, const RowOrigin&
 
 Result<Verdict> RowWriter::submit(Write write, Bytes before) {
   Result<Verdict> verdict = buffer_.write(std::move(write), before);
-  if (!verdict || !x_.should_flush()) return verdict;
+  if (!verdict || !x_.writes().should_flush()) return verdict;
   if (Failure failure = buffer_.flush()) return failure;
   return verdict;
 }
@@ -57,7 +57,7 @@ Result<Verdict> RowWriter::submit(Write write, Bytes before) {
 bool RowWriter::refills_own_gap(Bytes image) const {
   if (!policy_.batches || definition().has_rules()) return false;
   store::KeyBuffer buffer;
-  const OwnRows::Row* own = x_.own(definition().id, table_.rows().shape().key_of(image, buffer));
+  const OwnRows::Row* own = x_.writes().own(definition().id, table_.rows().shape().key_of(image, buffer));
   return own != nullptr && !own->has_value();
 }
 
@@ -66,7 +66,7 @@ bool RowWriter::refills_own_gap(Bytes image) const {
 bool RowWriter::cannot_collide(Bytes image) const {
   const meta::Table& table = definition();
   if (!policy_.batches || table.hidden_key() < 0 || table.has_rules() || table.disk.any()) return false;
-  return x_.changed(table.id) != nullptr && !may_move_in_index(table_.rows(), {}, image);
+  return x_.writes().changed(table.id) != nullptr && !may_move_in_index(table_.rows(), {}, image);
 }
 
 // Keys do not tell whether a CHECK or a running alteration refuses a row.
@@ -79,7 +79,8 @@ bool RowWriter::can_probe() const {
 
 // Only a race or an old block of numbers can give a generated one to another row. The first probe tests the block.
 ConflictProbe::ValueOf RowWriter::keys_of(const NewRow& row) const {
-  const bool follows_own_row = policy_.outlasts && policy_.sure_inserts && x_.changed(definition().id) != nullptr;
+  const bool follows_own_row =
+      policy_.outlasts && policy_.sure_inserts && x_.writes().changed(definition().id) != nullptr;
   const bool number_is_free = row.origin.generated && (has_probed_ || follows_own_row);
   return [this, &row, number_is_free](std::uint16_t place) {
     const meta::Column& column = definition().columns[place];
@@ -189,8 +190,9 @@ Result<Verdict> RowWriter::insert(NewRow row, const NextRows& next) {
       return submit(std::move(write), {});
     const Error error = *key == kPrimaryKeyId ? Error::row_exists : Error::unique_violation;
     Refusal refusal{std::move(write), {error, {}}, key};
-    if (*key != kPrimaryKeyId && x_.conflicts() != nullptr) {  // the row has passed its primary key on the way
-      if (Failure conflict = x_.conflicts()->check_refused(refusal)) return conflict;
+    if (*key != kPrimaryKeyId &&
+        x_.read_view().conflicts() != nullptr) {  // the row has passed its primary key on the way
+      if (Failure conflict = x_.read_view().conflicts()->check_refused(refusal)) return conflict;
     }
     return Verdict(std::move(refusal));
   }
@@ -225,7 +227,7 @@ Result<Verdict> RowWriter::update(Bytes before, Bytes after, const RowOrigin& or
   if (definition().foreign.empty()) return update_current(before, after, origin);
   const store::RowShape& shape = table_.rows().shape();
   store::KeyBuffer buffer;
-  const OwnRows::Row* own = x_.own(definition().id, shape.key_of(before, buffer));
+  const OwnRows::Row* own = x_.writes().own(definition().id, shape.key_of(before, buffer));
   if (own == nullptr || *own == before) return update_current(before, after, origin);
   const Result<std::string> merged = rebased(shape, before, after, *own);
   if (!merged) return merged.failure();

@@ -20,7 +20,7 @@ Failure Scan::State::catch_up() {
   client::Transaction& owner = x.client();
   if (Failure f = owner.execute()) return f;
   if (std::exchange(rollbacks, owner.rollbacks()) != rollbacks) {
-    x.forget_changes();
+    x.writes().forget_changes();
     known.clear();
   }
   std::vector<std::string> keys;
@@ -33,7 +33,7 @@ Failure Scan::State::catch_up() {
       if (Failure f = owner.add(wire::Op::read, table, keys[i])) return f;
     }
     const auto remember = [&](Error e, Bytes image) {
-      x.remember(table, keys[done++], e == Error::ok ? OwnRows::Row(image) : std::nullopt);
+      x.writes().remember(table, keys[done++], e == Error::ok ? OwnRows::Row(image) : std::nullopt);
     };
     if (Failure f = owner.execute(remember)) return f;
   }

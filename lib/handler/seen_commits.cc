@@ -13,7 +13,7 @@ void SeenCommits::note_insert(const Transaction& x) {
 
 // The removal of an own new row logs nothing.
 Failure SeenCommits::await(const Transaction& x) const {
-  const bool has_logged = has_inserts_ ? x.leaves_changed_row() : x.has_changes();
+  const bool has_logged = has_inserts_ ? x.writes().leaves_changed_row() : x.writes().has_changes();
   return since_ && !has_logged ? x.cluster().wait_for_seen_commits(*since_) : Failure{};
 }
 

@@ -58,11 +58,11 @@ void SnapshotConflicts::note_lock(const client::Table& table, Bytes key) {
 
 Failure SnapshotConflicts::check_locked(const client::Table& table, Bytes key, Bytes image) {
   if (image.empty() && !x_.locks_ranges()) return {};
-  if (is_verified(table, key) || x_.own(table.id(), key) != nullptr) return {};
+  if (is_verified(table, key) || x_.writes().own(table.id(), key) != nullptr) return {};
   if (fingerprints_.find(table, key, client::Lock::shared) == nullptr) {
     std::vector<std::string> keys = std::exchange(unfetched_[table.id()], {});
     if (keys.empty() || keys.back() != key) keys.emplace_back(key);  // a full cache keeps the last one
-    const auto images = x_.committed().read_keys(table, keys);
+    const auto images = x_.read_view().committed().read_keys(table, keys);
     if (!images) return images.failure();
     for (std::size_t i = 0; i < keys.size(); i++) note_read(table, keys[i], (*images)[i]);
   }
@@ -86,7 +86,7 @@ void SnapshotConflicts::suspect_parents(const Write& write, Bytes before) {
   if (!x_.checks_foreign_keys()) return;
   const client::Table& child = write.table->rows();
   const auto stays = [&](std::uint16_t column) { return same_value(child.shape(), before, write.image, column); };
-  const client::TableRules* rules = child.definition().foreign.empty() ? nullptr : x_.rules_of(child);
+  const client::TableRules* rules = child.definition().foreign.empty() ? nullptr : x_.writes().rules_of(child);
   if (rules == nullptr) return;
   for (const client::Reference& reference : rules->parents) {
     if (reference.pending || reference.keyed != reference.parent) continue;
@@ -95,7 +95,7 @@ void SnapshotConflicts::suspect_parents(const Write& write, Bytes before) {
     if (!parent) parent = *x_.cluster().known_table(reference.key->parent);
     const std::optional<client::RowName> name = reference.parent_of(rules->shape, write.image);
     if (!parent || !name || name->key.empty()) continue;
-    if (x_.own(parent.id(), name->key) == nullptr) add(suspects_, parent, name->key);
+    if (x_.writes().own(parent.id(), name->key) == nullptr) add(suspects_, parent, name->key);
   }
 }
 
@@ -106,7 +106,7 @@ void SnapshotConflicts::note_update(const Write& update, Bytes before) {
 }
 
 void SnapshotConflicts::note_cascade(const client::Table& table, Bytes key) {
-  if (x_.own(table.id(), key) == nullptr) add(suspects_, table, key);
+  if (x_.writes().own(table.id(), key) == nullptr) add(suspects_, table, key);
 }
 
 // A new key was free, or this transaction had freed it. So only a key that the snapshot has can be in conflict.
@@ -119,7 +119,7 @@ Failure SnapshotConflicts::check_applied(std::span<const Write> writes) {
   }
   for (const auto& [id, rows] : new_keys) {
     const std::vector<std::string> keys(rows.keys.begin(), rows.keys.end());
-    const auto images = x_.committed().read_keys(rows.table, keys);
+    const auto images = x_.read_view().committed().read_keys(rows.table, keys);
     if (images.error() == Error::snapshot_table_changed) continue;  // InnoDB inserts into a new table, too
     if (!images) return images.failure();
     for (std::size_t i = 0; i < keys.size(); i++) {
@@ -146,10 +146,10 @@ Failure SnapshotConflicts::check_refused(const Refusal& refusal) {
 Failure SnapshotConflicts::check_suspects() {
   for (const auto& [id, rows] : std::exchange(suspects_, {})) {
     const std::vector<std::string> keys(rows.keys.begin(), rows.keys.end());
-    const auto then = x_.committed().read_keys(rows.table, keys);
+    const auto then = x_.read_view().committed().read_keys(rows.table, keys);
     if (then.error() == Error::snapshot_table_changed) continue;
     if (!then) return then.failure();
-    const auto now = x_.newest().read_keys(rows.table, keys);
+    const auto now = x_.read_view().newest().read_keys(rows.table, keys);
     if (!now) return now.failure();
     for (std::size_t i = 0; i < keys.size(); i++) {
       if (!has_same_values(rows.table.shape(), (*then)[i], (*now)[i])) return snapshot_conflict(rows.table);

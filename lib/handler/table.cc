@@ -67,7 +67,7 @@ void Table::forget_reads() {
 }
 
 bool Table::removed(Bytes key) const {
-  const OwnRows::Row* mine = x_.own(table_.id(), key);
+  const OwnRows::Row* mine = x_.writes().own(table_.id(), key);
   return mine != nullptr && !*mine;
 }
 
@@ -111,7 +111,7 @@ Result<bool> Table::put(std::optional<Bytes> old_key, Bytes image, const WriteOp
     if (outgrown_ && *old_key != key) return Error::no_such_table;  // a patch cannot spell the key anew
     f = change(wire::Op::replace, key, image, options);
   } else if (has_new_number(table_.definition(), options)) {
-    x_.will_insert(table_, true);
+    x_.writes().will_insert(table_, true);
     f = change(wire::Op::insert, key, image, options);
   } else {
     f = put_at_new_key(old_key, key, image, options);
@@ -136,22 +136,22 @@ Result<bool> Table::resolve(std::optional<Bytes> old_key, Bytes image, const Wri
 }
 
 Failure Table::put_at_new_key(std::optional<Bytes> old_key, Bytes key, Bytes image, const WriteOptions& options) {
-  const OwnRows::Row* mine = x_.own(table_.id(), key);
+  const OwnRows::Row* mine = x_.writes().own(table_.id(), key);
   const bool is_taken = options.conflict != OnConflict::replace && mine != nullptr && mine->has_value();
   const bool may_fail_earlier = !options.collects && goes_row_by_row(table_.definition(), options);  // by a foreign key
   if (is_taken && !may_fail_earlier)
     return {Error::row_exists, "table '" + table_.name() + "': " + std::string(error_info(Error::row_exists).sentence)};
   const bool replaces =
-      options.conflict == OnConflict::replace && (mine != nullptr || !x_.relies_on_absence(table_, key));
+      options.conflict == OnConflict::replace && (mine != nullptr || !x_.locks().relies_on_absence(table_, key));
   if (Failure f = replaces ? make_way(key, image, options) : Failure{}) return f;
-  x_.will_insert(table_, false);
+  x_.writes().will_insert(table_, false);
   if (old_key) {
     replaced_.insert(table_.shape().identity(*old_key));  // UPDATE .. FROM may offer the row again
     if (Failure f = change(wire::Op::remove, *old_key, image, options)) return f;
   }
   const Failure f = change(replaces ? wire::Op::write : wire::Op::insert, key, image, options);
   const bool cascades = old_key && !options.cascades_later && !newest(table_, *x_.cluster().catalog()).children.empty();
-  return f || !cascades ? f : x_.flush();  // the next row may have the same children
+  return f || !cascades ? f : x_.writes().flush();  // the next row may have the same children
 }
 
 // Adds one operation to the transaction, as Transaction::add() describes it.
@@ -160,14 +160,14 @@ Failure Table::change(wire::Op op, Bytes key, Bytes image, const WriteOptions& o
   if (op == wire::Op::remove && removed(key)) return {};  // by a cascade
   if (moves && outgrown_) return {Error::no_such_table, {}};
   const std::uint8_t flags = goes_row_by_row(table_.definition(), options) ? client::kRowByRow : 0;
-  Failure f = !options.patch.empty()                 ? x_.add_patch(table_, key, options.patch, image)
+  Failure f = !options.patch.empty()                 ? x_.writes().add_patch(table_, key, options.patch, image)
               : op == wire::Op::replace && outgrown_ ? update_known(key, image)
-                                                     : x_.add(op, table_, key, image, flags);
+                                                     : x_.writes().add(op, table_, key, image, flags);
   if (f) return f;
   if (moves) return {};
-  if (!options.collects) return x_.flush();
-  if (options.buffered || !x_.should_flush()) return {};
-  return options.overlaps ? x_.flush_ahead() : x_.flush();
+  if (!options.collects) return x_.writes().flush();
+  if (options.buffered || !x_.writes().should_flush()) return {};
+  return options.overlaps ? x_.writes().flush_ahead() : x_.writes().flush();
 }
 
 // Changes the columns that are known here, and leaves the newer ones as they are.
@@ -177,7 +177,7 @@ Failure Table::update_known(Bytes key, Bytes image) {
   for (std::uint16_t c = 0; c < static_cast<std::uint16_t>(shape.columns()); c++) {
     if (!shape.column(c).in_key) shape.encode_patch(c, shape.get(image, c), patch);
   }
-  return x_.add_patch(table_, key, patch.view(), image);
+  return x_.writes().add_patch(table_, key, patch.view(), image);
 }
 
 // The image of the row, which is locked then; empty if there is none.
@@ -211,7 +211,7 @@ Failure Table::make_way(Bytes key, Bytes image, const WriteOptions& options) {
   const auto stays = [&](std::uint16_t c) { return same_value(table_.shape(), *old, image, c); };
   if (!acts_on_delete && std::ranges::all_of(followed, stays)) return {};
   const Failure f = change(wire::Op::remove, key, {}, options);
-  return f ? f : x_.flush();
+  return f ? f : x_.writes().flush();
 }
 
 // Columns that the statement leaves alone keep what the cascades of its earlier rows have written. Empty: nothing.
@@ -220,8 +220,8 @@ Result<std::string> Table::keep_cascades(Bytes key, Bytes image) {
   if (as_read_.empty()) return std::string();
   const auto read = as_read_.extract(shape.identity(key));
   if (!read) return std::string();
-  if (Failure f = x_.flush()) return conflicts_.name_index(f);
-  const OwnRows::Row* now = x_.own(table_.id(), key);
+  if (Failure f = x_.writes().flush()) return conflicts_.name_index(f);
+  const OwnRows::Row* now = x_.writes().own(table_.id(), key);
   if (now == nullptr) return std::string();
   return rebased(shape, read.mapped(), image, *now);
 }

@@ -8,7 +8,7 @@ Failure TextHits::assign(std::vector<TextSearch::Hit> hits) {
   NDB_CHECK(hits_.empty());
   hits_ = std::move(hits);
   for (std::size_t place = 0; place < hits_.size(); place++) places_[table_.shape().identity(hits_[place].key)] = place;
-  const OwnRows* own = x_.changed(table_.id());
+  const OwnRows* own = x_.writes().changed(table_.id());
   return own == nullptr ? Failure{} : follow_moved_rows(*own);
 }
 
@@ -67,7 +67,7 @@ Result<bool> TextHits::has_searched_text(std::size_t place, Bytes image) const {
   if (std::ranges::all_of(table_.definition().fulltext[index_].columns, stays)) return true;
   const Result<std::string> old_text = text_of(*before, searched_);
   if (!old_text) return old_text.failure();
-  const Result<std::string> new_text = text_of(image, x_.newest());
+  const Result<std::string> new_text = text_of(image, x_.read_view().newest());
   if (!new_text) return new_text.failure();
   return *old_text == *new_text;
 }
@@ -93,7 +93,7 @@ Failure TextHits::follow_moved_rows(const OwnRows& own) {
   for (const OwnRows::Row& row : own.all()) {
     if (lost.empty()) break;
     if (!row || place_of(*row)) continue;
-    const Result<std::string> text = text_of(*row, x_.newest());
+    const Result<std::string> text = text_of(*row, x_.read_view().newest());
     if (!text) return text.failure();
     const auto hit = lost.extract(*text);
     if (hit.empty()) continue;

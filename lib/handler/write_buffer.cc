@@ -57,11 +57,11 @@ Failure find_duplicate_key(Refusal& refusal) {
 }  // namespace
 
 WriteBuffer::WriteBuffer(Transaction& x, std::function<Time()> patience) : x_(x), patience_(std::move(patience)) {
-  NDB_CHECK(!x.has_buffer());
-  x_.set_buffer(this);
+  NDB_CHECK(!x.locks().has_buffer());
+  x_.locks().set_buffer(this);
 }
 
-WriteBuffer::~WriteBuffer() { x_.set_buffer(nullptr); }
+WriteBuffer::~WriteBuffer() { x_.locks().set_buffer(nullptr); }
 
 void WriteBuffer::enter(State next) {
   switch (next) {
@@ -95,8 +95,8 @@ Failure WriteBuffer::fail(Failure failure) {
 void WriteBuffer::begin_statement(bool autocommit) {
   NDB_CHECK(state_ == State::empty);
   needs_savepoint_ = !autocommit;
-  if (!autocommit) x_.track_provisional_locks();
-  if (!x_.active() && !x_.has_snapshot()) log_.start();
+  if (!autocommit) x_.locks().track_provisional_locks();
+  if (!x_.active() && !x_.read_view().has_snapshot()) log_.start();
 }
 
 void WriteBuffer::set_statement_savepoint() {
@@ -105,17 +105,17 @@ void WriteBuffer::set_statement_savepoint() {
 
 Failure WriteBuffer::end_statement() {
   const bool may_wait = state_ == State::filling && std::ranges::all_of(batch_, is_unconditional);
-  if (!may_wait || !x_.defer(statement_savepoint_)) {
+  if (!may_wait || !x_.writes().defer(statement_savepoint_)) {
     if (Failure failure = flush()) return failure;
   }
   forget_statement();
-  return x_.unlock_unused_rows();
+  return x_.locks().unlock_unused_rows();
 }
 
 void WriteBuffer::roll_back_statement() {
   if (statement_savepoint_ != 0 && x_.open()) x_.roll_back(statement_savepoint_);
   forget_statement();
-  (void)x_.unlock_unused_rows();  // the caller asks whether the transaction has failed
+  (void)x_.locks().unlock_unused_rows();  // the caller asks whether the transaction has failed
 }
 
 void WriteBuffer::forget_statement() {
@@ -128,13 +128,13 @@ void WriteBuffer::forget_statement() {
   footprint_ = {};
   needs_savepoint_ = false;
   if (savepoint != 0 && x_.open()) x_.release(savepoint);
-  x_.end_statement();
+  x_.read_view().end_statement();
 }
 
 Failure WriteBuffer::prepare() {
   if (x_.failed()) return {Error::txn_aborted, {}};
   if (Failure failure = flush()) return failure;
-  return x_.flush_deferred();
+  return x_.writes().flush_deferred();
 }
 
 // The last batch travels with the commit, unless its refusal would leave the culprit unknown. The search for a
@@ -145,7 +145,7 @@ Failure WriteBuffer::commit(bool durable) {
   const bool travels_along = is_one_insert
                                  ? batch_.front().kind != WriteKind::skippable && is_all_of(footprint_, batch_.front())
                                  : std::ranges::none_of(batch_, may_be_refused);
-  if (state_ != State::filling || !travels_along || x_.conflicts() != nullptr) {
+  if (state_ != State::filling || !travels_along || x_.read_view().conflicts() != nullptr) {
     if (Failure failure = flush()) return failure;
   }
   const bool is_certain = state_ == State::filling && std::ranges::all_of(batch_, is_unconditional);
@@ -164,11 +164,11 @@ Failure WriteBuffer::commit(bool durable) {
 }
 
 Failure WriteBuffer::commit_part(bool durable) {
-  NDB_CHECK(!x_.has_deferred());
+  NDB_CHECK(!x_.writes().has_deferred());
   if (Failure failure = flush()) return failure;
   if (Failure failure = commit(durable)) return failure;
   x_.end();
-  x_.detect_conflicts(false);  // its own rows are newer than the snapshot now
+  x_.read_view().detect_conflicts(false);  // its own rows are newer than the snapshot now
   statement_savepoint_ = 0;
   footprint_ = {};
   retry_.reset();
@@ -179,7 +179,7 @@ Failure WriteBuffer::commit_part(bool durable) {
 void WriteBuffer::end_transaction() {
   x_.end();
   forget_statement();
-  (void)x_.unlock_unused_rows();  // only forgets them
+  (void)x_.locks().unlock_unused_rows();  // only forgets them
 }
 
 Result<WriteBuffer::Savepoint> WriteBuffer::set_savepoint() {
@@ -216,7 +216,7 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   NDB_CHECK(write.is_insert() == write.old_key.empty());
   NDB_CHECK(write.is_insert() == before.empty());
   NDB_CHECK(write.is_insert() || write.kind != WriteKind::skippable);
-  if (x_.has_snapshot()) return Error::read_only_snapshot;
+  if (x_.read_view().has_snapshot()) return Error::read_only_snapshot;
   if (write.has_long_values()) log_.abandon();        // a transaction that fails gives them up
   if (write.shared_table != nullptr) log_.abandon();  // it would keep a table for each row
   add_to_footprint(write, &footprint_);
@@ -224,8 +224,8 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   if (is_immediate || state_ != State::filling || !order_.admits(write, before)) {
     if (Failure failure = flush()) return failure;
   }
-  if (write.operation == Write::Operation::update && x_.conflicts() != nullptr)
-    x_.conflicts()->note_update(write, before);
+  if (write.operation == Write::Operation::update && x_.read_view().conflicts() != nullptr)
+    x_.read_view().conflicts()->note_update(write, before);
   if (is_immediate) return send_alone(std::move(write));
 
   order_.add(write, before);
@@ -233,7 +233,7 @@ Result<Verdict> WriteBuffer::write(Write write, Bytes before) {
   batch_.push_back(std::move(write));
   enter(State::filling);
   Failure failure = apply(batch_.back(), true);
-  if (!failure && x_.has_collected()) return Verdict();
+  if (!failure && x_.writes().has_collected()) return Verdict();
   failure = finish_batch(failure);  // the table has sent it, in order to see its cascades
   if (failure && !restart(failure)) return failure;
   return Verdict();
@@ -267,8 +267,8 @@ Result<Verdict> WriteBuffer::send_alone(Write write) {
 }
 
 Failure WriteBuffer::check_applied(std::span<const Write> writes) {
-  if (x_.conflicts() == nullptr) return {};
-  Failure failure = x_.conflicts()->check_applied(writes);
+  if (x_.read_view().conflicts() == nullptr) return {};
+  Failure failure = x_.read_view().conflicts()->check_applied(writes);
   if (failure) log_.abandon();  // a replay would not test all of these rows again
   return failure;
 }
@@ -278,8 +278,8 @@ Result<Verdict> WriteBuffer::diagnose(const Write& write, const Failure& failure
   NDB_CHECK(is_violation(failure.error));
   Refusal refusal{write, failure};
   if (Failure unknown = attempt([&] { return find_duplicate_key(refusal); })) return unknown;
-  if (x_.conflicts() != nullptr) {
-    if (Failure conflict = x_.conflicts()->check_refused(refusal)) return conflict;
+  if (x_.read_view().conflicts() != nullptr) {
+    if (Failure conflict = x_.read_view().conflicts()->check_refused(refusal)) return conflict;
   }
   return Verdict(std::move(refusal));
 }
@@ -292,14 +292,14 @@ Failure WriteBuffer::flush() {
 
 // It does not replay, because only the owner of a read knows whether that can be repeated.
 Failure WriteBuffer::flush_for_locks() {
-  if (state_ == State::empty || is_replaying_) return x_.flush();
+  if (state_ == State::empty || is_replaying_) return x_.writes().flush();
   if (state_ == State::failed) return failure_;
-  return finish_batch(x_.flush());
+  return finish_batch(x_.writes().flush());
 }
 
 Failure WriteBuffer::send_ahead() {
-  if (state_ != State::filling || !x_.has_collected()) return flush();
-  const Failure answer = x_.send_ahead();
+  if (state_ != State::filling || !x_.writes().has_collected()) return flush();
+  const Failure answer = x_.writes().send_ahead();
   if (!answer) {
     enter(State::in_flight);
     return {};
@@ -385,11 +385,12 @@ void WriteBuffer::forget(const Table& table) noexcept {
 
 // An unconditional write can meet a constraint that is newer than its statement. The present one is not to blame.
 Failure WriteBuffer::explain(const Failure& failure) const {
-  if (is_violation(failure.error) && x_.failed() && x_.has_deferred()) return {Error::stale_view, failure.sentence()};
+  if (is_violation(failure.error) && x_.failed() && x_.writes().has_deferred())
+    return {Error::stale_view, failure.sentence()};
   return failure;
 }
 
-void WriteBuffer::log_lock(Transaction::TakenLock lock) {
+void WriteBuffer::log_lock(LockSet::TakenLock lock) {
   if (!is_replaying_) log_.add(std::move(lock));
 }
 
@@ -418,8 +419,8 @@ Failure WriteBuffer::replay() {
   NDB_CHECK(log_.is_complete());
   x_.end();
   statement_savepoint_ = batch_savepoint_ = 0;
-  for (const Transaction::TakenLock& lock : log_.locks()) {
-    if (Failure failure = x_.lock_again(lock)) return failure;
+  for (const LockSet::TakenLock& lock : log_.locks()) {
+    if (Failure failure = x_.locks().lock_again(lock)) return failure;
   }
   for (const Write& write : log_.writes()) {
     if (Failure failure = apply(write, false)) return failure;

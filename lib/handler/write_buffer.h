@@ -83,7 +83,7 @@ class WriteBuffer {
 
   // ---- for the transaction
   Failure flush_for_locks();
-  void log_lock(Transaction::TakenLock lock);
+  void log_lock(LockSet::TakenLock lock);
 
  private:
   enum class State : std::uint8_t { empty, filling, in_flight, failed };

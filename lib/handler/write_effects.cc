@@ -42,7 +42,7 @@ UpdateEffect effect_of_update(Transaction& x, const client::Table& table, Bytes 
     if (shape.key_of(before, a) != shape.key_of(after, b)) return {Effect::refusable};
     return {Effect::none, patch_if_shorter(shape, before, after)};
   }
-  const client::TableRules* rules = x.rules_of(table);
+  const client::TableRules* rules = x.writes().rules_of(table);
   if (rules == nullptr || rules->table.alteration.target) return {Effect::unknown};
   Effect effect = rules->table.checks.empty() ? Effect::none : Effect::refusable;
   Writer patch;

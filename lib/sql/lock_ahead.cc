@@ -13,7 +13,7 @@ Result<bool> LockAhead::start(Cursor& c, const std::vector<Condition>& all, Byte
   if (!is_next()) return false;
   Writer row;
   if (const std::string& image = rows_[next_++].image; !image.empty()) row.bytes32(image);
-  if (c.table.state->transaction.own(c.table.table.id(), key) != nullptr) return false;
+  if (c.table.state->transaction.writes().own(c.table.table.id(), key) != nullptr) return false;
   if (Failure f = c.rows.looked_up(row.view())) return f;
   return true;
 }
@@ -35,8 +35,8 @@ Failure LockAhead::lock_next(const Cursor& c, const std::vector<Condition>& all)
   std::vector<Bytes> keys;
   keys.reserve(rows_.size());
   for (const Row& row : rows_) keys.emplace_back(row.key);
-  Failure f = c.table.state->transaction.lock(table, keys, {client::Lock::exclusive},
-                                              [&](std::size_t i, Bytes image) { rows_[i].image = image; });
+  Failure f = c.table.state->transaction.locks().lock(table, keys, {client::Lock::exclusive},
+                                                      [&](std::size_t i, Bytes image) { rows_[i].image = image; });
   if (f) rows_.clear();
   return f;
 }

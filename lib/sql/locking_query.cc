@@ -177,9 +177,9 @@ Result<bool> LockingQuery::lock_candidates(VirtualTable& t, const std::string& s
     }
     if (status != SQLITE_ROW && status != SQLITE_DONE) break;
     const std::vector<Bytes> views(keys.begin(), keys.end());
-    const Failure f = s.transaction.lock(t.table, views, locking_, [&](std::size_t i, Bytes image) {
+    const Failure f = s.transaction.locks().lock(t.table, views, locking_, [&](std::size_t i, Bytes image) {
       locked++;
-      const bool own = s.transaction.own(t.table.id(), keys[i]) != nullptr;
+      const bool own = s.transaction.writes().own(t.table.id(), keys[i]) != nullptr;
       changed = changed || (!own && block_hash(image) != hashes_[batch[i]]);
       chosen_->emplace_back(image);
     });

@@ -31,7 +31,7 @@ bool has_default_level(const Session::State& s) { return !s.chosen_level && s.tr
 bool statement_locks_sources(const Session::State& s) {
   if (!s.joined || s.reading_only || !s.transaction.locks_ranges()) return false;
   if (s.chosen_level) return true;
-  return !s.head.inserts && !s.transaction.has_moment();  // a copy of a table holds up no writer
+  return !s.head.inserts && !s.transaction.read_view().has_moment();  // a copy of a table holds up no writer
 }
 
 // The extension has to hear when the snapshot of a transaction ends. With PRAGMA query_only it cannot, and each
@@ -54,8 +54,8 @@ std::string only_table_read(std::string_view sql) {
 }  // namespace
 
 bool transaction_locks_reads(const Session::State& s) {
-  if (s.transaction.has_snapshot() || sqlite3_get_autocommit(s.db) != 0) return false;
-  if (has_default_level(s)) return in_write_transaction(s) && !s.transaction.has_moment();
+  if (s.transaction.read_view().has_snapshot() || sqlite3_get_autocommit(s.db) != 0) return false;
+  if (has_default_level(s)) return in_write_transaction(s) && !s.transaction.read_view().has_moment();
   if (!s.transaction.reads_moments()) return in_write_transaction(s);
   return s.chosen_level == client::Isolation::serializable;
 }
@@ -67,9 +67,9 @@ bool expects_write(const Session::State& s) {
 Result<bool> prepare_locking_read(VirtualTable& t) {
   Session::State& s = *t.state;
   // After a failure, COMMIT fails whatever the program has read.
-  if (s.transaction.has_snapshot() || s.transaction.failed()) return false;
+  if (s.transaction.read_view().has_snapshot() || s.transaction.failed()) return false;
   if (transaction_locks_reads(s) || statement_locks_sources(s)) {
-    Result<bool> may = s.transaction.may_lock(t.table);
+    Result<bool> may = s.transaction.locks().may_lock(t.table);
     if (!may) return may;
     if (*may) {
       if (Failure f = join_transaction(t)) return f;

@@ -34,7 +34,8 @@ Result<bool> LookAhead::start(const std::vector<Condition>& all, bool sorted) {
   if (!sorted && start_in_copy(all)) return true;
   const handler::LookupCache::Rows* rows = keyed ? place_->cache.use(key_) : nullptr;
   if (rows == nullptr || !*rows) {
-    Failure f = sorted ? Failure{} : copy_->ask(t.state->transaction.committed(), t.table, cursor_.plan == kScan);
+    Failure f =
+        sorted ? Failure{} : copy_->ask(t.state->transaction.read_view().committed(), t.table, cursor_.plan == kScan);
     if (!f && !sorted && keyed && rows == nullptr) f = consider_copy();
     if (f) return f;
     if (!sorted && start_in_copy(all)) return true;
@@ -171,7 +172,7 @@ Failure LookAhead::consider_copy() {
   const std::size_t rows = keys * handler::TableCopy::kRowsPerKey;
   const VirtualTable& t = cursor_.table;
   if (keys < kFirstKeysOfList || summary(t).rows > static_cast<double>(rows)) return {};
-  return copy_->read(t.state->transaction.committed(), t.table, rows + 1);
+  return copy_->read(t.state->transaction.read_view().committed(), t.table, rows + 1);
 }
 
 // The present key and the next ones; nothing if there are no next ones.
@@ -187,7 +188,7 @@ Failure LookAhead::fetch() {
     if (cache.lookups().encode(values, &key) && cache.add(key)) added++;
     return added < wanted && seen < kSeenForNewKey * wanted;
   });
-  return seen == 0 ? Failure{} : cache.fetch(cursor_.table.state->transaction.committed());
+  return seen == 0 ? Failure{} : cache.fetch(cursor_.table.state->transaction.read_view().committed());
 }
 
 bool LookAhead::start_in_copy(const std::vector<Condition>& all) {

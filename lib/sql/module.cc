@@ -47,7 +47,7 @@ int failed(VirtualTable& t, Failure f) {
          "another transaction has changed a row of table '" + t.table.name() + "' since this one began to read"};
     t.state->transaction.give_up();
   }
-  const bool has_changed = f.error == Error::snapshot_table_changed && !t.state->transaction.has_snapshot();
+  const bool has_changed = f.error == Error::snapshot_table_changed && !t.state->transaction.read_view().has_snapshot();
   if (has_changed && t.state->cluster->catalog()->table(t.table.id()) == nullptr) f = {Error::no_such_table, {}};
   // Another transaction has written the rival since OR IGNORE or OR REPLACE looked for one.
   if (t.resolves && (f.error == Error::row_exists || f.error == Error::unique_violation)) f = {Error::row_changed, {}};
@@ -154,7 +154,7 @@ int close(sqlite3_vtab_cursor* c) {
   if (had_clause) end_locking_query(s);
   if (s.embedded && s.cursors.empty() && s.transaction.reads_moments() && !s.own_statement) {
     const bool hears_of_end = s.joined && sqlite3_get_autocommit(s.db) == 0;
-    hears_of_end ? s.transaction.end_statement() : s.transaction.end_snapshot();
+    hears_of_end ? s.transaction.read_view().end_statement() : s.transaction.read_view().end_snapshot();
   }
   return SQLITE_OK;
 }
@@ -166,9 +166,9 @@ Failure row_by_key(Cursor& c, const std::vector<Condition>& all, Bytes key) {
   const bool writes = c.rows.locks() && !c.query && !t.state->reading_only && t.state->lone_statement;
   const Result<bool> locked = writes ? c.lock_ahead.start(c, all, key) : false;
   Failure f = !locked || *locked ? locked.failure() : c.rows.by_key(key);
-  if (f || !c.holds || !c.rows.locks() || x.own(t.table.id(), key) != nullptr) return f;
-  if (c.rows.at_end() && t.state->reading_only) x.rely_on_absence(t.table, key);
-  return {!c.rows.at_end() && x.relies_on_absence(t.table, key) ? Error::row_changed : Error::ok, {}};
+  if (f || !c.holds || !c.rows.locks() || x.writes().own(t.table.id(), key) != nullptr) return f;
+  if (c.rows.at_end() && t.state->reading_only) x.locks().rely_on_absence(t.table, key);
+  return {!c.rows.at_end() && x.locks().relies_on_absence(t.table, key) ? Error::row_changed : Error::ok, {}};
 }
 
 // The row with these values of a key, the primary one or that of a unique index.
@@ -212,7 +212,8 @@ Failure start(Cursor& c, const std::vector<Condition>& all) {
   c.look_ahead.forget();
   const auto* chosen = c.query ? c.query->chosen(t) : nullptr;
   if (chosen != nullptr && plan < kRange) return c.rows.given(*chosen, {.filter = filter_of(t.table, all)});
-  const bool changed = c.query || t.state->transaction.changed(t.table.id()) != nullptr;  // so no shortcut is taken
+  const bool changed =
+      c.query || t.state->transaction.writes().changed(t.table.id()) != nullptr;  // so no shortcut is taken
   Failure f;
   if (plan == kCount && !c.rows.locks() && !changed) {
     f = c.rows.count_only();
@@ -248,8 +249,8 @@ Failure follow_passes(Cursor& c) {
 void note_open_read(Cursor& c) {
   Session::State& s = *c.table.state;
   if (s.chosen_level || c.query || c.rows.locks() || c.rows.at_end()) return;
-  if (s.transaction.has_moment())
-    s.open_reads.add_snapshot(&c, c.table.table.id(), s.transaction.committed());
+  if (s.transaction.read_view().has_moment())
+    s.open_reads.add_snapshot(&c, c.table.table.id(), s.transaction.read_view().committed());
   else if (c.is_alone)
     s.open_reads.add_row(&c, c.table.table.id(), c.rows.image());
 }
@@ -384,14 +385,14 @@ Result<bool> write_row(VirtualTable& t, bool in_place, Write write) {
   handler::WriteOptions options = write_options(t);
   if (options.collects) return write(options);
   options.collects = in_place && waits_for_next_row(t);
-  if (Failure f = options.collects ? Failure{} : x.flush()) return f;
+  if (Failure f = options.collects ? Failure{} : x.writes().flush()) return f;
   return write(options);
 }
 
 // OR REPLACE overwrites a row without reading it, although the program may have read an earlier version.
 Failure check_replaced_row(VirtualTable& t, Bytes image) {
   Session::State& s = *t.state;
-  if (s.transaction.conflicts() == nullptr && s.open_reads.empty()) return {};
+  if (s.transaction.read_view().conflicts() == nullptr && s.open_reads.empty()) return {};
   store::KeyBuffer buffer;
   handler::RowSource row(s.transaction, t.table, {.lock = client::Lock::exclusive});
   if (Failure f = row.by_key(t.table.shape().key_of(image, buffer))) return f;
@@ -428,7 +429,7 @@ Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** ar
 int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inserted) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
-  if (s.transaction.has_snapshot()) return failed(t, {Error::read_only_snapshot, {}});
+  if (s.transaction.read_view().has_snapshot()) return failed(t, {Error::read_only_snapshot, {}});
   s.transaction.begin();
   t.just_joined = s.only_locks = s.only_reads = false;
   const int on_conflict = sqlite3_vtab_on_conflict(s.db);
@@ -460,11 +461,11 @@ int begin(sqlite3_vtab* v) {
   VirtualTable& t = table_of(v);
   Session::State& s = *t.state;
   if (Failure f = s.check_name(t.table)) return failed(t, f);
-  if (s.transaction.has_snapshot() && !s.own_statement) return failed(t, {Error::read_only_snapshot, {}});
+  if (s.transaction.read_view().has_snapshot() && !s.own_statement) return failed(t, {Error::read_only_snapshot, {}});
   s.transaction.begin();
   if (!s.joined) s.savepoints.assign(1, sqlite3_get_autocommit(s.db) != 0 ? 0 : s.transaction.mark());
   s.joined = t.just_joined = true;
-  t.written = !s.transaction.has_snapshot();
+  t.written = !s.transaction.read_view().has_snapshot();
   t.writer->forget_reads();
   t.rows_to_change = 0;
   return SQLITE_OK;
@@ -477,7 +478,7 @@ int sync(sqlite3_vtab* v) {
   Session::State& s = *t.state;
   if (!s.transaction.active()) return SQLITE_OK;
   Failure f = s.check_process();
-  if (!f && s.embedded && s.transaction.has_changes()) {
+  if (!f && s.embedded && s.transaction.writes().has_changes()) {
     const bool was_own = std::exchange(s.own_statement, true);
     const Result<bool> is_ready = prepare_local_files(s.db);
     s.own_statement = was_own;
@@ -486,14 +487,14 @@ int sync(sqlite3_vtab* v) {
   }
   if (!f) f = handler::ConflictProbe(s.transaction, t.table).name_index(s.transaction.commit(s.durable));
   if (!f && s.durable) f = s.seen.await(s.transaction);
-  if (!f && !s.durable && s.transaction.has_changes())
+  if (!f && !s.durable && s.transaction.writes().has_changes())
     s.undoable[client::last_restart(*s.cluster->catalog())] = s.cluster->now();
   s.end();
   return f ? failed(t, f) : SQLITE_OK;
 }
 
 int commit(sqlite3_vtab* v) {
-  table_of(v).state->transaction.end_snapshot();
+  table_of(v).state->transaction.read_view().end_snapshot();
   table_of(v).state->open_reads.end_transaction();
   table_of(v).state->joined = table_of(v).written = false;
   if (table_of(v).state->embedded) table_of(v).state->row_numbers.clear();
@@ -501,7 +502,7 @@ int commit(sqlite3_vtab* v) {
 }
 
 int rollback(sqlite3_vtab* v) {
-  table_of(v).state->transaction.end_snapshot();
+  table_of(v).state->transaction.read_view().end_snapshot();
   table_of(v).state->open_reads.end_transaction();
   table_of(v).state->joined = table_of(v).written = false;
   table_of(v).state->end();
@@ -515,8 +516,8 @@ int release(sqlite3_vtab* v, int number) {
   Session::State& s = *table_of(v).state;
   const std::size_t place = place_of(number);
   // A statement may have changed fewer rows than it had found. SQLite rolls the transaction back if this fails.
-  const bool waiting = s.transaction.has_collected() && sqlite3_get_autocommit(s.db) == 0;
-  if (Failure f = waiting ? s.transaction.flush() : Failure{}) return failed(table_of(v), f);
+  const bool waiting = s.transaction.writes().has_collected() && sqlite3_get_autocommit(s.db) == 0;
+  if (Failure f = waiting ? s.transaction.writes().flush() : Failure{}) return failed(table_of(v), f);
   if (place == 0 || place >= s.savepoints.size()) return SQLITE_OK;
   s.transaction.release(s.savepoints[place]);
   s.savepoints.resize(place);

@@ -166,7 +166,7 @@ Failure Session::execute(const std::string& sql, Sink& sink) {
     at = end;
     if (blank(statement)) continue;
     Failure f = this->statement(statement, sink);
-    in_transaction() ? state_->transaction.end_statement() : state_->transaction.end_snapshot();
+    in_transaction() ? state_->transaction.read_view().end_statement() : state_->transaction.read_view().end_snapshot();
     if (f) return f;
   }
   return {};
@@ -234,7 +234,7 @@ Failure Session::one(const std::string& statement, Sink& sink) {
     const bool may_run_again = f && alone && !gave_rows;
     if (may_run_again && retry.allows({outdated ? Error::stale_view : f.error, {}})) {
       sink.repeats(f);
-      state_->transaction.end_snapshot();
+      state_->transaction.read_view().end_snapshot();
       retry.pause();
       continue;
     }

@@ -58,14 +58,15 @@ Failure choose_isolation(Session::State& s, const std::string& level) {
     return {Error::illegal_change, "the isolation level cannot change between BEGIN and COMMIT"};
   s.chosen_level.reset();
   if (found != std::end(kLevels)) s.chosen_level = static_cast<client::Isolation>(found - kLevels);
-  s.transaction.end_snapshot();
+  s.transaction.read_view().end_snapshot();
   s.apply_level();
   return {};
 }
 
 Result<Epoch> begin_snapshot(Session::State& s) {
   if (Failure f = s.check_process()) return f;
-  if (s.transaction.has_snapshot()) return {Error::illegal_change, "this transaction has a snapshot already"};
+  if (s.transaction.read_view().has_snapshot())
+    return {Error::illegal_change, "this transaction has a snapshot already"};
   const bool has_only_read = s.joined && s.only_reads;
   if ((s.joined || s.transaction.active()) && !has_only_read)
     return {Error::illegal_change, "a snapshot cannot begin in a transaction that has changed or locked rows"};
@@ -73,7 +74,7 @@ Result<Epoch> begin_snapshot(Session::State& s) {
     s.refresh_catalog();
     follow_catalog(s);
   }
-  Result<Epoch> epoch = s.transaction.begin_snapshot();
+  Result<Epoch> epoch = s.transaction.read_view().begin_snapshot();
   if (!epoch) return epoch;
   const bool begins = sqlite3_get_autocommit(s.db) != 0;
   Failure f;
@@ -81,7 +82,7 @@ Result<Epoch> begin_snapshot(Session::State& s) {
   if (!f) f = hear_of_the_end(s);
   if (!f) return epoch;
   if (begins) execute_own(s, "ROLLBACK");
-  s.transaction.end_snapshot();
+  s.transaction.read_view().end_snapshot();
   return f;
 }
 

@@ -147,7 +147,7 @@ void Session::State::apply_level() {
   const client::Isolation level = chosen_level.value_or(client::Isolation::repeatable_read);
   transaction.set_options(level == client::Isolation::read_uncommitted ? client::TransactionOptions{}
                                                                        : client::TransactionOptions{level, kLockWait});
-  transaction.detect_conflicts(!chosen_level);
+  transaction.read_view().detect_conflicts(!chosen_level);
 }
 
 std::string Session::State::time_now() const {

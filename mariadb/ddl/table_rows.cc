@@ -92,8 +92,8 @@ Failure TableRows::try_to_remove(std::span<const std::string> keys, const std::f
     const auto some = keys.subspan(first, std::min(kKeysInRequest, keys.size() - first));
     std::vector<std::pair<Bytes, std::string>> locked;
     const auto keep = [&](std::size_t place, Bytes image) { locked.emplace_back(some[place], image); };
-    if (Failure f =
-            x.lock(binding_->table(), std::vector<Bytes>(some.begin(), some.end()), {client::Lock::exclusive}, keep))
+    if (Failure f = x.locks().lock(binding_->table(), std::vector<Bytes>(some.begin(), some.end()),
+                                   {client::Lock::exclusive}, keep))
       return f;
     for (const auto& [key, image] : locked) {
       if (Failure f = binding_->decode(image, {form_.record[0], true}, x)) return f;

@@ -115,7 +115,8 @@ bool DirectUpdate::prepare(Item* condition, List<Item>& fields, List<Item>& valu
   }
   if (!encode_constants()) return false;
   if (!form_.in_use->in_multi_stmt_transaction_mode() && !try_to_exclude_backups(form_.in_use)) return false;
-  const client::TableRules* rules = binding_.table().definition().has_rules() ? x_.rules_of(binding_.table()) : nullptr;
+  const client::TableRules* rules =
+      binding_.table().definition().has_rules() ? x_.writes().rules_of(binding_.table()) : nullptr;
   return rules == nullptr || !rules->touches(patch_.view());
 }
 

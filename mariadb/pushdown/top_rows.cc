@@ -29,7 +29,8 @@ bool TopRows::applies() {
       (tab->join->select_options & OPTION_FOUND_ROWS) != 0 ||
       form.file->stats.records < std::max(kTableRowsMin, sort->limit * kRowsForEachTop))
     return false;
-  if (!allows(form.in_use, Shortcut::top_rows) || !x_.reads_moments() || x_.changed(binding_.table().id()) != nullptr)
+  if (!allows(form.in_use, Shortcut::top_rows) || !x_.reads_moments() ||
+      x_.writes().changed(binding_.table().id()) != nullptr)
     return false;
   if (sort->select != nullptr && sort->select->cond != nullptr) {
     PushedCondition pushed = filter_for(sort->select->cond, binding_);
@@ -59,7 +60,7 @@ Failure TopRows::draw_sample(client::ScanOptions scan) {
   scan.range.reset();
   scan.batch_rows = static_cast<std::uint16_t>(std::min<std::size_t>(wanted / 2 + 1, limits::kScanBatchRows));
   counters.scans++;
-  auto drawn = handler::draw_sample(x_.committed().scan(binding_.table(), scan), wanted, kSampleBytesMax);
+  auto drawn = handler::draw_sample(x_.read_view().committed().scan(binding_.table(), scan), wanted, kSampleBytesMax);
   sample_ = std::move(drawn->images);
   has_all_ = drawn->is_whole;
   return drawn.failure();

@@ -56,7 +56,7 @@ void expect_other_constant_tables(const TABLE& table, handler::Transaction& x) {
     const Binding* binding = first.table != &table ? unread_table(first) : nullptr;
     Writer key;
     if (binding != nullptr && encode_constant_key(uses, *binding, key))
-      x.committed().expect(binding->table(), key.view());
+      x.read_view().committed().expect(binding->table(), key.view());
   }
 }
 

@@ -90,7 +90,7 @@ Result<Fetched> Cursor::prefetched(const client::RangeOptions& range, const Opti
   constexpr std::size_t kSortedBytesMax = 32u << 10;  // more take longer than a round trip
   if (const handler::IndexCopy* copy = prefetcher_->copy()) {
     const Bytes rows = copy->between({range.first, range.behind_first}, {range.last, range.behind_last});
-    const bool needs_sort = buffer_.transaction().changed(binding_.table().id()) != nullptr;
+    const bool needs_sort = buffer_.transaction().writes().changed(binding_.table().id()) != nullptr;
     return needs_sort && rows.size() > kSortedBytesMax ? Fetched() : Fetched(rows);
   }
   Result<Fetched> rows = Fetched();
@@ -103,7 +103,7 @@ Result<Fetched> Cursor::prefetched(const client::RangeOptions& range, const Opti
 Failure Cursor::start(client::RangeOptions range, const Options& options) {
   range.descending = backwards_;
   const handler::IndexCopy* copy = prefetcher_ != nullptr ? prefetcher_->copy() : nullptr;
-  if (copy != nullptr && backwards_ && buffer_.transaction().changed(binding_.table().id()) == nullptr)
+  if (copy != nullptr && backwards_ && buffer_.transaction().writes().changed(binding_.table().id()) == nullptr)
     return arrive(rows_.scan_backwards(*copy, range));
   const Result<Fetched> rows = prefetcher_ != nullptr ? prefetched(range, options) : Fetched();
   if (!rows) return rows.failure();

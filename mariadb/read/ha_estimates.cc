@@ -227,7 +227,7 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
 // A sort sizes its buffer by this. The statistics lack the transaction's own rows, and may be some seconds old.
 ha_rows ha_ndb::estimate_rows_upper_bound() {
   constexpr ha_rows kSpareRows = 1024;
-  const ndb::handler::OwnRows* own = Session::of(ha_thd()).transaction().changed(definition().id);
+  const ndb::handler::OwnRows* own = Session::of(ha_thd()).transaction().writes().changed(definition().id);
   return 2 * stats.records + (own != nullptr ? own->all().size() : 0) + kSpareRows;
 }
 

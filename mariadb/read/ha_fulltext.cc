@@ -39,7 +39,7 @@ class TextMatches final : public FT_INFO {
   // The statement may see another version of this row than the search has.
   bool may_differ(std::size_t place) const {
     if (reader_.row_lock() != client::Lock::none) return true;
-    return reader_.buffer().transaction().own(binding_.table().id(), hits_[place].key) != nullptr;
+    return reader_.buffer().transaction().writes().own(binding_.table().id(), hits_[place].key) != nullptr;
   }
 
   // UPDATE and DELETE scan the table, and ask for the rank of each row.
@@ -65,7 +65,7 @@ class TextMatches final : public FT_INFO {
     for (std::size_t place = next_; place < end; place++) keys.emplace_back(hits_[place].key);
     return reader_.buffer().attempt([&] {
       const Failure failure =
-          reader_.buffer().transaction().lock(binding_.table(), keys, locking, [](std::size_t, Bytes) {});
+          reader_.buffer().transaction().locks().lock(binding_.table(), keys, locking, [](std::size_t, Bytes) {});
       return failure.error == Error::row_locked ? Failure{} : failure;
     });
   }
@@ -141,7 +141,7 @@ FT_INFO* ha_ndb::ft_init_ext(uint flags, uint key, String* query) {
   const ndb::handler::CommittedRows rows =
       needs_newest ? ndb::handler::CommittedRows(x.cluster(),
                                                  std::make_shared<client::Snapshot>(x.cluster().snapshot_on_demand()))
-                   : x.committed();
+                   : x.read_view().committed();
   double table_rows = binding_->known().statistics->get(cluster_table())->rows;
   if (table_rows < kCountedRowsMax) {
     const Result<std::uint64_t> count = rows.count(cluster_table());

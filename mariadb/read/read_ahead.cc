@@ -282,8 +282,8 @@ Result<ReadAhead::Rows> ReadAhead::row_at(Bytes key, const Cursor::Options& opti
   handler::Transaction& x = buffer_.transaction();
   const client::Lock lock = options.locking.lock;
   const auto is_at_hand = [&](Bytes k) {
-    return x.own(binding_.table().id(), k) != nullptr ||
-           (lock != client::Lock::none && x.held(binding_.table(), k, lock) != nullptr);
+    return x.writes().own(binding_.table().id(), k) != nullptr ||
+           (lock != client::Lock::none && x.locks().held(binding_.table(), k, lock) != nullptr);
   };
   if (is_at_hand(key)) return Rows();
   if (by_position_ == nullptr) by_position_ = open(MAX_KEY, client::Access::primary, options).rows;

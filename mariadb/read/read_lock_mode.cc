@@ -59,11 +59,11 @@ Failure ReadLock::choose(THD* thd, const client::Table& table) {
     if (mode == client::Lock::none) mode = client::Lock::shared;
     return {};
   }
-  if (x.has_snapshot() || is_exempt_from_inherited_locks(*thd, type)) mode = client::Lock::none;
+  if (x.read_view().has_snapshot() || is_exempt_from_inherited_locks(*thd, type)) mode = client::Lock::none;
   if (mode == client::Lock::none || is_serialized(*thd)) return {};
 
   const bool has_isolation_level = x.options().lock_wait.has_value();
-  const Result<bool> may_lock = has_isolation_level ? x.may_lock(table) : Result<bool>(false);
+  const Result<bool> may_lock = has_isolation_level ? x.locks().may_lock(table) : Result<bool>(false);
   if (!may_lock) return may_lock.failure();
   if (*may_lock) return {};
   mode = client::Lock::none;

@@ -59,7 +59,8 @@ bool TableReader::is_only_read() const {
 // InnoDB's single-table UPDATE passes over the locked rows of the clustered index whose committed values do not match.
 bool TableReader::is_semi_consistent() const {
   if (form_.in_use->lex->sql_command != SQLCOM_UPDATE || !lock_.is_for_writes()) return false;
-  if (buffer_.transaction().detects_conflicts() && form_.in_use->tx_isolation == ISO_READ_COMMITTED) return false;
+  if (buffer_.transaction().read_view().detects_conflicts() && form_.in_use->tx_isolation == ISO_READ_COMMITTED)
+    return false;
   return owner_.active_index == MAX_KEY || owner_.active_index == form_.s->primary_key;
 }
 
@@ -87,7 +88,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
   locking.alone = is_only_read();
   locking.provisional = true;
   locking.awaits_writers = !is_semi_consistent();
-  locking.ignores_snapshot = buffer_.transaction().detects_conflicts() && reads_only_entries();
+  locking.ignores_snapshot = buffer_.transaction().read_view().detects_conflicts() && reads_only_entries();
   ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(form_);
   if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
   locking.to_end = needed == 0;
@@ -114,7 +115,7 @@ void TableReader::close_cursor() {
 int TableReader::take(Bytes image, uchar* record) {
   position_.image = image;
   position_.missed_key.clear();
-  handler::ProvisionalLocks* locks = buffer_.transaction().provisional_locks();
+  handler::ProvisionalLocks* locks = buffer_.transaction().locks().provisional_locks();
   may_reject_ = locks != nullptr && row_lock() != client::Lock::none;
   if (may_reject_) locks->use(binding_.table(), position_.image);
   if (ahead_) ahead_->note_row();
@@ -134,7 +135,7 @@ int TableReader::take(Bytes image, uchar* record) {
 void TableReader::reject_current() {
   if (!std::exchange(may_reject_, false)) return;
   if (sorted_rows(form_) != nullptr) return;  // MariaDB means a row of its sort buffer
-  if (auto* locks = buffer_.transaction().provisional_locks()) locks->reject(binding_.table(), position_.image);
+  if (auto* locks = buffer_.transaction().locks().provisional_locks()) locks->reject(binding_.table(), position_.image);
 }
 
 int TableReader::deliver(Failure failure, uchar* record) {
@@ -174,7 +175,8 @@ int TableReader::next_in_scan(uchar* record) {
 void TableReader::note_position(Bytes key) {
   if (!ahead_ || key.empty() || !cursor_ || cursor().at_end()) return;
   ahead_->note_position(key);
-  if (row_lock() != client::Lock::none) buffer_.transaction().hold(binding_.table(), key, row_lock(), position_.image);
+  if (row_lock() != client::Lock::none)
+    buffer_.transaction().locks().hold(binding_.table(), key, row_lock(), position_.image);
 }
 
 void TableReader::note_move(Bytes from, Bytes to) {
@@ -206,7 +208,7 @@ ha_rows TableReader::count() {
   if (form_.reginfo.join_tab != nullptr || !allows(form_.in_use, Shortcut::pushed_count)) return HA_POS_ERROR;
   handler::Transaction& x = buffer_.transaction();
   if (row_lock() != client::Lock::none) return HA_POS_ERROR;  // MariaDB then reads the rows
-  if (x.changed(binding_.table().id()) != nullptr) {
+  if (x.writes().changed(binding_.table().id()) != nullptr) {
     const double estimate = binding_.known().statistics->get(binding_.table())->rows;
     if (!handler::may_aggregate_with_own_rows(x, binding_.table(), estimate)) return HA_POS_ERROR;
   }

@@ -38,7 +38,7 @@ int ha_ndb::delete_row(const uchar*) { return writer().remove(position_.image, r
 int ha_ndb::direct_update_rows_init(List<Item>* fields) {
   Session& session = Session::of(ha_thd());
   ndb::handler::Transaction& x = session.transaction();
-  if (x.has_snapshot() || x.conflicts() != nullptr) return HA_ERR_WRONG_COMMAND;
+  if (x.read_view().has_snapshot() || x.read_view().conflicts() != nullptr) return HA_ERR_WRONG_COMMAND;
   const bool commits = !session.in_transaction();
   if (commits && x.active()) return HA_ERR_WRONG_COMMAND;
   if (!commits && !assigns_indexed_column(*table)) return HA_ERR_WRONG_COMMAND;  // the write takes no trip of its own

@@ -60,7 +60,7 @@ bool TableWriter::has_sure_inserts() const {
 
 // A verdict can wait only if end_bulk(), end_changes() or the commit comes before MariaDB's answer.
 Failure TableWriter::prepare_row() {
-  if (session_.transaction().has_snapshot()) return {Error::read_only_snapshot, {}};
+  if (session_.transaction().read_view().has_snapshot()) return {Error::read_only_snapshot, {}};
   const StatementTraits traits = StatementTraits::of(thd_);
   handler::WritePolicy policy;
   policy.batches = traits.allows(Shortcut::batched_write);
