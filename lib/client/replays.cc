@@ -37,22 +37,22 @@ const char* obstacle_of(Error refusal) {
 // A first request that commits needs no log, because Transactions repeats it anyway.
 std::uint32_t Replays::note_message(Slot& s, std::uint8_t flags, Bytes operations, Time now) {
   if ((flags & wire::kBegin) != 0) {
-    s.origin = s.number;
-    s.is_logged = false;
+    s.txn.origin = s.attempt.number;
+    s.txn.is_logged = false;
   }
   if (!context_.options.outlives_nodes) return 0;
   if ((flags & (wire::kAbort | wire::kBrief)) != 0) return 0;
-  if (!s.begun && (s.flags & wire::kCommit) != 0) return wire::kReplayable;
+  if (!s.txn.begun && (s.request.flags & wire::kCommit) != 0) return wire::kReplayable;
   if ((flags & wire::kBegin) != 0) {
     if (s.replay == nullptr) s.replay = std::make_unique<SlotReplay>();
     s.replay->log.begin(context_.routing, operations);
     s.replay->began = now;
     s.replay->deadline = kNever;
     s.replay->losses = s.replay->refusals_in_own_view = 0;
-    s.is_logged = true;
+    s.txn.is_logged = true;
     if (!std::exchange(is_claimant_, true)) ask_for_review();
   }
-  if (!s.is_logged) return 0;
+  if (!s.txn.is_logged) return 0;
   s.replay->message_fits = (flags & wire::kCommit) != 0 || s.replay->log.has_room(operations.size());
   return s.replay->message_fits ? wire::kReplayable : 0;
 }
@@ -61,9 +61,9 @@ std::uint32_t Replays::note_message(Slot& s, std::uint8_t flags, Bytes operation
 // A drain also has to know of many open savepoints, since they make a replay slow.
 bool Replays::admits_direct(Slot& s, std::size_t bytes) {
   constexpr std::uint32_t kUnseenStepsMax = 64;
-  if (s.origin != s.number) return false;
-  if (!s.is_logged) return true;
-  if (s.undoable() && s.step > s.settled + kUnseenStepsMax) return false;
+  if (s.txn.origin != s.attempt.number) return false;
+  if (!s.txn.is_logged) return true;
+  if (s.request.undoable() && s.txn.step > s.txn.settled + kUnseenStepsMax) return false;
   s.replay->message_fits = s.replay->log.has_room(bytes);
   return s.replay->message_fits;
 }
@@ -77,29 +77,30 @@ void Replays::note_answer(Slot& s, Bytes operations, Bytes results, wire::Steps 
     s.result.obstacle = kOutgrewLog;
     return close_log(s, s.result.handle);
   }
-  r.log.add(operations, results, steps, s.rules_view, *context_.catalog);
+  r.log.add(operations, results, steps, s.request.rules_view, *context_.catalog);
   if (r.log.held_in() != context_.catalog->view) ask_for_review();
 }
 
 bool Replays::on_reply(Slot& s, Handle h, Time now, const wire::ExecuteReply& head, Bytes results) {
   if (head.state == wire::TxnState::aborted) {
-    if (!wire::is_loss(head.error) || !s.begun) return false;
+    if (!wire::is_loss(head.error) || !s.txn.begun) return false;
     context_.refresh();
     if (head.error == Error::stale_view && head.view == context_.catalog->view) s.replay->refusals_in_own_view++;
     return begin(s, h, now, head.error);
   }
   const bool has_run = head.results != 0 || (s.portion.operations() == 0 && head.error != Error::not_ready);
   if (head.state == wire::TxnState::undone || (head.state == wire::TxnState::open && has_run))
-    note_answer(s, s.portion.of(transactions_.collected(h)), results, {s.undoable() ? s.step : 0, s.undo_from});
+    note_answer(s, s.portion.of(transactions_.collected(h)), results,
+                {s.request.undoable() ? s.txn.step : 0, s.txn.undo_from});
   return false;
 }
 
 void Replays::close_log(Slot& s, Handle h) {
-  if (s.is_replaying) {
+  if (s.txn.is_replaying) {
     supersede(s);
     stop(s, h);
   }
-  s.is_logged = false;
+  s.txn.is_logged = false;
   s.replay->log.clear();
   if (awaits_commit_) ask_for_review();
 }
@@ -111,17 +112,17 @@ void Replays::review(Time now) {
   needs_review_ = awaits_commit_ = false;
   for (Handle h = 0; h < transactions_.slots_.size(); h++) {
     Slot* s = transactions_.slots_[h].get();
-    if (s == nullptr || !s->is_logged || !s->begun) continue;
+    if (s == nullptr || !s->txn.is_logged || !s->txn.begun) continue;
     SlotReplay& r = *s->replay;
-    if (r.log.held_in() == context_.catalog->view || s->is_replaying) continue;
+    if (r.log.held_in() == context_.catalog->view || s->txn.is_replaying) continue;
     const TransactionLog::Damage damage = r.log.damage_by(*context_.routing);
-    if (s->commit_sent) {
+    if (s->attempt.commit_sent) {
       awaits_commit_ = awaits_commit_ || damage == TransactionLog::Damage::certain;
     } else if (damage != TransactionLog::Damage::none) {
       const auto has_changed = [&](const auto& group) { return group.second.view > r.log.held_in(); };
       const bool is_for_node = std::ranges::any_of(context_.catalog->groups, has_changed);
       if (!begin(*s, h, now, is_for_node ? Error::node_failure : Error::stale_view)) close_log(*s, h);
-    } else if (s->state != Transactions::SlotState::sent) {
+    } else if (s->state() != SlotState::sent) {
       r.log.confirm(context_.routing);
     }
   }
@@ -137,12 +138,11 @@ void Replays::on_view_news(Time now, View view) {
 
 // The new fragment of its anchor row learns the outcome only after the job's barriers, which wait for orphans.
 bool Replays::outcome_awaits_barrier(const Slot& s) const {
-  using State = Transactions::SlotState;
-  if (s.state != State::must_ask && s.state != State::asking) return false;
-  const meta::Table* anchor = context_.catalog ? context_.catalog->table(s.table) : nullptr;
+  if (s.state() != SlotState::must_ask && s.state() != SlotState::asking) return false;
+  const meta::Table* anchor = context_.catalog ? context_.catalog->table(s.txn.table) : nullptr;
   if (anchor == nullptr) return false;
   const meta::Distribution& d = anchor->distribution;
-  return d.moves(meta::bucket_of(s.hash)) && (d.phase == meta::Phase::switched || d.phase == meta::Phase::settling);
+  return d.moves(meta::bucket_of(s.txn.hash)) && (d.phase == meta::Phase::switched || d.phase == meta::Phase::settling);
 }
 
 void Replays::on_lost_notice(Time now, const Peer& peer, const wire::Message& m, env::Outbox& out) {
@@ -151,19 +151,19 @@ void Replays::on_lost_notice(Time now, const Peer& peer, const wire::Message& m,
   const auto& slots = transactions_.slots_;
   const bool has_ended = !wire::is_loss(lost.why);
   const auto found = std::ranges::find_if(
-      slots, [&](const auto& s) { return s && (s->is_logged || has_ended) && s->origin == lost.origin; });
+      slots, [&](const auto& s) { return s && (s->txn.is_logged || has_ended) && s->txn.origin == lost.origin; });
   Slot* s = found == slots.end() ? nullptr : found->get();
   const auto h = static_cast<Handle>(found - slots.begin());
   if (has_ended) {
-    if (s == nullptr || lost.number != (s->is_replaying ? s->replay->base : s->number)) return;
-    s->loss = lost.why;
-    if (s->is_replaying) return give_up(*s, h, nullptr);
-    if (s->is_logged) close_log(*s, h);
+    if (s == nullptr || lost.number != (s->txn.is_replaying ? s->replay->base : s->attempt.number)) return;
+    s->txn.loss = lost.why;
+    if (s->txn.is_replaying) return give_up(*s, h, nullptr);
+    if (s->txn.is_logged) close_log(*s, h);
     return;
   }
-  if (s != nullptr && s->is_replaying) return;
-  if (s != nullptr && s->number == lost.number && !outcome_awaits_barrier(*s)) {
-    if (!s->begun || s->commit_sent) return;  // its answer decides, and the notice will come again
+  if (s != nullptr && s->txn.is_replaying) return;
+  if (s != nullptr && s->attempt.number == lost.number && !outcome_awaits_barrier(*s)) {
+    if (!s->txn.begun || s->attempt.commit_sent) return;  // its answer decides, and the notice will come again
     if (begin(*s, h, now, lost.why)) return;
   }
   save(wire::add_message(out.link(peer.link), wire::Type::lost_release, m.from, 0, sizeof lost), lost);
@@ -174,9 +174,9 @@ void Replays::on_link_lost(Time now, env::LinkId link, bool lease_expired) {
   for (const Handle h : std::vector(replaying_)) {
     Slot& s = *transactions_.slots_[h];
     std::erase_if(s.replay->superseded, [&](const SlotReplay::Number& old) { return old.link == link; });
-    if (s.link != link) continue;
-    s.link = 0;
-    if (lease_expired) s.loss = Error::lease_expired;
+    if (s.attempt.link != link) continue;
+    s.attempt.link = 0;
+    if (lease_expired) s.txn.loss = Error::lease_expired;
     lease_expired ? give_up(s, h, nullptr) : try_again(s, now);
   }
 }
@@ -184,9 +184,9 @@ void Replays::on_link_lost(Time now, env::LinkId link, bool lease_expired) {
 // ---- replaying
 
 bool Replays::begin(Slot& s, Handle h, Time now, Error cause) {
-  using State = Transactions::SlotState;
-  if (!s.is_logged || !s.begun || s.abandoned || s.only_asks || s.why_lost() == Error::lease_expired) return false;
-  const bool is_ending = (s.flags & wire::kAbort) != 0 || s.stage == Transactions::Stage::ending;
+  if (!s.txn.is_logged || !s.txn.begun || s.txn.abandoned || s.txn.only_asks || s.why_lost() == Error::lease_expired)
+    return false;
+  const bool is_ending = s.request.aborts() || s.stage() == RequestStage::ending;
   SlotReplay& r = *s.replay;
   if (is_ending || now >= r.deadline || r.refusals_in_own_view > kRefusalsInOwnViewMax) return false;
   if (const char* obstacle = r.log.obstacle_in(*context_.catalog)) {
@@ -196,17 +196,17 @@ bool Replays::begin(Slot& s, Handle h, Time now, Error cause) {
   NDB_PROBE("client.replay_begins");
   r.deadline = std::min(r.deadline, deadline_after(now, context_.options.deadline));
   r.losses++;
-  r.base = s.number;
+  r.base = s.attempt.number;
   r.attempts = 0;
   r.next_try = now;
   supersede(s);
-  s.is_replaying = true;
-  s.loss = cause == Error::no_such_txn ? Error::node_failure : cause;
-  s.commit_sent = false;
-  s.durable_when = 0;
+  s.txn.is_replaying = true;
+  s.txn.loss = cause == Error::no_such_txn ? Error::node_failure : cause;
+  s.attempt.commit_sent = false;
+  s.attempt.durable_when = 0;
   s.branches.clear();
-  if (s.stage == Transactions::Stage::direct) s.stage = Transactions::Stage::plain;
-  if (s.state != State::building && s.state != State::searching) s.state = State::replaying;
+  if (s.stage() == RequestStage::direct) s.enter(RequestStage::plain);
+  if (s.state() != SlotState::building && s.state() != SlotState::searching) s.enter(SlotState::replaying);
   replaying_.push_back(h);
   transactions_.replays_have_work_ = true;
   return true;
@@ -214,9 +214,10 @@ bool Replays::begin(Slot& s, Handle h, Time now, Error cause) {
 
 // The slot's present number will never commit, and answers for it no longer count.
 void Replays::supersede(Slot& s) {
-  if (s.link != 0 && s.number != 0) s.replay->superseded.push_back({s.link, s.route.worker, s.number});
+  if (s.attempt.link != 0 && s.attempt.number != 0)
+    s.replay->superseded.push_back({s.attempt.link, s.attempt.route.worker, s.attempt.number});
   transactions_.drop_number(s);
-  s.link = 0;
+  s.attempt.link = 0;
   s.uses++;
   s.replay->sent_at.reset();
 }
@@ -228,13 +229,13 @@ void Replays::try_again(Slot& s, Time now) {
 
 void Replays::advance(Slot& s, Handle h, Time now, env::Outbox& out) {
   const SlotReplay& r = *s.replay;
-  if (s.abandoned || now >= r.deadline) return give_up(s, h, kNobodyTookOver);
+  if (s.txn.abandoned || now >= r.deadline) return give_up(s, h, kNobodyTookOver);
   if (r.sent_at) {
     if (now - *r.sent_at > limits::kClientPatience) context_.late = true;
     return;
   }
-  if (s.link == 0 && now < r.next_try && r.routing == context_.routing) return;
-  if (s.link != 0 || begin_attempt(s, h, now, out)) send_portion(s, h, now, out);
+  if (s.attempt.link == 0 && now < r.next_try && r.routing == context_.routing) return;
+  if (s.attempt.link != 0 || begin_attempt(s, h, now, out)) send_portion(s, h, now, out);
 }
 
 // False: it has to wait, or has given up.
@@ -250,20 +251,19 @@ bool Replays::begin_attempt(Slot& s, Handle h, Time now, env::Outbox& out) {
     obstacle = kNobodyTookOver;
   // The owner's next message may still have to undo a step whose savepoint is released by now.
   if (obstacle == nullptr && !is_planned)
-    r.batches = r.log.batches(catalog, wire::earlier_step(s.settled + 1, s.undo_from));
+    r.batches = r.log.batches(catalog, wire::earlier_step(s.txn.settled + 1, s.txn.undo_from));
   if (obstacle != nullptr || r.batches.empty()) return give_up(s, h, obstacle), false;
   const auto anchor = load<wire::Operation>(r.batches.front().operations.data());
-  s.route = r.routing->row(anchor.table, anchor.hash);
-  const Peer* peer = links_.up(s.route, now, out);
+  s.attempt.route = r.routing->row(anchor.table, anchor.hash);
+  const Peer* peer = links_.up(s.attempt.route, now, out);
   if (peer == nullptr || !transactions_.draw_write_number(s)) {
     context_.late = true;
     try_again(s, now);
     return false;
   }
-  s.table = anchor.table;
-  s.hash = anchor.hash;
-  s.link = peer->link;
-  s.node = peer->node;
+  s.txn.table = anchor.table;
+  s.txn.hash = anchor.hash;
+  s.attempt.link = peer->link;
   r.batch = 0;
   r.portion = {};
   return true;
@@ -271,7 +271,7 @@ bool Replays::begin_attempt(Slot& s, Handle h, Time now, env::Outbox& out) {
 
 void Replays::send_portion(Slot& s, Handle h, Time now, env::Outbox& out) {
   SlotReplay& r = *s.replay;
-  if (out.backlog(s.link) > limits::kFrameBytesFull) return;
+  if (out.backlog(s.attempt.link) > limits::kFrameBytesFull) return;
   const TransactionLog::Batch& batch = r.batches[r.batch];
   const auto count = static_cast<std::uint32_t>(batch.digests.size());
   const Bytes operations = r.portion.cut(batch.operations, count, *r.routing, context_.options.portion_bytes);
@@ -279,16 +279,17 @@ void Replays::send_portion(Slot& s, Handle h, Time now, env::Outbox& out) {
   if (r.batch == 0 && r.portion.first()) flags |= wire::kBegin;
   if (batch.step != 0) flags |= wire::kWithSteps;
   s.uses++;
-  Writer& w = out.link(s.link);
+  Writer& w = out.link(s.attempt.link);
   if (s.label.user.connection != 0) transactions_.write_label(s, w);
-  const std::size_t at = wire::begin_message(w, wire::Type::replay, s.route.worker, 0);
-  w.put(wire::ReplayHead{{s.origin, r.base, r.log.held_in()}, r.routing->catalog().view, now - r.began});
-  w.put(wire::Execute{transactions_.request_of(s, h) | wire::kReplayable, flags, 0, r.portion.operations(), s.number});
+  const std::size_t at = wire::begin_message(w, wire::Type::replay, s.attempt.route.worker, 0);
+  w.put(wire::ReplayHead{{s.txn.origin, r.base, r.log.held_in()}, r.routing->catalog().view, now - r.began});
+  w.put(wire::Execute{transactions_.request_of(s, h) | wire::kReplayable, flags, 0, r.portion.operations(),
+                      s.attempt.number});
   w.raw(operations);
   if (batch.step != 0) w.put(wire::Steps{batch.step, 0});
   w.u64(batch.rules_view);
   wire::end_message(w, at);
-  r.sent_at = s.executed_at = now;
+  r.sent_at = s.attempt.executed_at = now;
 }
 
 void Replays::on_attempt_reply(Slot& s, Handle h, Time now, const wire::ExecuteReply& head, Bytes results) {
@@ -304,7 +305,7 @@ void Replays::on_attempt_reply(Slot& s, Handle h, Time now, const wire::ExecuteR
     if (!is_transient && head.view == context_.catalog->view && ++r.refusals_in_own_view > kRefusalsInOwnViewMax)
       return give_up(s, h, kReplayWasRefused);
     context_.refresh();
-    s.link = 0;  // nothing is left to abort
+    s.attempt.link = 0;  // nothing is left to abort
     return try_again(s, now);
   }
   const auto digests = std::span(r.batches[r.batch].digests).subspan(r.portion.done(), r.portion.operations());
@@ -321,14 +322,14 @@ void Replays::succeed(Slot& s, Handle h, Time now) {
   SlotReplay& r = *s.replay;
   context_.counts.replays++;
   r.log.confirm(r.routing);
-  s.loss = Error::node_failure;
-  const bool has_request = s.state == Transactions::SlotState::replaying;
-  if (has_request || s.deadline != 0) s.deadline = std::max(s.deadline, r.deadline);
+  s.txn.loss = Error::node_failure;
+  const bool has_request = s.state() == SlotState::replaying;
+  if (has_request || s.request.deadline != 0) s.request.deadline = std::max(s.request.deadline, r.deadline);
   if (!has_request) {
     r.deadline = kNever;
     r.losses = 0;
   } else if (r.losses > 1) {
-    transactions_.pause(s, now, Transactions::SlotState::pausing);
+    transactions_.pause(s, now, SlotState::pausing);
   }
   stop(s, h);
   ask_for_review();
@@ -347,14 +348,13 @@ void Replays::stop(Slot& s, Handle h) {
   for (const SlotReplay::Number& old : std::exchange(r.superseded, {}))
     aborts_.push_back({old, transactions_.request_of(s, h)});
   s.uses++;
-  s.is_replaying = false;
+  s.txn.is_replaying = false;
   r.batches.clear();
   r.routing.reset();
   std::erase(replaying_, h);
   transactions_.replays_have_work_ = true;
-  if (s.state != Transactions::SlotState::replaying) return;
-  s.state = Transactions::SlotState::ready;
-  transactions_.ready_.push_back(h);
+  if (s.state() != SlotState::replaying) return;
+  transactions_.make_ready(s, h);
 }
 
 // ---- for the machine

@@ -42,7 +42,7 @@ struct SlotReplay {
 
 class Replays {
  public:
-  using Slot = Transactions::Slot;
+  using Slot = TransactionSlot;
 
   explicit Replays(Transactions& transactions)
       : transactions_(transactions), context_(transactions.context_), links_(transactions.links_) {}

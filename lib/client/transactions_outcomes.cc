@@ -7,19 +7,21 @@ namespace ndb::client {
 
 void Transactions::ask_again(Handle h) {
   Slot& s = *slots_[h];
-  NDB_CHECK(s.state == SlotState::building && s.result.state == wire::TxnState::unknown && s.number != 0);
-  s.only_asks = true;
-  s.verdict = Error::ok;
-  s.attempts = 0;
-  s.deadline = s.unreached_since = 0;
-  s.state = SlotState::ready;
-  ready_.push_back(h);
+  NDB_CHECK(s.state() == SlotState::building);
+  NDB_CHECK(s.result.state == wire::TxnState::unknown);
+  NDB_CHECK(s.attempt.number != 0);
+  s.txn.only_asks = true;
+  s.request.verdict = Error::ok;
+  s.request.attempts = 0;
+  s.request.deadline = s.request.unreached_since = 0;
+  make_ready(s, h);
 }
 
 // Asks the present primary of the fragment that now has the first operation's row: wherever the transaction ran, that
 // primary knows its outcome.
 void Transactions::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
-  Route r = context_.routing && context_.routing->knows(s.table) ? context_.routing->row(s.table, s.hash) : Route{};
+  Route r = context_.routing && context_.routing->knows(s.txn.table) ? context_.routing->row(s.txn.table, s.txn.hash)
+                                                                     : Route{};
   Peer* p = links_.up(r, now, out);
   if (p == nullptr) {
     context_.refresh();
@@ -27,22 +29,21 @@ void Transactions::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
     return;
   }
   s.uses++;
-  s.link = p->link;
-  s.node = p->node;
-  s.sent_at = now;
-  s.state = SlotState::asking;
+  s.attempt.link = p->link;
+  s.attempt.sent_at = now;
+  s.enter(SlotState::asking);
   context_.counts.outcomes_asked++;
   Writer& w = out.link(p->link);
   auto at = wire::begin_message(w, wire::Type::outcome, r.worker, 0);
   w.u32(request_of(s, h));
   w.u64(context_.options.session);
-  w.u64(s.number);
-  w.u32(s.table);
+  w.u64(s.attempt.number);
+  w.u32(s.txn.table);
   w.u16(r.fragment);
-  w.u64(s.hash);
-  w.u8((s.flags & wire::kDurable) != 0 ? 1 : 0);
-  w.u64(s.durable_when);
-  w.u32(static_cast<std::uint32_t>((now - s.executed_at) / kSecond));
+  w.u64(s.txn.hash);
+  w.u8((s.request.flags & wire::kDurable) != 0 ? 1 : 0);
+  w.u64(s.attempt.durable_when);
+  w.u32(static_cast<std::uint32_t>((now - s.attempt.executed_at) / kSecond));
   wire::end_message(w, at);
 }
 
@@ -52,10 +53,10 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
   const std::uint8_t outcome = r.u8();
   Handle h;
   Slot* slot = slot_of_request(request, &h);
-  if (r.bad() || slot == nullptr || slot->state != SlotState::asking) return;
+  if (r.bad() || slot == nullptr || slot->state() != SlotState::asking) return;
   Slot& s = *slot;
   if (outcome == 1) {
-    s.finished = true;
+    s.txn.finished = true;
     finish(s, h, Error::ok, wire::TxnState::committed, false);
     return;
   }
@@ -63,23 +64,23 @@ void Transactions::on_outcome_reply(Time now, Bytes body) {
     if (static_cast<Error>(r.u16()) == Error::stale_view) context_.refresh();
     context_.saw_view(r.u64());
     const Epoch epoch = r.u64();
-    s.durable_when = outcome == 3 && !r.bad() ? epoch : 0;
-    if (now >= s.deadline)
+    s.attempt.durable_when = outcome == 3 && !r.bad() ? epoch : 0;
+    if (now >= s.request.deadline)
       expire(s, h);
     else
       pause(s, now, SlotState::must_ask);
     return;
   }
-  s.link = 0;  // it leads to the node that was asked
+  s.attempt.link = 0;  // it leads to the node that was asked
   if (replays_->begin(s, h, now, Error::node_failure)) return;
-  if (s.begun || s.only_asks) {  // its earlier requests cannot be repeated here
-    s.finished = true;
+  if (s.txn.begun || s.txn.only_asks) {  // its earlier requests cannot be repeated here
+    s.txn.finished = true;
     finish(s, h, s.why_lost(), wire::TxnState::aborted, false);
     return;
   }
   drop_number(s);  // aborted for good: the repeat is another transaction
-  s.durable_when = 0;
-  request_failed(s, h, now, s.last_error == Error::outcome_unknown ? Error::node_failure : s.last_error);
+  s.attempt.durable_when = 0;
+  request_failed(s, h, now, s.txn.last_error == Error::outcome_unknown ? Error::node_failure : s.txn.last_error);
 }
 
 }  // namespace ndb::client

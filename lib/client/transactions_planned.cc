@@ -16,8 +16,6 @@
 namespace ndb::client {
 
 namespace {
-constexpr int kRacesMax = 3;  // after that an existing row is reported to the owner
-
 // An owner may vouch for such a row without having locked it.
 bool inserts_hidden_key(Bytes operations, const meta::Catalog& catalog) {
   for (wire::ListedOperation op; wire::take_operation(&operations, &op);) {
@@ -30,24 +28,24 @@ bool inserts_hidden_key(Bytes operations, const meta::Catalog& catalog) {
 }  // namespace
 
 std::uint8_t Transactions::flags_of(const Slot& s) const {
-  unsigned flags = s.flags;
-  if (s.stage == Stage::reading) flags &= ~unsigned{wire::kCommit | wire::kDurable | wire::kKeepGoing};
+  unsigned flags = s.request.flags;
+  if (s.stage() == RequestStage::reading) flags &= ~unsigned{wire::kCommit | wire::kDurable | wire::kKeepGoing};
   if (!s.portion.last()) flags &= ~unsigned{wire::kCommit | wire::kDurable};
-  if (s.stage == Stage::writing) flags &= ~unsigned{wire::kKeepGoing};
-  if (s.undo_from != 0) flags |= wire::kWithSteps;
-  if (s.stage == Stage::ending) flags = wire::kAbort;
-  if (s.inside) flags &= ~unsigned{wire::kBegin};
-  if (s.intent >= Intent::fill) flags |= wire::kBrief;
-  if (s.rules_view != 0) flags |= wire::kWithView;
+  if (s.stage() == RequestStage::writing) flags &= ~unsigned{wire::kKeepGoing};
+  if (s.txn.undo_from != 0) flags |= wire::kWithSteps;
+  if (s.stage() == RequestStage::ending) flags = wire::kAbort;
+  if (s.attempt.inside) flags &= ~unsigned{wire::kBegin};
+  if (s.txn.intent >= Intent::fill) flags |= wire::kBrief;
+  if (s.request.rules_view != 0) flags |= wire::kWithView;
   return static_cast<std::uint8_t>(flags);
 }
 
 // The first refusal for a table may concern a plan from before the client's view. The second one is final.
 std::uint8_t Transactions::flags_of_part(const Slot& s) const {
-  if (!s.begun) return s.is_retried || (s.flags & wire::kCommit) != 0 ? wire::kRetried : 0;
-  std::uint8_t flags = s.portion.first() && s.missed_tables < 2 ? wire::kResends : 0;
-  const bool is_vouched = s.vouched == s.operations;  // so a plan has added nothing
-  if (is_vouched && !inserts_hidden_key(s.request.view().substr(kHead), *context_.catalog)) flags |= wire::kLocked;
+  if (!s.txn.begun) return s.txn.is_retried || (s.request.flags & wire::kCommit) != 0 ? wire::kRetried : 0;
+  std::uint8_t flags = s.portion.first() && s.request.missed_tables < 2 ? wire::kResends : 0;
+  const bool is_vouched = s.request.vouched == s.request.operations;  // so a plan has added nothing
+  if (is_vouched && !inserts_hidden_key(s.operations(), *context_.catalog)) flags |= wire::kLocked;
   return flags;
 }
 
@@ -55,7 +53,7 @@ std::uint8_t Transactions::flags_of_part(const Slot& s) const {
 void Transactions::note_locked_rows(Slot& s) const {
   s.locked_rows.clear();
   if (!s.converted_reads.empty() || s.reply.size() > limits::kReadBytesMax) return;
-  Bytes operations = s.request.view().substr(kHead);
+  Bytes operations = s.operations();
   Reader results(s.reply.view());
   for (wire::ListedOperation op; wire::take_operation(&operations, &op);) {
     const auto result = results.get<wire::OpResult>();
@@ -76,7 +74,7 @@ void Transactions::note_locked_rows(Slot& s) const {
 // The earlier stages of the request have only taken locks.
 void Transactions::plan_again(Slot& s, Handle h, Time now, const wire::ExecuteReply& refusal) {
   NDB_PROBE("client.request_is_planned_again");
-  if (refusal.error == Error::no_such_table && refusal.view == context_.catalog->view) s.missed_tables++;
+  if (refusal.error == Error::no_such_table && refusal.view == context_.catalog->view) s.request.missed_tables++;
   s.locked_parents.clear();
   context_.refresh();
   const bool is_held_back = refusal.error == Error::not_ready && meta::has_global_lock(context_.catalog->locks);
@@ -85,58 +83,58 @@ void Transactions::plan_again(Slot& s, Handle h, Time now, const wire::ExecuteRe
 
 // Notes what the catalog says about one operation of the request.
 bool Transactions::judge(Slot& s, wire::Op op, TableId table, Bytes payload) const {
-  if (op < wire::Op::insert && s.intent < Intent::fill) return true;
+  if (op < wire::Op::insert && s.txn.intent < Intent::fill) return true;
   const bool known = context_.routing && context_.routing->knows(table);
-  const bool special = s.intent >= Intent::fill || (op == wire::Op::remove && !payload.empty());
-  s.needs_plan =
-      s.needs_plan || !known || special || context_.routing->needs_plan(table, op == wire::Op::insert, payload);
+  const bool special = s.txn.intent >= Intent::fill || (op == wire::Op::remove && !payload.empty());
+  s.request.needs_plan =
+      s.request.needs_plan || !known || special || context_.routing->needs_plan(table, op == wire::Op::insert, payload);
   if (!known) return false;
-  if (s.judged == 0) s.judged = context_.catalog->view;
-  s.rules_view = std::max(s.rules_view, context_.routing->rules_view(table));
+  if (s.request.judged == 0) s.request.judged = context_.catalog->view;
+  s.request.rules_view = std::max(s.request.rules_view, context_.routing->rules_view(table));
   return true;
 }
 
 // The trigger may have been dropped. As in Cluster::refresh(), the first answer may be to an earlier question.
 bool Transactions::refuse_for_trigger(Slot& s, Handle h, Failure refusal) {
-  if (s.attempts == 0) s.trigger_is_sure_at = context_.counts.catalog_answers + 2;
-  if (context_.counts.catalog_answers < s.trigger_is_sure_at) {
+  if (s.request.attempts == 0) s.request.trigger_is_sure_at = context_.counts.catalog_answers + 2;
+  if (context_.counts.catalog_answers < s.request.trigger_is_sure_at) {
     context_.refresh();
-    if (s.attempts <= 8) return false;
+    if (s.request.attempts <= 8) return false;
   }
   const Error error = refusal.error;
-  s.plan = std::make_unique<WritePlan>(rules_, s.intent, s.request.view().substr(kHead));
+  s.plan = std::make_unique<WritePlan>(rules_, s.txn.intent, s.operations());
   s.plan->refuse(std::move(refusal));
   end_with(s, h, error);
-  return s.state == SlotState::ready || s.state == SlotState::pausing;
+  return s.state() == SlotState::ready || s.state() == SlotState::pausing;
 }
 
 bool Transactions::make_plan(Slot& s, Handle h) {
-  const Bytes operations = s.request.view().substr(kHead);
+  const Bytes operations = s.operations();
   bool known = true;
-  s.needs_plan = false;
-  s.judged = 0;
+  s.request.needs_plan = false;
+  s.request.judged = 0;
   for (Reader r(operations); r.left() > 0;) {
     const auto op = r.get<wire::Operation>();
     r.raw(op.key_bytes);
     known = judge(s, op.kind, op.table, r.raw(op.payload_bytes)) && known;
   }
-  if (!known && (!context_.catalog || s.attempts <= 8)) {
+  if (!known && (!context_.catalog || s.request.attempts <= 8)) {
     context_.refresh();
     return false;
   }
   if (!known) {  // it is in no catalog of the last tenth of a second
     end_with(s, h, Error::no_such_table);
-  } else if (s.needs_plan) {
+  } else if (s.request.needs_plan) {
     if (!rules_) rules_ = std::make_shared<Rules>(context_.catalog);
-    if (Failure refusal = check_triggers(*context_.routing, s.intent, operations))
+    if (Failure refusal = check_triggers(*context_.routing, s.txn.intent, operations))
       return refuse_for_trigger(s, h, std::move(refusal));
-    s.plan = std::make_unique<WritePlan>(rules_, s.intent, operations);
-    if (!s.begun) s.locked_parents.clear();
-    if (s.begun && s.undo_from == 0) s.plan->offer_locked_rows(s.locked_rows.view());
+    s.plan = std::make_unique<WritePlan>(rules_, s.txn.intent, operations);
+    if (!s.txn.begun) s.locked_parents.clear();
+    if (s.txn.begun && s.txn.undo_from == 0) s.plan->offer_locked_rows(s.locked_rows.view());
     s.plan->remember_parents_in(&s.locked_parents);
     follow_plan(s, h);
   }
-  return s.state == SlotState::ready || s.state == SlotState::pausing;
+  return s.state() == SlotState::ready || s.state() == SlotState::pausing;
 }
 
 void Transactions::follow_plan(Slot& s, Handle h) {
@@ -147,22 +145,22 @@ void Transactions::follow_plan(Slot& s, Handle h) {
     return end_with(s, h, f.error);
   }
   if (need == WritePlan::Need::search) {
-    s.state = SlotState::searching;
+    s.enter(SlotState::searching);
     return searching_.push_back(h);
   }
-  s.stage = need == WritePlan::Need::rows ? Stage::reading : Stage::writing;
+  s.enter(need == WritePlan::Need::rows ? RequestStage::reading : RequestStage::writing);
   s.clear_request();
-  s.operations = s.plan->write_request(s.request);
-  s.rules_view = std::max(s.rules_view, s.plan->view());
+  s.request.operations = s.plan->write_request(s.message);
+  s.request.rules_view = std::max(s.request.rules_view, s.plan->view());
   name_anchor(s);
 }
 
 // The first operation of a transaction's first request names its anchor.
 void Transactions::name_anchor(Slot& s) {
-  if (s.begun || s.inside) return;
-  const auto first = load<wire::Operation>(s.request.data() + kHead);
-  s.table = first.table;
-  s.hash = first.hash;
+  if (s.is_open_at_node()) return;
+  const auto first = load<wire::Operation>(s.message.data() + kHead);
+  s.txn.table = first.table;
+  s.txn.hash = first.hash;
 }
 
 bool Transactions::continue_searches() {
@@ -180,8 +178,7 @@ void Transactions::search(Slot& s, Handle h) {
     error = *outcome;
     s.searches.reset();
   }
-  s.state = SlotState::ready;
-  ready_.push_back(h);
+  make_ready(s, h);
   if (error == Error::no_such_table || error == Error::no_such_index) error = Error::stale_view;
   error == Error::ok ? follow_plan(s, h) : end_with(s, h, error);
 }
@@ -189,37 +186,28 @@ void Transactions::search(Slot& s, Handle h) {
 // The request cannot succeed. Unless it fails alone, the transaction is aborted at the node before the owner hears.
 void Transactions::end_with(Slot& s, Handle h, Error verdict) {
   if (fail_alone(s, h, verdict)) return;
-  s.verdict = verdict;
-  if (!s.begun && !s.inside) {
+  s.request.verdict = verdict;
+  if (!s.is_open_at_node()) {
     finish(s, h, verdict, wire::TxnState::aborted, false);
     return;
   }
-  s.stage = Stage::ending;
+  s.enter(RequestStage::ending);
   s.clear_request();
 }
 
 // Nothing has happened; the owner's request will be repeated.
 void Transactions::start_over(Slot& s) {
-  s.inside = s.commit_sent = false;
+  s.attempt.inside = s.attempt.commit_sent = false;
   s.portion = {};
-  if (s.stage == Stage::plain) return;
+  if (s.stage() == RequestStage::plain) return;
   NDB_PROBE("client.indexes_again");
-  s.verdict = Error::ok;
-  s.stage = Stage::plain;
-  s.request.truncate(kHead);
-  s.request.raw(s.plan->operations());
-  s.operations = s.plan->count();
+  s.request.verdict = Error::ok;
+  s.enter(RequestStage::plain);
+  s.message.truncate(kHead);
+  s.message.raw(s.plan->operations());
+  s.request.operations = s.plan->count();
   s.plan.reset();  // the next catalog may ask for none
   name_anchor(s);
-}
-
-// Another client has inserted a row that a write was to insert, or a table that the plan has brought in is gone.
-Error Transactions::judge_race(Slot& s, Error e) const {
-  if (s.stage != Stage::plain && e == Error::no_such_table && s.plan && s.plan->has_rules()) return Error::stale_view;
-  if (s.stage != Stage::writing || e != Error::row_exists || !s.plan->raced() || s.races >= kRacesMax) return e;
-  NDB_PROBE("client.row_made_meanwhile");
-  s.races++;
-  return Error::row_changed;
 }
 
 }  // namespace ndb::client

@@ -8,7 +8,7 @@ bool Transactions::names_rebuilt_table(const Slot& s) {
   if (!context_.follows_rebuilds || !context_.catalog) return false;
   bool names = false;
   TableId last = 0;
-  for (Reader r(s.request.view().substr(kHead)); r.left() > 0;) {
+  for (Reader r(s.operations()); r.left() > 0;) {
     const auto op = r.get<wire::Operation>();
     r.raw(std::size_t{op.key_bytes} + op.payload_bytes);
     const TableId table = op.table;
@@ -21,31 +21,31 @@ bool Transactions::names_rebuilt_table(const Slot& s) {
 }
 
 bool Transactions::may_be_rebuilt(const Slot& s, const wire::ExecuteReply& refusal) {
-  if (!context_.follows_rebuilds || !repeatable(s)) return false;
+  if (!context_.follows_rebuilds || s.txn.begun) return false;
   return refusal.view > context_.catalog->view || names_rebuilt_table(s);
 }
 
 bool Transactions::follow_rebuilds(Slot& s, Handle h) {
-  if (s.stage != Stage::plain || !s.portion.first() || !names_rebuilt_table(s)) return true;
-  const std::string operations(s.request.view().substr(kHead));
-  s.request.truncate(kHead);
+  if (s.stage() != RequestStage::plain || !s.portion.first() || !names_rebuilt_table(s)) return true;
+  const std::string operations(s.operations());
+  s.message.truncate(kHead);
   std::uint32_t number = 0;
   for (Reader r(operations); r.left() > 0; number++) {
     const auto op = r.get<wire::Operation>();
     const Bytes key = r.raw(op.key_bytes), payload = r.raw(op.payload_bytes);
     const auto rebuilt = rebuilt_.find(op.table);
     if (rebuilt == rebuilt_.end()) {
-      s.request.put(op);
-      s.request.raw(key);
-      s.request.raw(payload);
-    } else if (const Error e = rebuilt->second->convert_operation(op, key, payload, s.request); e != Error::ok) {
+      s.message.put(op);
+      s.message.raw(key);
+      s.message.raw(payload);
+    } else if (const Error e = rebuilt->second->convert_operation(op, key, payload, s.message); e != Error::ok) {
       end_with(s, h, e);
-      return s.stage == Stage::ending;
+      return s.stage() == RequestStage::ending;
     } else if (op.kind < wire::Op::insert) {
       s.converted_reads.emplace(number, rebuilt->second);
     }
   }
-  s.needs_plan = true;
+  s.request.needs_plan = true;
   name_anchor(s);
   return true;
 }
@@ -74,8 +74,8 @@ Error Transactions::convert_results(Slot& s) {
 void Transactions::finish_converted(Slot& s, Handle h, Error e, wire::TxnState state, bool answered) {
   const Error misfit = answered ? convert_results(s) : Error::ok;
   s.converted_reads.clear();
-  if (misfit == Error::ok || (state != wire::TxnState::open && s.writes)) return finish(s, h, e, state, answered);
-  s.inside = state == wire::TxnState::open;
+  if (misfit == Error::ok || (state != wire::TxnState::open && s.txn.writes)) return finish(s, h, e, state, answered);
+  s.attempt.inside = state == wire::TxnState::open;
   finish(s, h, misfit, wire::TxnState::aborted, false);
 }
 
