@@ -161,7 +161,7 @@ void FeedReader::poll_state(Time now, ClientMachine& m) {
 
 void FeedReader::on_state(Result<std::string> answer, ClientMachine& m) {
   if (std::exchange(state_outdated_, false)) return;
-  Reader r(*answer);
+  Reader r(answer ? Bytes(*answer) : Bytes());
   const auto state = r.get<wire::FeedState>();
   meta::History history;
   if (!answer || !decode(r, &history)) {

@@ -26,8 +26,12 @@ LockWaits::LockWaits(Cluster& cluster) {
 }
 
 void LockWaits::take(const Result<std::string>& answer) {
+  if (!answer) {
+    is_complete_ = false;
+    return;
+  }
   Reader in(*answer);
-  if (!answer || in.u8() != 0) is_complete_ = false;
+  if (in.u8() != 0) is_complete_ = false;
   while (in.left() >= sizeof(wire::ListedWait)) {
     const auto wait = in.get<wire::ListedWait>();
     waits_.emplace(+wait.waiter, Wait{wait.blocker, wait.waited_us * kMicrosecond});

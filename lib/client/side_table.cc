@@ -110,7 +110,10 @@ void SideTable::sweep(std::uint64_t now_ms) {
       .compare(0, store::Compare::ne, Value::of_int(0))
       .op_and();
   auto scan = cluster_.scan_fragments(table_.side(), {.filter = std::string(claims.view())});
-  for (Bytes image; scan && *scan->next(&image);) {
+  if (!scan) return;
+  for (Bytes image;;) {
+    const Result<bool> more = scan->next(&image);
+    if (!more || !*more) return;
     Reader data(table_.side().shape().stored(image, kDataColumn));
     data.u64();
     if (data.u64() + kClaimLasts_ms < now_ms) discard(table_.side().shape().get(image, 0).u);

@@ -373,13 +373,15 @@ Failure WritePlan::derive(const RowName& name, const Row& r) {
   differ(r.rules->derive(r.before), r.rules->derive(r.now));
   if (r.rules->table.alteration.phase == meta::Phase::none) return {};
   if (r.rules->mirrored()) return mirror(*r.rules, name.key, r.now, wire::kPlanned);
-  auto before = r.rules->derive_next(r.before, false, texts_);
+  auto derived = r.rules->derive_next(r.before, false, texts_);
+  std::vector<DerivedRow> before;  // an old row that does not fit the next definition has none
+  if (derived) before = std::move(*derived);
   auto now = next_rows(*r.rules, r.now);
   if (!now) return now.failure();
-  if (*before == *now) return {};  // if they are not there yet, the pass will bring them
-  const Read* first = before->empty() ? nullptr : read(before->front().name, Op::read_exclusive);
-  if (first == nullptr || first->image != before->front().image) before->clear();
-  differ(std::move(*before), std::move(*now));
+  if (before == *now) return {};  // if they are not there yet, the pass will bring them
+  const Read* first = before.empty() ? nullptr : read(before.front().name, Op::read_exclusive);
+  if (first == nullptr || first->image != before.front().image) before.clear();
+  differ(std::move(before), std::move(*now));
   return {};
 }
 
