@@ -210,6 +210,7 @@ void Scan::keep_going() { core_->poll(); }
 
 Result<bool> Scan::next(Bytes* image) {
   while (rows_.size() - at_ < sizeof(std::uint32_t)) {
+    if (core_ == nullptr) return {Error::txn_aborted, "the scan has not begun"};
     Result<bool> more = detail::read_when_unlocked(*core_, Cluster(core_), [&] { return await_batch(); });
     // No new snapshot would help its owner.
     const bool is_outdated = snapshot_ != nullptr && more.error() == Error::snapshot_table_changed;

@@ -355,7 +355,7 @@ class Batch {
 // its order. client/reads/snapshot.h and scans.h say when a scan fails with a temporary error.
 class Scan {
  public:
-  Scan() = default;  // REQUIRES: another one is moved here before it is used
+  Scan() = default;  // next() fails until another one is moved here
   Scan(Scan&&) noexcept;
   Scan& operator=(Scan&&) noexcept;
   ~Scan();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "client/core.h"
 #include "meta/declared.h"
 #include "store/domain.h"
@@ -22,6 +23,7 @@ std::vector<Value> with_all_columns(const meta::Table& t, Values row) {
 }
 
 Result<Values> FilledColumns::complete(Values row, bool is_new) {
+  NDB_CHECK(table_.has_filled_columns());
   const auto& columns = table_.definition().columns;
   values_ = with_all_columns(table_.definition(), row);
   if (values_.size() != columns.size()) return Error::bad_row_image;
@@ -34,6 +36,7 @@ Result<Values> FilledColumns::complete(Values row, bool is_new) {
 }
 
 Result<Changes> FilledColumns::complete(Changes changes) {
+  NDB_CHECK(table_.has_filled_columns());
   const auto& columns = table_.definition().columns;
   changes_.assign(changes.begin(), changes.end());
   for (auto& [column, value] : changes_) {

@@ -1,5 +1,6 @@
 #include "client/lock_request.h"
 
+#include "base/check.h"
 #include "wire/table_lock.h"
 
 namespace ndb::client {
@@ -86,6 +87,7 @@ std::optional<Failure> LockRequest::take_users(ClientMachine& machine) {
 }
 
 std::optional<Failure> LockRequest::step(ClientMachine& machine, Time now) {
+  NDB_CHECK(machine.catalog() != nullptr);
   if (has_answers(machine)) {
     const bool was_proposed = proposed_;
     std::optional<Failure> outcome = proposed_ ? take_users(machine) : take_proposal(machine);

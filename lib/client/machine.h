@@ -48,6 +48,7 @@
 #include <memory>
 #include <string>
 
+#include "base/check.h"
 #include "client/links/calls.h"
 #include "client/links/catalog_fetcher.h"
 #include "client/context.h"
@@ -86,7 +87,10 @@ class ClientMachine : public env::Machine, private CatalogFetcher::Owner {
 
   // --- the catalog
   std::shared_ptr<const meta::Catalog> catalog() const { return context_.catalog; }  // null until one is known
-  const Routing& routing() const { return *context_.routing; }                       // REQUIRES: catalog() != null
+  const Routing& routing() const {
+    NDB_CHECK(context_.routing != nullptr);
+    return *context_.routing;
+  }
   void refresh() { context_.refresh(); }  // look for a newer one soon; its arrival shows in catalog()
   void adopt(std::shared_ptr<const meta::Catalog> c, Time now, env::Outbox& out) {
     fetcher_.adopt(std::move(c), now, out);

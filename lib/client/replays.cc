@@ -1,5 +1,6 @@
 #include "client/replays.h"
 
+#include "base/check.h"
 #include "base/probe.h"
 
 namespace ndb::client {
@@ -69,6 +70,7 @@ bool Replays::admits_direct(Slot& s, std::size_t bytes) {
 }
 
 void Replays::note_answer(Slot& s, Bytes operations, Bytes results, wire::Steps steps) {
+  NDB_CHECK(s.txn.is_logged);
   SlotReplay& r = *s.replay;
   r.deadline = kNever;
   r.losses = r.refusals_in_own_view = 0;
@@ -82,6 +84,7 @@ void Replays::note_answer(Slot& s, Bytes operations, Bytes results, wire::Steps 
 }
 
 bool Replays::on_reply(Slot& s, Handle h, Time now, const wire::ExecuteReply& head, Bytes results) {
+  NDB_CHECK(s.txn.is_logged);
   if (head.state == wire::TxnState::aborted) {
     if (!wire::is_loss(head.error) || !s.txn.begun) return false;
     context_.refresh();
@@ -96,6 +99,7 @@ bool Replays::on_reply(Slot& s, Handle h, Time now, const wire::ExecuteReply& he
 }
 
 void Replays::close_log(Slot& s, Handle h) {
+  NDB_CHECK(s.txn.is_logged);
   if (s.txn.is_replaying) {
     supersede(s);
     stop(s, h);
@@ -193,6 +197,7 @@ bool Replays::begin(Slot& s, Handle h, Time now, Error cause) {
     s.result.obstacle = obstacle;
     return false;
   }
+  NDB_CHECK(!s.txn.is_replaying);
   NDB_PROBE("client.replay_begins");
   r.deadline = std::min(r.deadline, deadline_after(now, context_.options.deadline));
   r.losses++;
@@ -228,6 +233,7 @@ void Replays::try_again(Slot& s, Time now) {
 }
 
 void Replays::advance(Slot& s, Handle h, Time now, env::Outbox& out) {
+  NDB_CHECK(s.txn.is_replaying);
   const SlotReplay& r = *s.replay;
   if (s.txn.abandoned || now >= r.deadline) return give_up(s, h, kNobodyTookOver);
   if (r.sent_at) {
@@ -270,6 +276,7 @@ bool Replays::begin_attempt(Slot& s, Handle h, Time now, env::Outbox& out) {
 }
 
 void Replays::send_portion(Slot& s, Handle h, Time now, env::Outbox& out) {
+  NDB_CHECK(s.attempt.number != 0);
   SlotReplay& r = *s.replay;
   if (out.backlog(s.attempt.link) > limits::kFrameBytesFull) return;
   const TransactionLog::Batch& batch = r.batches[r.batch];
@@ -344,6 +351,7 @@ void Replays::give_up(Slot& s, Handle h, const char* obstacle) {
 
 // Aborts the numbers that are superseded, and lets the owner's request go on.
 void Replays::stop(Slot& s, Handle h) {
+  NDB_CHECK(s.txn.is_replaying);
   SlotReplay& r = *s.replay;
   for (const SlotReplay::Number& old : std::exchange(r.superseded, {}))
     aborts_.push_back({old, transactions_.request_of(s, h)});

@@ -1,6 +1,7 @@
 // The marks of a Transaction. A mark is a number of requests that were sent, and of operations that were collected.
 #include <algorithm>
 
+#include "base/check.h"
 #include "client/cluster.h"
 #include "client/core.h"
 #include "wire/operation_list.h"
@@ -62,6 +63,8 @@ std::vector<DerivedRow> Transaction::take_cascaded() {
 
 // REQUIRES: all marks follow exactly the operations that the owner has vouched for.
 Failure Transaction::send_joined(const std::function<void(Error, Bytes)>& each) {
+  NDB_CHECK(marks_.front().collected == vouched_);
+  NDB_CHECK(marks_.back().collected == vouched_);
   std::string earlier;
   core_->with([&](ClientMachine& m) { earlier = wire::first_operations(m.collected(handle_), vouched_); });
   for (Position& p : marks_) {

@@ -1,5 +1,6 @@
 // Requests that go around their coordinator (wire/direct.h). Writes that the owner has vouched for stay behind, and
 // return to it as RequestResult::postponed.
+#include "base/check.h"
 #include "client/replays.h"
 #include "client/transactions.h"
 #include "wire/operation_list.h"
@@ -38,6 +39,7 @@ void Transactions::report_direct_work(Slot& s, Time now, env::Outbox& out) {
 
 // False: the request needs its coordinator. REQUIRES: the transaction is open there.
 bool Transactions::send_direct(Slot& s, Handle h, Time now, env::Outbox& out) {
+  NDB_CHECK(s.txn.begun);
   constexpr std::size_t kPostponedMax = 32, kPostponedBytesMax = std::size_t{16} << 10;
   if (s.stage() == RequestStage::direct) return close_direct(s, h, out);
   if (s.request.attempts != 0 || s.stage() != RequestStage::plain || s.txn.undo_from != 0 ||

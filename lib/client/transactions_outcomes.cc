@@ -20,6 +20,7 @@ void Transactions::ask_again(Handle h) {
 // Asks the present primary of the fragment that now has the first operation's row: wherever the transaction ran, that
 // primary knows its outcome.
 void Transactions::ask_outcome(Slot& s, Handle h, Time now, env::Outbox& out) {
+  NDB_CHECK(s.attempt.number != 0);
   Route r = context_.routing && context_.routing->knows(s.txn.table) ? context_.routing->row(s.txn.table, s.txn.hash)
                                                                      : Route{};
   Peer* p = links_.up(r, now, out);

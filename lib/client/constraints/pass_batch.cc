@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/probe.h"
 #include "base/work.h"
 
@@ -59,6 +60,8 @@ void PassBatch::take(Bytes results) {
 }
 
 void PassBatch::skip_reading(std::span<const Bytes> images) {
+  NDB_CHECK(method_ == Method::compare);
+  NDB_CHECK(sources_.empty());
   request_.truncate(sizeof(wire::Operation) + keys_.front().size());
   count_ = 1;
   anchored_ = true;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/probe.h"
 #include "store/long_value.h"
 
@@ -80,6 +81,7 @@ std::unique_ptr<PassBatch> RowPass::begin(const std::shared_ptr<Rules>& rules, s
 }
 
 std::unique_ptr<PassBatch> RowPass::begin(const std::shared_ptr<Rules>& rules, std::span<const Bytes> images) {
+  NDB_CHECK(!has_keys());
   for (const Bytes image : images) add(image);
   auto batch = begin(rules, images.size());
   if (batch && batch->method() == PassBatch::Method::compare) batch->skip_reading(images);
@@ -87,6 +89,7 @@ std::unique_ptr<PassBatch> RowPass::begin(const std::shared_ptr<Rules>& rules, s
 }
 
 bool RowPass::end(const PassBatch& batch, Error error) {
+  NDB_CHECK(under_way_ > 0);
   under_way_--;
   const std::size_t rows = batch.keys().size();
   if (error == Error::memory_full || error == Error::tablespace_full || error == Error::row_damaged ||

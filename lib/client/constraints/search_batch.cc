@@ -1,5 +1,6 @@
 #include "client/constraints/search_batch.h"
 
+#include "base/check.h"
 #include "base/probe.h"
 #include "store/filter.h"
 #include "wire/lookup.h"
@@ -15,6 +16,7 @@ bool can_share(const WritePlan::Search& a, const WritePlan::Search& b) {
 }  // namespace
 
 SearchBatch::SearchBatch(WritePlan& plan, Scans& scans, Calls& calls) : plan_(plan), scans_(scans) {
+  NDB_CHECK(!plan.open_searches().empty());
   const auto& open = plan.open_searches();
   const auto last = open.begin() + std::min<std::ptrdiff_t>(std::ssize(open), wire::kLookupKeysMax);
   const auto first = std::ranges::max_element(open.begin(), last, {}, [](const auto* s) { return s->scans.size(); });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "client/constraints/directory.h"
 #include "client/constraints/index_order.h"
 #include "client/constraints/key_values.h"
@@ -128,6 +129,7 @@ TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
 }
 
 RowName TableRules::mirror_of(Bytes key) const {
+  NDB_CHECK(mirrored());
   return RowName::of(filling_[0].table.id, filling_[0].converter.to(), key);
 }
 

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/check.h"
 #include "client/constraints/checks.h"
 #include "client/constraints/long_texts.h"
 #include "client/constraints/word_rows.h"
@@ -137,8 +138,10 @@ class Rules {
   explicit Rules(std::shared_ptr<const meta::Catalog> catalog) : catalog_(std::move(catalog)) {}
   const meta::Catalog& catalog() const { return *catalog_; }
   const TableRules& of(TableId id) {
-    return tables_.try_emplace(id, *catalog_, *catalog_->table(id)).first->second;
-  }  // REQUIRES: it exists
+    const meta::Table* table = catalog_->table(id);
+    NDB_CHECK(table != nullptr);
+    return tables_.try_emplace(id, *catalog_, *table).first->second;
+  }
 
  private:
   std::shared_ptr<const meta::Catalog> catalog_;

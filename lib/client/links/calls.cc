@@ -1,5 +1,6 @@
 #include "client/links/calls.h"
 
+#include "base/check.h"
 #include "base/text.h"
 #include "client/own_node_id.h"
 
@@ -12,7 +13,10 @@ CallId Calls::start(Call call) {
   return last_;
 }
 
-Result<std::string> Calls::take(CallId id) { return std::move(*calls_.extract(id).mapped().answer); }
+Result<std::string> Calls::take(CallId id) {
+  NDB_CHECK(answered(id));
+  return std::move(*calls_.extract(id).mapped().answer);
+}
 
 void Calls::flush(Time now, env::Outbox& out) {
   fresh_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "wire/certificates.h"
 #include "wire/messages.h"
@@ -81,6 +82,7 @@ void Links::keep_table_locks(Time now, env::Outbox& out) {
 }
 
 void Links::reach_all(Time now, env::Outbox& out) {
+  NDB_CHECK(context_.catalog != nullptr);
   for (const auto& [id, node] : context_.catalog->nodes) {
     if (node.type == meta::NodeType::data && node.state == meta::NodeState::in_sync) up(id, now, out);
   }
@@ -117,6 +119,7 @@ void Links::connect_peer(Peer& p, Time now, env::Outbox& out) {
   p.host = n->address;
   p.port = n->port;
   p.incarnation = n->incarnation;
+  NDB_CHECK(p.link == 0);
   p.state = Peer::State::connecting;
   p.since = now;
   p.connects++;
@@ -213,6 +216,7 @@ const Peer* Links::on_link_down(env::LinkId link) {
   link_end_[link] = {};
   if (p == nullptr || p->link != link) return nullptr;
   const bool was_up = p->state == Peer::State::up;
+  NDB_CHECK(was_up || p->state == Peer::State::greeting);
   p->state = Peer::State::idle;
   p->link = 0;
   p->lost = !p->closing;
@@ -276,6 +280,7 @@ bool Links::misses(const meta::Group& group) {
 }
 
 void Links::close(Peer& p, env::Outbox& out) {
+  NDB_CHECK(p.link != 0);
   p.closing = true;
   out.close(p.link);
 }

@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/check.h"
 #include "base/ids.h"
 #include "base/prefetch.h"
 #include "meta/catalog.h"
@@ -35,13 +36,13 @@ class Routing {
   // REQUIRES for all that follow: knows(table).
   // The write may have consequences or conditions (write_plan.h).
   bool needs_plan(TableId table, bool inserts, Bytes payload) const {
-    const TableRoutes& t = *routes(table);
+    const TableRoutes& t = known(table);
     return t.rules && (t.insert_rules || !inserts || payload.find(store::kReferenceMark) != Bytes::npos);
   }
-  View rules_view(TableId table) const { return routes(table)->rules_view; }
+  View rules_view(TableId table) const { return known(table).rules_view; }
   std::uint32_t row_bytes_max(TableId table) const;
   Route row(TableId table, std::uint64_t hash) const {
-    const TableRoutes& t = *routes(table);
+    const TableRoutes& t = known(table);
     return t.primaries[t.map[meta::bucket_of(hash)]];
   }
   void prefetch(TableId table, std::uint64_t hash) const {  // for row(); it needs no known table
@@ -49,15 +50,15 @@ class Routing {
   }
   // The primary of one fragment; node 0 when there is no such fragment.
   Route fragment(TableId table, FragmentId f) const {
-    const TableRoutes& t = *routes(table);
+    const TableRoutes& t = known(table);
     return f < t.primaries.size() ? t.primaries[f] : Route{};
   }
-  std::size_t fragments(TableId table) const { return routes(table)->primaries.size(); }
+  std::size_t fragments(TableId table) const { return known(table).primaries.size(); }
   // The fragments that a scan has to visit: all that some bucket reads from.
-  const std::vector<FragmentId>& scanned(TableId table) const { return routes(table)->scanned; }
+  const std::vector<FragmentId>& scanned(TableId table) const { return known(table).scanned; }
   // Where each bucket is read.
-  const std::vector<FragmentId>& read_places(TableId table) const { return routes(table)->map; }
-  View view(TableId table) const { return routes(table)->view; }
+  const std::vector<FragmentId>& read_places(TableId table) const { return known(table).map; }
+  View view(TableId table) const { return known(table).view; }
 
  private:
   struct TableRoutes {
@@ -70,6 +71,11 @@ class Routing {
     bool rules = false, insert_rules = false;
   };
   const TableRoutes* routes(TableId table) const { return table == last_table_ ? last_ : look_up(table); }
+  const TableRoutes& known(TableId table) const {
+    const TableRoutes* found = routes(table);
+    NDB_CHECK(found != nullptr);
+    return *found;
+  }
   const TableRoutes* look_up(TableId table) const;
 
   std::shared_ptr<const meta::Catalog> catalog_;

@@ -1,5 +1,6 @@
 #include "client/reads/keeper_link.h"
 
+#include "base/check.h"
 #include "base/probe.h"
 #include "base/text.h"
 #include "wire/snapshot.h"
@@ -30,6 +31,7 @@ NodeId KeeperLink::choose(Time now, env::Outbox& out) {
 }
 
 Failure KeeperLink::call(std::uint8_t flags, Time now, env::Outbox& out) {
+  NDB_CHECK(is_free());
   const NodeId node = choose(now, out);
   if (node == 0) return {Error::unreachable, "a snapshot needs a data node, and none answers"};
   if (const NodeId former = std::exchange(keeper_, node); former != node) {

@@ -1,5 +1,6 @@
 #include "client/reads/moment.h"
 
+#include "base/check.h"
 #include "wire/snapshot.h"
 
 namespace ndb::client {
@@ -26,6 +27,7 @@ Route Moment::choose_replica(TableId table, FragmentId fragment, Company company
 }
 
 Route Moment::route(const meta::Catalog& now, TableId table, FragmentId fragment, Company company) const {
+  NDB_CHECK(routing->knows(table));
   const meta::Catalog& then = routing->catalog();
   if (now.view == then.view) return choose_replica(table, fragment, company);
   const auto has_held_it = [&](NodeId id) {

@@ -1,5 +1,6 @@
 #include "client/reads/own_rounds.h"
 
+#include "base/check.h"
 #include "base/probe.h"
 
 namespace ndb::client {
@@ -34,6 +35,7 @@ void OwnRounds::call_all(wire::SnapshotStep step) {
 }
 
 bool OwnRounds::begin() {
+  NDB_CHECK(is_free());
   if (!context_.catalog) return false;
   if (rests_until_ != 0 || used_.size() >= limits::kClientEpochsMax / 2 || !find_members()) return false;
   holders_.insert(members_.begin(), members_.end());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/hash.h"
 
 namespace ndb::client {
@@ -22,6 +23,7 @@ void RowCache::set_capacity(std::size_t bytes) {
 }
 
 RowCache::Place RowCache::place_of(Generation generation, Bytes key) {
+  NDB_CHECK(!slots_.empty());
   constexpr std::uint64_t kSpread = 0x9e3779b97f4a7c15;
   const std::uint64_t hash = key_hash(key) + generation * kSpread;
   const std::size_t set = (hash >> 16) % (slots_.size() / kSlotsInSet);

@@ -421,6 +421,7 @@ void Scans::keep_batch(Scan& s, Bytes rows, std::uint32_t count) {
 }
 
 void Scans::scan_failed(Scan& s, Error e) {
+  NDB_CHECK(e != Error::ok);
   const bool gone = e == Error::no_such_table || e == Error::no_such_index;
   s.state = ScanState::failed;
   s.error = gone && s.options.snapshot != 0 ? Error::snapshot_table_changed : e;

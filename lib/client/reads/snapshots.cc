@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "client/own_node_id.h"
 #include "client/remedy.h"
 
@@ -11,6 +12,32 @@ namespace ndb::client {
 namespace {
 constexpr std::size_t kSnapshotKeyBytes = 16u << 10;  // in one call, about
 }  // namespace
+
+bool Snapshots::may_follow(Stage last, Stage next) {
+  using enum Stage;
+  switch (next) {
+    case queued:
+    case awaits_round:
+      return last == pausing;
+    case asked:
+      return last == queued;
+    case granted:
+      return last == asked;
+    case proposed:
+      return last == awaits_round;
+    case open:
+      return last == granted || last == proposed;
+    case pausing:
+    case failed:
+      return last < open;
+  }
+  return false;
+}
+
+void Snapshots::Snapshot::enter(Stage next) {
+  NDB_CHECK(may_follow(stage, next));
+  stage = next;
+}
 
 bool Snapshots::pause(Retries& retries, Time now) {
   if (retries.deadline == 0) retries.deadline = deadline_after(now, context_.options.deadline);
@@ -53,7 +80,7 @@ SnapshotId Snapshots::open() {
 
 SnapshotId Snapshots::propose() {
   const SnapshotId id = open();
-  all_.at(id).stage = Stage::awaits_round;
+  all_.at(id).enter(Stage::awaits_round);
   begin_own_round();
   return id;
 }
@@ -65,7 +92,7 @@ void Snapshots::begin_own_round() {
     Snapshot& s = all_.at(id);
     if (s.stage != Stage::awaits_round) continue;
     if (!has_begun) has_begun = rounds_.begin();
-    s.stage = *has_begun ? Stage::proposed : Stage::pausing;
+    s.enter(*has_begun ? Stage::proposed : Stage::pausing);
     s.routing = context_.routing;
     if (*has_begun) take_proposal(s);
   }
@@ -103,11 +130,11 @@ void Snapshots::run_own_rounds(Time now, env::Outbox& out) {
       take_proposal(s);
     } else if (news == OwnRounds::News::failed) {
       release(s);
-      s.stage = Stage::pausing;
+      s.enter(Stage::pausing);
     } else if (news == OwnRounds::News::confirmed) {
       s.own->is_proposed = false;
       s.opened_at = now;
-      s.stage = Stage::open;
+      s.enter(Stage::open);
     }
   }
   begin_own_round();
@@ -134,7 +161,7 @@ void Snapshots::attempt_failed(Snapshot& s, Failure f, Time now) {
   const bool again = is_temporary(f.error) && f.error != Error::single_user && f.error != Error::too_many_open &&
                      now - s.reached_at < context_.options.node_patience;
   if (f.error == Error::too_many_open) f.text = "too many snapshots are open";
-  s.stage = again && pause(s.retries, now) ? Stage::pausing : Stage::failed;
+  s.enter(again && pause(s.retries, now) ? Stage::pausing : Stage::failed);
   if (s.stage == Stage::failed)
     s.failure = blame_node_id(std::move(f), context_.catalog.get(), context_.options.node, context_.trouble);
 }
@@ -148,7 +175,7 @@ void Snapshots::talk_to_keeper(Time now, env::Outbox& out) {
   if (const auto answer = keeper_.take(now)) {
     each_in(Stage::asked, [&](Snapshot& s) {
       if (!*answer) return attempt_failed(s, answer->failure(), now);
-      s.stage = Stage::granted;
+      s.enter(Stage::granted);
       s.view = (*answer)->view;
       keeper_.use(s.epoch = (*answer)->epoch);
       context_.saw_view(s.view);
@@ -160,7 +187,7 @@ void Snapshots::talk_to_keeper(Time now, env::Outbox& out) {
     if (!asked && keeper_.is_free()) asked = keeper_.open(now, out);
     if (!asked) return;
     if (*asked) return attempt_failed(s, *asked, now);
-    s.stage = Stage::asked;
+    s.enter(Stage::asked);
     s.routing = context_.routing;
   });
   keeper_.renew(now, out);
@@ -185,7 +212,7 @@ Failure Snapshots::await_catalog(Snapshot& s, Time now) {
   s.number = ++last_;
   context_.moments[s.number] = make_moment(s, false);
   s.opened_at = now;
-  s.stage = Stage::open;
+  s.enter(Stage::open);
   return {};
 }
 
@@ -197,7 +224,7 @@ Failure Snapshots::advance(Snapshot& s, Time now) {
     return {};
   }
   if (!context_.catalog) return {Error::unreachable, context_.trouble};
-  s.stage = Stage::queued;
+  s.enter(Stage::queued);
   return {};
 }
 
@@ -231,6 +258,7 @@ ReadId Snapshots::read_along(SnapshotId id, TableId table, std::vector<Key> keys
 }
 
 Result<Snapshots::Images> Snapshots::take(ReadId id) {
+  NDB_CHECK(answered(id));
   Read r = std::move(reads_.extract(id).mapped());
   if (r.failure) return std::move(r.failure);
   return std::move(r.images);

@@ -89,6 +89,8 @@ class Snapshots {
     Time opened_at = 0;
     wire::SqlUser user;
     Failure failure;
+
+    void enter(Stage next);
   };
   struct Part {  // the keys of a read that one fragment has
     FragmentId fragment = 0;
@@ -106,6 +108,7 @@ class Snapshots {
     Failure failure;
   };
 
+  static bool may_follow(Stage last, Stage next);
   Failure advance(Snapshot& s, Time now);
   void talk_to_keeper(Time now, env::Outbox& out);
   void run_own_rounds(Time now, env::Outbox& out);
@@ -132,7 +135,7 @@ class Snapshots {
   NodeSet local_;                         // in this view:
   View local_view_ = 0;
   std::uint64_t last_ = 0;  // of ids and numbers
-  Time named_with_ = 0;  // the list of that time
+  Time named_with_ = 0;     // the list of that time
   bool busy_ = false, fresh_ = false;
 };
 
