@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "disk/backup_directory.h"
 #include "feed/archive.h"
 #include "os/daemon.h"
+#include "os/files.h"
 #include "os/ownership.h"
 #include "view/json_records.h"
 
@@ -14,7 +14,7 @@ namespace ndb::archive {
 namespace {
 
 constexpr const char* kLagFile = "lag";
-constexpr const char* kGapFile = "gap";  // for tools before release 1.2, with the id of the last backup
+constexpr const char* kGapFile = "gap";  // only its existence counts
 constexpr const char* kAccountsFile = "accounts-omitted";
 constexpr const char* kListFile = "segments";  // those that were written, one a line; their own epochs may be encrypted
 
@@ -119,9 +119,7 @@ Failure ArchiveFiles::write_upload_state(const UploadState& state) const {
   return write("uploaded", view::json_of_record(state), 0640);
 }
 
-Failure ArchiveFiles::note_gap() const {
-  return write(kGapFile, std::to_string(os::BackupDirectory::last_backup(backups_, true)));
-}
+Failure ArchiveFiles::note_gap() const { return write(kGapFile, ""); }
 
 bool ArchiveFiles::gap_is_noted() const { return os::exists(path(kGapFile)); }
 Failure ArchiveFiles::forget_gap() const { return os::remove_file(path(kGapFile)); }

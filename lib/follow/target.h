@@ -37,7 +37,7 @@ struct Target {
   Options options;
   Source source;
   std::shared_ptr<const meta::Catalog> catalog{};
-  Histories histories{};                                            // only then
+  Histories histories{};                                            // only if the source has events
   std::map<std::string, feed::Event, std::less<>> source_tables{};  // the last event of each
   std::deque<feed::Event> events{};                                 // that are still to be applied
   std::set<std::string> done{};                                     // the orders of the first one

@@ -32,7 +32,6 @@ std::string line_in_list(const std::string& folder, const meta::Database& d) {
   return d.details.any() ? line + " " + hex(block_hash(options_text(d))) : line;
 }
 
-// `keeps_comment`: the cluster cannot store one.
 void make_folder(const std::string& folder, const meta::Database& d) {
   const std::string path = in_data_directory(folder), options = path + "/" MY_DB_OPT_FILE, wanted = options_text(d);
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
