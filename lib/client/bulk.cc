@@ -153,6 +153,9 @@ void Batch::change(wire::Op op, const Table& t, Values row, std::uint64_t number
   add(op, t, t.shape().key_of(s.payload.view(), buffer), s.payload.view(), number);
 }
 
+void Batch::insert(const Table& t, Values row, std::uint64_t number) { change(wire::Op::insert, t, row, number); }
+void Batch::write(const Table& t, Values row, std::uint64_t number) { change(wire::Op::write, t, row, number); }
+
 void Batch::update(const Table& t, Values key, Changes changes, std::uint64_t number) {
   State& s = *state_;
   s.key.clear();

@@ -33,6 +33,8 @@ Result<std::shared_ptr<Cluster>> Cluster::connect(ClientOptions options, const M
   return std::shared_ptr<Cluster>(new Cluster(std::move(core)));
 }
 
+bool Table::stores_row(wire::Op op) { return op >= wire::Op::insert && op != wire::Op::remove; }
+
 Cluster::~Cluster() = default;
 
 bool Cluster::inherited() const { return core_->inherited(); }

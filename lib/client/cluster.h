@@ -22,6 +22,7 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -30,17 +31,33 @@
 #include "base/errors.h"
 #include "client/host.h"
 #include "client/machine.h"
+#include "client/types.h"
 #include "store/row.h"
 
 namespace ndb::feed {
 struct Batch;
 }
+namespace ndb::meta {
+struct Catalog;
+}
+namespace ndb::store {
+class SortOrder;
+}
+namespace ndb::wire {
+enum class Op : std::uint8_t;
+struct SqlUser;
+}  // namespace ndb::wire
 
 namespace ndb::client {
 
+class ClientMachine;
 class FeedReader;
 class SideTable;
 class Snapshot;
+struct Call;
+struct ClientCounts;
+struct ClientOptions;
+struct DerivedRow;
 struct FeedOptions;
 
 using store::Value;
@@ -104,11 +121,12 @@ class Table {
   const std::vector<std::shared_ptr<const store::SortOrder>>& orders() const { return orders_; }
   bool has_filled_columns() const { return has_filled_columns_; }  // filled_columns.h
   // Whether this client must not do that, because only an SQL server knows all rules of the table.
-  bool refuses(wire::Op op) const { return guarded_ && op >= wire::Op::insert && op != wire::Op::remove; }
+  bool refuses(wire::Op op) const { return guarded_ && stores_row(op); }
   explicit operator bool() const { return definition_ != nullptr; }
 
  private:
   friend class Cluster;
+  static bool stores_row(wire::Op op);
   std::shared_ptr<const meta::Table> definition_;
   std::shared_ptr<const store::RowShape> shape_;
   std::vector<Table> unique_, fulltext_, directories_;
@@ -149,9 +167,9 @@ class Transaction {
   // One value for each column, in definition order. A table without a primary key has a hidden one, which a new row
   // leaves out; the images of its rows have it in column definition().hidden_key(). A row may also leave out that
   // key and all dropped columns; its values then have their declared order (meta/declared.h).
-  Failure insert(const Table& t, Values row) { return change(wire::Op::insert, t, row); }
-  Failure write(const Table& t, Values row) { return change(wire::Op::write, t, row); }  // insert or replace
-  Failure replace(const Table& t, Values row) { return change(wire::Op::replace, t, row); }
+  Failure insert(const Table& t, Values row);
+  Failure write(const Table& t, Values row);  // insert or replace
+  Failure replace(const Table& t, Values row);
   // One value for each column of the primary key, in key order. ON UPDATE columns that `changes` lacks get the time.
   Failure update(const Table& t, Values key, Changes changes);
   Failure remove(const Table& t, Values key);
@@ -328,8 +346,8 @@ class Batch {
   Batch(Batch&&) noexcept;
   ~Batch();
   // `number` comes back with the error. An operation that cannot be encoded fails at once.
-  void insert(const Table& t, Values row, std::uint64_t number = 0) { change(wire::Op::insert, t, row, number); }
-  void write(const Table& t, Values row, std::uint64_t number = 0) { change(wire::Op::write, t, row, number); }
+  void insert(const Table& t, Values row, std::uint64_t number = 0);
+  void write(const Table& t, Values row, std::uint64_t number = 0);
   void update(const Table& t, Values key, Changes changes, std::uint64_t number = 0);
   void remove(const Table& t, Values key, std::uint64_t number = 0);
   void add(wire::Op op, const Table& t, Bytes key, Bytes payload, std::uint64_t number = 0);

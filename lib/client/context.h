@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "client/reads/moment.h"
+#include "client/types.h"
 #include "env/identity.h"
 #include "env/limits.h"
 #include "meta/catalog.h"
@@ -18,11 +19,6 @@ namespace ndb::client {
 
 // An owner that has not stepped the machine for so long has paused. That uses up no deadline.
 inline constexpr Time kOwnerPause = 100 * kMillisecond;
-
-struct Endpoint {
-  std::string host;
-  std::uint16_t port = 0;
-};
 
 struct ClientOptions {
   std::uint64_t session = 0;                     // 64 random bits, not 0: TxnId::session of all its transactions

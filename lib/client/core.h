@@ -16,6 +16,8 @@
 
 #include "client/alarms.h"
 #include "client/cluster.h"
+#include "client/host.h"
+#include "client/machine.h"
 #include "client/written_keys.h"
 
 namespace ndb::client::detail {

@@ -1,9 +1,14 @@
 #include "client/feed_reader.h"
 
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "client/definition_feed.h"
+#include "client/machine.h"
+#include "feed/redo_cursor.h"
 
 namespace ndb::client {
 
@@ -30,27 +35,110 @@ std::string why_unread(const meta::Node& n, const meta::Tenure& t, const Failure
 }
 }  // namespace
 
-FeedReader::FeedReader(FeedOptions options)
+class FeedReader::Impl {
+ public:
+  explicit Impl(FeedOptions options);
+  bool begin(Time now, Time deadline, ClientMachine& m);
+  const feed::Batch* step(Time now, ClientMachine& m);
+  void close(ClientMachine& m);
+  void find_head() {
+    head_ = head_wanted_ = 0;
+    head_rounds_ = 2;
+    state_outdated_ = state_call_ != 0;
+    next_state_ = 0;
+  }
+
+ private:
+  friend class FeedReader;
+  struct Log {
+    feed::RedoCursor cursor;
+    CallId call = 0;
+    std::uint64_t position = 0;  // of that call
+    Time not_before = 0;
+  };
+  struct Source {  // of one tenure's changes
+    meta::Tenure tenure;
+    std::size_t turn = 0;  // of the member that is read
+    std::uint32_t incarnation = 0;
+    std::vector<Log> logs;         // by worker
+    std::map<NodeId, Epoch> gaps;  // members that lack the next epoch
+    Time not_before = 0, progress = 0;
+    NodeId node() const { return tenure.members[turn % tenure.members.size()]; }
+  };
+  void poll_state(Time now, ClientMachine& m);
+  void on_state(Result<std::string> answer, ClientMachine& m);
+  void update_sources(ClientMachine& m);
+  void read(Source& s, Time now, ClientMachine& m);
+  bool read_log(Source& s, WorkerId worker, Time now, ClientMachine& m);
+  void next_member(Source& s, Time now, ClientMachine& m);
+  bool seeks_oldest() const { return options_.after == FeedOptions::kOldest && !delivered_; }
+  bool has_left(const Source& s, NodeId member, const meta::Catalog& c) const;
+  Epoch lacking_until(const Source& s, const meta::Catalog& c) const;
+  void on_gap(Epoch available_after);
+  bool follow_definitions(Time now, ClientMachine& m);
+  const feed::Batch* deliver();
+  const feed::Batch* build();
+
+  const FeedOptions options_;
+  feed::BatchBuilder builder_;
+  std::optional<DefinitionFeed> definitions_;  // if they are wanted
+  Epoch through_ = 0;
+  bool begun_ = false, delivered_ = false;
+  Failure failure_;
+  std::string trouble_;
+
+  wire::FeedState state_{};
+  meta::History history_;
+  CallId state_call_ = 0;
+  bool state_outdated_ = false;  // that call is older than find_head()
+  NodeId state_node_ = 0;        // it asks this one, or the next
+  Time next_state_ = 0, next_epoch_ = 0;
+  Epoch wanted_ = 0;  // to become durable
+  Epoch head_ = 0, head_wanted_ = 0;
+  int head_rounds_ = 0;
+
+  std::map<std::pair<Version, GroupId>, Source> sources_;
+  std::unique_ptr<feed::Slicer> slicer_;
+  Writer entries_;
+  feed::Batch batch_;
+};
+
+FeedReader::FeedReader(FeedOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
+FeedReader::FeedReader(FeedReader&&) noexcept = default;
+FeedReader::~FeedReader() = default;
+
+bool FeedReader::begin(Time now, Time deadline, ClientMachine& m) { return impl_->begin(now, deadline, m); }
+const feed::Batch* FeedReader::step(Time now, ClientMachine& m) { return impl_->step(now, m); }
+void FeedReader::close(ClientMachine& m) { impl_->close(m); }
+void FeedReader::find_head() { impl_->find_head(); }
+bool FeedReader::has_more_slices() const { return impl_->slicer_ != nullptr; }
+Epoch FeedReader::head() const { return impl_->head_; }
+Epoch FeedReader::position() const { return impl_->batch_.epoch; }
+Epoch FeedReader::durable() const { return impl_->state_.durable; }
+const Failure& FeedReader::failure() const { return impl_->failure_; }
+const std::string& FeedReader::trouble() const { return impl_->trouble_; }
+
+FeedReader::Impl::Impl(FeedOptions options)
     : options_(std::move(options)), builder_(options_.tables, options_.known, options_.resumes) {
   if (options_.runs) builder_.deliver_runs();
   if (options_.tables.empty() && !options_.definitions) builder_.omit_accounts();
   find_head();
 }
 
-void FeedReader::close(ClientMachine& m) {
+void FeedReader::Impl::close(ClientMachine& m) {
   m.calls().cancel(std::exchange(state_call_, 0));
   sign_off(state_node_, m);
   for (auto& [id, s] : sources_) next_member(s, 0, m);
   if (definitions_) definitions_->close(m);
 }
 
-bool FeedReader::begin(Time now, Time deadline, ClientMachine& m) {
+bool FeedReader::Impl::begin(Time now, Time deadline, ClientMachine& m) {
   poll_state(now, m);
   if (!begun_ && !failure_ && now >= deadline) failure_ = {Error::unreachable, "the feed could not begin: " + trouble_};
   return begun_ || failure_;
 }
 
-const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
+const feed::Batch* FeedReader::Impl::step(Time now, ClientMachine& m) {
   if (failure_ || !m.catalog()) return nullptr;
   if (slicer_) {
     batch_.events.clear();
@@ -75,7 +163,7 @@ const feed::Batch* FeedReader::step(Time now, ClientMachine& m) {
 }
 
 // False: the definitions of the next epochs are not known yet.
-bool FeedReader::follow_definitions(Time now, ClientMachine& m) {
+bool FeedReader::Impl::follow_definitions(Time now, ClientMachine& m) {
   if (!options_.definitions) {
     const Epoch seen = std::max(m.epoch(), +state_.epoch);
     builder_.follow(m.catalog()->databases, seen);
@@ -101,14 +189,14 @@ bool FeedReader::follow_definitions(Time now, ClientMachine& m) {
 
 // Whether the reader gives up this member's log. One that needs a certain epoch waits for a stopped node until the
 // operator disables or removes it.
-bool FeedReader::has_left(const Source& s, NodeId member, const meta::Catalog& c) const {
+bool FeedReader::Impl::has_left(const Source& s, NodeId member, const meta::Catalog& c) const {
   const meta::Node* n = c.node(member);
   if (n == nullptr || n->type != meta::NodeType::data) return true;
   return n->disabled || (seeks_oldest() && is_stopped_outside(*n, s.tenure));
 }
 
 // The epoch up to which no member can supply the tenure's changes; 0 = some member may have the next one.
-Epoch FeedReader::lacking_until(const Source& s, const meta::Catalog& c) const {
+Epoch FeedReader::Impl::lacking_until(const Source& s, const meta::Catalog& c) const {
   Epoch first = s.tenure.until;
   for (const NodeId member : s.tenure.members) {
     if (const auto gap = s.gaps.find(member); gap != s.gaps.end()) {
@@ -120,7 +208,7 @@ Epoch FeedReader::lacking_until(const Source& s, const meta::Catalog& c) const {
   return first == meta::Tenure::kOpen ? 0 : first;
 }
 
-void FeedReader::on_gap(Epoch available_after) {
+void FeedReader::Impl::on_gap(Epoch available_after) {
   if (seeks_oldest()) {
     batch_.epoch = through_ = available_after;
     return;
@@ -132,7 +220,7 @@ void FeedReader::on_gap(Epoch available_after) {
 
 // ---- what is durable
 
-void FeedReader::poll_state(Time now, ClientMachine& m) {
+void FeedReader::Impl::poll_state(Time now, ClientMachine& m) {
   if (state_call_ != 0 && m.calls().answered(state_call_)) on_state(m.calls().take(std::exchange(state_call_, 0)), m);
   if (state_call_ != 0 || now < next_state_) return;
   if (now >= next_epoch_) {
@@ -159,7 +247,7 @@ void FeedReader::poll_state(Time now, ClientMachine& m) {
   state_call_ = m.calls().start({state_node_, 0, wire::Type::feed_state, std::string(w.view()), kMemberPatience});
 }
 
-void FeedReader::on_state(Result<std::string> answer, ClientMachine& m) {
+void FeedReader::Impl::on_state(Result<std::string> answer, ClientMachine& m) {
   if (std::exchange(state_outdated_, false)) return;
   Reader r(answer ? Bytes(*answer) : Bytes());
   const auto state = r.get<wire::FeedState>();
@@ -193,7 +281,7 @@ void FeedReader::on_state(Result<std::string> answer, ClientMachine& m) {
 
 // ---- the logs
 
-void FeedReader::update_sources(ClientMachine& m) {
+void FeedReader::Impl::update_sources(ClientMachine& m) {
   for (auto& [id, s] : sources_) s.tenure.until = 0;
   for (const meta::Tenure& t : history_.tenures) {
     if (t.until > through_) sources_[{t.began, t.group}].tenure = t;
@@ -204,14 +292,14 @@ void FeedReader::update_sources(ClientMachine& m) {
   std::erase_if(sources_, [](const auto& s) { return s.second.tenure.until == 0; });
 }
 
-void FeedReader::next_member(Source& s, Time now, ClientMachine& m) {
+void FeedReader::Impl::next_member(Source& s, Time now, ClientMachine& m) {
   for (const Log& log : s.logs) m.calls().cancel(log.call);
   s.logs.clear();
   s.turn++;
   s.not_before = now + limits::kConnectRetry;
 }
 
-void FeedReader::read(Source& s, Time now, ClientMachine& m) {
+void FeedReader::Impl::read(Source& s, Time now, ClientMachine& m) {
   if (now < s.not_before) return;
   if (s.gaps.contains(s.node()) || has_left(s, s.node(), *m.catalog())) return next_member(s, 0, m);
   const meta::Node* node = m.catalog()->node(s.node());
@@ -229,7 +317,7 @@ void FeedReader::read(Source& s, Time now, ClientMachine& m) {
 }
 
 // False: another member has to be asked.
-bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m) {
+bool FeedReader::Impl::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m) {
   Log& log = s.logs[worker];
   if (log.call != 0 && m.calls().answered(log.call)) {
     const auto answer = m.calls().take(std::exchange(log.call, 0));
@@ -262,7 +350,7 @@ bool FeedReader::read_log(Source& s, WorkerId worker, Time now, ClientMachine& m
   return true;
 }
 
-const feed::Batch* FeedReader::deliver() {
+const feed::Batch* FeedReader::Impl::deliver() {
   Epoch upto = definitions_ ? std::min(+state_.durable, definitions_->last_epoch_like(through_ + 1)) : state_.durable;
   std::uint64_t time_ms = sources_.empty() ? state_.time_ms : UINT64_MAX;
   for (const auto& [id, s] : sources_) {
@@ -291,7 +379,7 @@ const feed::Batch* FeedReader::deliver() {
   return build();
 }
 
-const feed::Batch* FeedReader::build() {
+const feed::Batch* FeedReader::Impl::build() {
   if (slicer_ && !slicer_->take(&entries_)) slicer_.reset();
   if (options_.spill != nullptr) failure_ = options_.spill->failure();
   if (!failure_) failure_ = builder_.build(entries_.view(), &batch_);

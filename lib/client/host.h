@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/ids.h"
+#include "client/types.h"
 #include "env/machine.h"
 
 namespace ndb::client {
@@ -25,7 +26,5 @@ class Host {
   // Whether another process made it, and this one has only the copy that fork() gave it.
   virtual bool inherited() const { return false; }
 };
-
-using MakeHost = std::function<std::unique_ptr<Host>(env::Machine&)>;
 
 }  // namespace ndb::client

@@ -13,6 +13,10 @@
 #include "client/cluster.h"
 #include "store/long_value.h"
 
+namespace ndb::store {
+struct LongValue;
+}
+
 namespace ndb::client {
 
 class Numbers;

@@ -16,17 +16,13 @@
 #include "client/known_branches.h"
 #include "client/portion.h"
 #include "client/reply.h"
+#include "client/types.h"
 #include "wire/client_names.h"
 
 namespace ndb::client {
 
 class RebuiltTable;
 struct SlotReplay;
-
-using Handle = std::uint32_t;  // a slot
-inline constexpr Handle kNoHandle = UINT32_MAX;
-
-inline constexpr Time kNodesLockWait = -1;  // ClientMachine::set_lock_wait()
 
 struct RequestResult {
   Handle handle = kNoHandle;

@@ -183,6 +183,10 @@ Failure Transaction::change(wire::Op op, const Table& t, Values row) {
   return add(op, t, t.shape().key_of(payload_.view(), buffer), payload_.view());
 }
 
+Failure Transaction::insert(const Table& t, Values row) { return change(wire::Op::insert, t, row); }
+Failure Transaction::write(const Table& t, Values row) { return change(wire::Op::write, t, row); }
+Failure Transaction::replace(const Table& t, Values row) { return change(wire::Op::replace, t, row); }
+
 Failure Transaction::update(const Table& t, Values key, Changes changes) {
   key_.clear();
   payload_.clear();

@@ -73,8 +73,7 @@ bool Transactions::follows_old_catalog(const Slot& s, const wire::ExecuteReply& 
 [[gnu::always_inline]] inline void Transactions::finish_answered(Slot& s, Handle h, const wire::ExecuteReply& head,
                                                                  Error error) {
   const bool is_aborted = head.state == wire::TxnState::aborted;
-  if (is_aborted && !s.txn.begun &&
-      s.request.undoable()) {  // nothing else is lost: the next request begins another transaction
+  if (is_aborted && !s.txn.begun && s.request.undoable()) {  // the next request begins another transaction
     drop_number(s);
     s.attempt.inside = false;
     if (fail_alone(s, h, error)) return;

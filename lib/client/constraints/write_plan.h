@@ -19,27 +19,10 @@
 
 #include "client/reads/scans.h"
 #include "client/constraints/table_rules.h"
+#include "client/types.h"
 #include "wire/messages.h"
 
 namespace ndb::client {
-
-enum class Intent : std::uint8_t {
-  write,
-  replay,                // of changes that have passed their constraints elsewhere, and bring cascades and parts along
-  restore,               // the same, but the long values that a row gives up lose their parts
-  unchecked,             // the writer tests checks and foreign keys afterwards; nothing cascades
-  without_foreign_keys,  // they are not tested, and nothing cascades; checks apply
-  // The request reads rows of a table that is being altered:
-  fill,    // each gets its rows in the tables that are being filled
-  verify,  // each must have them, and obey the new constraints
-};
-
-// Why InnoDB would refuse a cascade. The plan runs it all the same, as it does for the other front ends.
-enum class CascadeLimit : std::uint8_t {
-  none,
-  depth,      // it has more than 15 levels
-  own_table,  // an update leads to another update of its table
-};
 
 // What a plan has found out, besides its operations.
 struct Findings {

@@ -1,6 +1,7 @@
 #include "client/reads/aggregate.h"
 
 #include "base/text.h"
+#include "store/groups.h"
 #include "store/text.h"
 
 namespace ndb::client {
@@ -36,6 +37,15 @@ Result<Aggregates> aggregate(Cluster& cluster, const Table& t, const AggregateOp
 Result<Aggregates> aggregate(Snapshot& snapshot, const Table& t, const AggregateOptions& options) {
   const auto start = [&](const ScanOptions& o) { return snapshot.scan(t, o); };
   return Aggregates::compute(t, options, start);
+}
+
+std::size_t Aggregates::size() const { return groups_->size(); }
+Value Aggregates::key(std::size_t group, std::size_t place) const { return groups_->key(group, place); }
+std::uint64_t Aggregates::count(std::size_t group, std::size_t n) const { return groups_->aggregate(n).count(group); }
+bool Aggregates::has_other_spellings() const { return groups_->has_other_spellings(); }
+
+store::ExactSum Aggregates::sum(std::size_t group, std::size_t n) const {
+  return groups_->aggregate(n).exact_sum(group);
 }
 
 Value Aggregates::extreme(std::size_t group, std::size_t n, std::string* scratch) const {

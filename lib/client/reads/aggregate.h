@@ -12,6 +12,8 @@
 #include <optional>
 
 #include "client/reads/snapshot.h"
+#include "store/aggregation.h"
+#include "store/exact_sum.h"
 #include "store/groups.h"
 
 namespace ndb::client {
@@ -23,7 +25,7 @@ struct AggregateOptions {
   std::vector<std::uint16_t> group_by{};  // columns. Nulls form one group, and texts follow their collations
   std::vector<Aggregate> aggregates{};
   std::string filter{};                          // store/filter.h
-  std::optional<RangeOptions> range{};           // index_range.h; range_of_filter.h finds one for a filter
+  std::optional<RangeOptions> range{};           // index_range.h
   std::size_t bytes_max = limits::kGroupsBytes;  // of the groups in this process; beyond it: too_many_groups
   std::function<bool()> interrupted{};           // asked now and then; if true, the call fails with `cancelled`
   // As in store::Aggregation. The call fails with value_out_of_range if one is undecided for some row.
@@ -38,19 +40,19 @@ class Aggregates {
   static Result<Aggregates> compute(const Table& t, const AggregateOptions& options,
                                     const std::function<Result<Scan>(const ScanOptions&)>& start);
 
-  std::size_t size() const { return groups_->size(); }
-  Value key(std::size_t group, std::size_t place) const { return groups_->key(group, place); }  // in group_by
+  std::size_t size() const;
+  Value key(std::size_t group, std::size_t place) const;  // in group_by
   // Of count_rows the rows; of any other aggregate, the values that were not null.
-  std::uint64_t count(std::size_t group, std::size_t n) const { return groups_->aggregate(n).count(group); }
+  std::uint64_t count(std::size_t group, std::size_t n) const;
   // The value of any aggregate, as SQL prints it; nothing = null. An exact average has four more digits than its
   // column. The sum of a date or a time is that of its days or microseconds (store/value.h).
   std::optional<std::string> text(std::size_t group, std::size_t n) const;
   // REQUIRES: min or max. Null if there was no value. It may view `scratch`.
   Value extreme(std::size_t group, std::size_t n, std::string* scratch) const;
   // REQUIRES: sum or avg, not of FLOAT or DOUBLE. The sum, also for avg; that of a decimal without its point.
-  store::ExactSum sum(std::size_t group, std::size_t n) const { return groups_->aggregate(n).exact_sum(group); }
+  store::ExactSum sum(std::size_t group, std::size_t n) const;
   // Whether a key, a minimum or a maximum is one of several equal texts, such as 'a' and 'A'.
-  bool has_other_spellings() const { return groups_->has_other_spellings(); }
+  bool has_other_spellings() const;
 
  private:
   Table table_;  // owns the shape of the groups

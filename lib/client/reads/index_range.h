@@ -7,6 +7,7 @@
 //   o.range = r;
 //   auto scan = cluster->scan(t, o);                                       // from Oslo, from 30 on, the youngest first
 #pragma once
+#include <map>
 #include <optional>
 
 #include "client/cluster.h"

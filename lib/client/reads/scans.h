@@ -19,57 +19,14 @@
 #include "client/links/calls.h"
 #include "client/context.h"
 #include "client/links/links.h"
+#include "client/types.h"
 #include "store/projection.h"
 #include "store/sort_order.h"
 #include "wire/messages.h"
-#include "wire/skip_locked.h"
-
-namespace ndb::store {
-class Groups;
-}
 
 namespace ndb::client {
 
-using ScanHandle = std::uint32_t;
-inline constexpr ScanHandle kNoScan = UINT32_MAX;
-
 enum class ScanState : std::uint8_t { running, finished, failed };
-
-// The rows between two places of an ordered index, in its order; client/reads/index_range.h makes it.
-struct RangeOptions {
-  std::uint64_t index = 0;  // meta::OrderedIndex::id
-  std::string first, last;  // store::SortPlace
-  bool behind_first = false, behind_last = true;
-  bool descending = false;   // from the last place back to the first
-  std::uint32_t wanted = 0;  // about so many rows are needed, and no more are fetched at first; 0 = unknown
-};
-
-struct ScanOptions {
-  std::string filter{};  // store/filter.h; empty = all rows
-  bool count_only = false;
-  bool summary = false;  // instead of rows a description of each fragment (wire::kScanSummary)
-  std::optional<RangeOptions> range{};
-  std::uint16_t batch_rows = 0;  // 0 = the server's choice
-  std::uint32_t parallel = limits::kClientScanParallel;
-  std::uint8_t flags = 0;  // wire::kScanUncommitted, wire::kScanRetired
-  // False, without a range: each batch has a moment of its own. Such a scan holds nothing, and is never too old.
-  bool stable = true;
-  std::uint64_t snapshot = 0;  // set by Snapshot::scan(): the rows of all fragments are those of one moment
-  // The columns that the owner reads; none = all. Data nodes may leave out the others, whose values then mean nothing.
-  // Those of the primary key and of the range's index always come.
-  std::vector<std::uint16_t> columns{};
-  // Set by aggregate() (aggregate.h): the data nodes aggregate the rows, and the scan merges their groups into these,
-  // which are complete when it has finished. It returns only an empty row now and then, so that its owner can stop.
-  std::shared_ptr<store::Groups> groups{};
-  // False: an equality in a global index asks every fragment. A scan that relies on locks needs that, because the
-  // commit that it has waited for may not have reached the index's directory yet.
-  bool uses_directory = true;
-  // In an SQL server: an interrupted range goes on behind its last row, even if rows have moved across that place.
-  // InnoDB's reads outside a snapshot miss or repeat such rows, too.
-  bool allows_moved_rows = false;
-  // Of a range: data nodes may leave out the rows that other transactions have locked.
-  std::optional<wire::SkipLocked> skip_locked{};
-};
 
 class Scans {
  public:

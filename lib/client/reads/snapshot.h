@@ -25,6 +25,8 @@
 
 namespace ndb::client {
 
+class Snapshots;
+
 class Snapshot {
  public:
   Snapshot() = default;  // a closed one
@@ -69,12 +71,12 @@ class Snapshot {
   Failure await_moment(bool takes_proposal);  // or, with that, a proposal that is new
   struct Expected {
     TableId table = 0;
-    Snapshots::Key key;
+    SnapshotKey key;
     ReadId read = 0;           // 0: it has not been asked for
     std::uint64_t number = 0;  // of the moment of that read
   };
-  Result<Snapshots::Images> read_once(const Table& t, std::span<const std::string> keys);
-  ReadId begin_read(Snapshots& all, TableId table, std::vector<Snapshots::Key> keys);
+  Result<std::vector<std::string>> read_once(const Table& t, std::span<const std::string> keys);
+  ReadId begin_read(Snapshots& all, TableId table, std::vector<SnapshotKey> keys);
 
   std::shared_ptr<detail::Core> core_;
   std::vector<Expected> expected_;

@@ -19,19 +19,14 @@
 
 #include "client/reads/keeper_link.h"
 #include "client/reads/own_rounds.h"
+#include "client/types.h"
 #include "wire/snapshot.h"
 
 namespace ndb::client {
 
-using SnapshotId = std::uint64_t;  // 0 = none
-using ReadId = std::uint64_t;
-
 class Snapshots {
  public:
-  struct Key {
-    std::uint64_t hash = 0;
-    std::string bytes;
-  };
+  using Key = SnapshotKey;
   using Images = std::vector<std::string>;  // one for each key; empty = there was no such row
 
   Snapshots(Context& context, Links& links, Calls& calls) : context_(context), links_(links), calls_(calls) {}
