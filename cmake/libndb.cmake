@@ -48,20 +48,6 @@ endfunction()
 set(headers "")
 ndb_add_header(ndb.h headers)
 
-# Releases up to 1.2 installed these without their subfolders. A header at each of those paths forwards to the present one.
-foreach(header client/constraints/checks.h client/constraints/directory.h client/constraints/long_texts.h
-               client/constraints/search_batch.h client/constraints/table_rules.h client/constraints/word_rows.h
-               client/constraints/write_plan.h client/links/calls.h client/links/catalog_fetcher.h client/links/gatherer.h
-               client/links/heartbeats.h client/links/links.h client/links/routing.h client/reads/aggregate.h
-               client/reads/index_range.h client/reads/keeper_link.h client/reads/lookup_round.h client/reads/moment.h
-               client/reads/range_of_filter.h client/reads/scans.h client/reads/snapshot.h client/reads/snapshots.h)
-  ndb_add_header(${header} headers)
-  string(REGEX REPLACE "/[a-z]+/" "/" released ${header})
-  cmake_path(GET released PARENT_PATH folder)
-  file(CONFIGURE OUTPUT forwarding/${released} CONTENT "#pragma once\n#include \"${header}\"\n")
-  install(FILES ${CMAKE_BINARY_DIR}/forwarding/${released} DESTINATION include/ndb/${folder} COMPONENT development)
-endforeach()
-
 include(GNUInstallDirs)
 foreach(header IN LISTS headers)
   get_filename_component(folder ${header} DIRECTORY)

@@ -25,12 +25,20 @@ compile() {
   [[ $(pkg-config --libs ndb) != *raft* ]]
 }
 
-@test "every header path of releases 1.0.1 to 1.2.0 compiles" {
-  # errors.def is a table, which expects its macro.
-  sed 's/.*/#include "&"/; /\.def/s/.*/#define NDB_ERROR(...)\n&\n#undef NDB_ERROR/' \
-    "$ROOT/tests/fixtures/api"/headers-*.txt >"$BATS_TEST_TMPDIR/all.cc"
-  [ "$(grep -c include "$BATS_TEST_TMPDIR/all.cc")" -eq 110 ]
-  compile -fsyntax-only "$BATS_TEST_TMPDIR/all.cc"
+@test "at most 40 headers are installed, and each one that the manual names compiles alone" {
+  [ "$(find "$PREFIX/include" -type f | wc -l)" -le 40 ]
+  mapfile -t headers < <(grep -oE '[a-z_/]+/[a-z_]+\.h\b' "$ROOT/docs/CPP.md" | sort -u)
+  [ "${#headers[@]}" -ge 14 ]
+  for header in "${headers[@]}"; do
+    compile -fsyntax-only -x c++ - <<<"#include <$header>"
+  done
+}
+
+@test "the examples and the names of the manual compile and link" {
+  cd "$BATS_TEST_TMPDIR" || return 1
+  awk -f "$ROOT/tests/fixtures/api/examples.awk" "$ROOT/docs/CPP.md" >examples.cc
+  [ "$(grep -c '^ndb::Failure example' examples.cc)" -ge 7 ]
+  compile examples.cc "$ROOT/tests/fixtures/api/names.cpp" -o examples
 }
 
 @test "the programs of release 1.0.1's README and of the manual insert their row" {
