@@ -15,7 +15,7 @@ constexpr std::string_view kReplicaFile = "ndb_replica", kPositionPrefix = "gtid
 
 // Empty: this server has none.
 std::string own_position_table() {
-  return std::string(trim(*os::read_file(in_data_directory(kReplicaFile), meta::kLongNameBytesMax)));
+  return std::string(trim(text_of_file(in_data_directory(kReplicaFile), meta::kLongNameBytesMax)));
 }
 
 // MariaDB's list that says in which table the transactions of each engine store the position.

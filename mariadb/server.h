@@ -11,6 +11,7 @@
 #include "base/errors.h"
 #include "base/text.h"
 #include "commands.h"
+#include "os/files.h"
 
 namespace ndb::mariadb {
 
@@ -59,6 +60,12 @@ inline void warn_as_unportable(THD* thd, const std::string& text) { warn(thd, te
 inline LEX_CSTRING lex_string(const std::string& text) { return {text.c_str(), text.size()}; }
 
 inline std::string in_data_directory(std::string_view name) { return mysql_real_data_home + std::string(name); }
+
+// Empty: the file is missing, too large or unreadable.
+inline std::string text_of_file(const std::string& path, std::size_t bytes_max = std::size_t{1} << 30) {
+  Result<std::string> text = os::read_file(path, bytes_max);
+  return text ? std::move(*text) : std::string();
+}
 
 // Of what the engine does not support; the client gets error 1235.
 inline Failure unsupported(const std::string& what) {

@@ -90,8 +90,9 @@ Result<bool> RowWriter::advance(Time now, client::ClientMachine& m) {
     if (!r) return false;
     sent_ = false;
     if (r->state != (stage_ == Stage::commit ? wire::TxnState::committed : wire::TxnState::open)) {
+      if (r->error == Error::ok) return Error::txn_aborted;
       const bool explained = r->findings != nullptr && r->findings->refusal.error == r->error;
-      return explained ? r->findings->refusal : Failure{r->error == Error::ok ? Error::txn_aborted : r->error, {}};
+      return explained ? r->findings->refusal : Failure{r->error, {}};
     }
     stored_.clear();
     Error e;

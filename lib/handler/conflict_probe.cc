@@ -124,7 +124,9 @@ Failure ConflictProbe::name_index(Failure failure, Bytes image) {
     }
   }
   for (const Bytes suspect : suspects) {
-    const std::optional<Conflict> conflict = *find({.image = suspect, .unique_only = true});
+    const auto found = find({.image = suspect, .unique_only = true});
+    if (!found) continue;
+    const std::optional<Conflict>& conflict = *found;
     if (!conflict) continue;
     const std::string& index = table_.definition().unique[conflict->key - 1].name;
     failure.text = failure.sentence() + ": '" + index + "' of table '" + table_.name() + "'";

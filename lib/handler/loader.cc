@@ -99,6 +99,7 @@ Result<Verdict> Loader::insert_unprobed(NewRow row) {
 
 Result<Verdict> Loader::insert_or_skip(const NewRow& row, const RowWriter::NextRows& next) {
   Result<Verdict> verdict = writer_.insert(row, next);
+  if (!verdict) return verdict;
   Verdict& refusal = *verdict;
   if (!refusal || refusal->is_number_taken()) return verdict;
   skipped_.push_back(std::move(*refusal));
@@ -111,6 +112,7 @@ Result<Verdict> Loader::replace(const NewRow& row, const RowWriter::NextRows& ne
   Table& table = writer_.table();
   for (;;) {
     Result<Verdict> verdict = writer_.insert(row, next);
+    if (!verdict) return verdict;
     const Verdict& refusal = *verdict;
     if (!refusal || !refusal->duplicate_key || refusal->is_number_taken()) return verdict;
     const bool is_last_key = refusal->duplicate_key == table.conflicts().keys().back();
@@ -129,8 +131,9 @@ Result<std::string> Loader::conflicting_row(Bytes image) {
   RowSource row(buffer_.transaction(), table.rows(), {.lock = client::Lock::exclusive, .recalls = true});
   const Failure failure = buffer_.attempt([&] {
     const auto found = table.conflicts().find({.image = image, .lock = client::Lock::exclusive});
+    if (!found) return found.failure();
     const std::optional<Conflict>& conflict = *found;
-    return conflict ? row.by_key(conflict->primary_key) : found.failure();
+    return conflict ? row.by_key(conflict->primary_key) : Failure{};
   });
   if (failure) return failure;
   if (row.at_end()) return Error::row_changed;

@@ -50,6 +50,7 @@ Failure Prefetcher::fetch_batch(client::Wait wait) {
     note_rows(static_cast<double>(keys.size() * TableCopy::kRowsPerKey));
     auto found = locking.lock == client::Lock::none ? x_.read_view().committed().look_up(lookups(), keys)
                                                     : lock_and_look_up(x_, table_, lookups(), keys, locking);
+    if (!found) return found;
     for (LookupCache::Rows& rows : *found) {
       if (rows && Reader(*rows).u32() + sizeof(std::uint32_t) < rows->size()) sort(*rows);
     }

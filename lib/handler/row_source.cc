@@ -13,6 +13,13 @@ constexpr std::size_t kFirstInOrder = 1024;  // of rows in the order of an index
 constexpr std::size_t kRowsUninterrupted = 64;
 constexpr std::uint32_t kBatchesAhead = 12;
 constexpr int kStartsMax = 8;  // of a scan whose first rows change their order before they are locked
+
+// A filter that does not parse lets every row pass. The data nodes refuse a scan that has it.
+store::Filter filter_or_none(Bytes code, const store::RowShape& shape) {
+  Result<store::Filter> filter = store::Filter::parse(code, shape);
+  return filter ? std::move(*filter) : store::Filter();
+}
+
 }  // namespace
 
 void RowSource::Queue::push(Bytes image) {
@@ -202,7 +209,7 @@ void RowSource::copied(TableCopy& copy, std::vector<std::uint16_t> columns, std:
   copied_row_ = TableCopy::kNone;
   equal_columns_ = std::move(columns);
   equal_ = std::move(stored);
-  if (equal_columns_.empty()) filter_ = *store::Filter::parse(filter, table_.shape());
+  if (equal_columns_.empty()) filter_ = filter_or_none(filter, table_.shape());
   next_copied();
 }
 
@@ -510,7 +517,7 @@ Failure RowSource::check_end_of_range() {
 
 // Whether the data nodes would return this row.
 bool RowSource::matches(Bytes image) {
-  if (!filter_) filter_ = *store::Filter::parse(options_.filter, table_.shape());
+  if (!filter_) filter_ = filter_or_none(options_.filter, table_.shape());
   if (!filter_->matches(image)) return false;
   if (!options_.range) return true;
   const client::RangeOptions& r = *options_.range;

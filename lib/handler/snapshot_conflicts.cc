@@ -92,9 +92,13 @@ void SnapshotConflicts::suspect_parents(const Write& write, Bytes before) {
     if (reference.pending || reference.keyed != reference.parent) continue;
     if (!before.empty() && std::ranges::all_of(reference.key->columns, stays)) continue;
     client::Table& parent = parents_[reference.key->parent];
-    if (!parent) parent = *x_.cluster().known_table(reference.key->parent);
+    if (!parent) {
+      const Result<client::Table> known = x_.cluster().known_table(reference.key->parent);
+      if (!known) continue;
+      parent = *known;
+    }
     const std::optional<client::RowName> name = reference.parent_of(rules->shape, write.image);
-    if (!parent || !name || name->key.empty()) continue;
+    if (!name || name->key.empty()) continue;
     if (x_.writes().own(parent.id(), name->key) == nullptr) add(suspects_, parent, name->key);
   }
 }

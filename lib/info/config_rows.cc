@@ -69,12 +69,13 @@ Failure fill_config_values(const Sources& sources, Contents* out) {
     if (!generations.contains(n.generation))
       generations.emplace(n.generation, sources.management.configuration(n.generation));
     const Result<config::Config>& at_start = generations.at(n.generation);
-    if (!at_start) {
+    config::Values values;
+    if (at_start) {
+      take_values(*at_start, n.id, false, &values);
+    } else {
       out->warnings.push_back(fmt::format("the values that node {} read at its start are missing: {}", n.id,
                                           at_start.failure().sentence()));
     }
-    config::Values values;
-    take_values(*at_start, n.id, false, &values);
     take_values(*newest, n.id, true, &values);
     apply_live_values(*json, n.id, &values);
     for (const auto& [name, value] : values) {

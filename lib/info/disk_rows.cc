@@ -26,6 +26,7 @@ wire::DiskReport::File worst_of(const view::DiskData& disk, const meta::DataFile
 
 Failure fill_files(const Sources& sources, Contents* out) {
   const auto status = sources.management.status();
+  if (!status) return status.failure();
   for (const meta::Tablespace& space : status->disk.objects.spaces()) {
     const std::uint64_t extent = space.extent_bytes != 0 ? space.extent_bytes : kNdbExtentBytes;
     for (const meta::DataFile& file : space.files) {
@@ -41,18 +42,19 @@ Failure fill_files(const Sources& sources, Contents* out) {
               "recorded", 0, 0);
     }
   }
-  return status.failure();
+  return {};
 }
 
 Failure fill_diskpagebuffer(const Sources& sources, Contents* out) {
   const auto status = sources.management.status();
+  if (!status) return status.failure();
   for (const auto& [node, report] : status->disk.nodes) {
     const wire::DiskReport::Figures& f = report.figures;
     add_row(out, node, 0, f.written_bytes / kNdbPageBytes, kNull, f.read_bytes / kNdbPageBytes, kNull, f.cache_hits,
             kNull, f.cache_misses, f.cache_bytes, f.cache_used_bytes, f.cleaned_segments, f.cleaned_bytes,
             f.scrubbed_bytes, f.damaged_rows, f.repaired_rows);
   }
-  return status.failure();
+  return {};
 }
 
 }  // namespace ndb::info

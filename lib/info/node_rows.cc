@@ -68,26 +68,29 @@ Failure fill_processes(const Sources& sources, Contents* out) {
 // The metadata log takes the place of NDB's ring of heartbeats and of its arbitrator.
 Failure fill_membership(const Sources& sources, Contents* out) {
   const auto status = sources.management.status();
+  if (!status) return status.failure();
   for (const view::NodeStatus& n : status->nodes) {
     if (!is_running_data_node(n) || n.state == "not_started") continue;
     add_row(out, n.id, n.group, kNull, kNull, if_any(status->leader), kNull, kNull, kNull, kNull, kNull, kNull, kNull,
             kNull, kNull);
   }
-  return status.failure();
+  return {};
 }
 
 Failure fill_memoryusage(const Sources& sources, Contents* out) {
   const auto status = sources.management.fresh_status();
+  if (!status) return status.failure();
   for (const view::NodeStatus& n : status->nodes) {
     if (!is_running_data_node(n) || !n.memory_used || !n.memory_total) continue;
     add_row(out, n.id, "Data memory", *n.memory_used, pages_of(*n.memory_used), *n.memory_total,
             pages_of(*n.memory_total));
   }
-  return status.failure();
+  return {};
 }
 
 Failure fill_counters(const Sources& sources, Contents* out) {
   const auto figures = client::inspect_figures(sources.cluster);
+  if (!figures) return figures.failure();
   for (const auto& item : figures->items) {
     const wire::WorkerFigures& f = item.value;
     const auto add = [&](const char* block, int id, const char* name, std::uint64_t count) {
@@ -109,22 +112,24 @@ Failure fill_counters(const Sources& sources, Contents* out) {
     add("DBSPJ", 0, "SCAN_ROWS_RETURNED", f.lookup_rows);
   }
   warn_of_gaps(*figures, out);
-  return figures.failure();
+  return {};
 }
 
 Failure fill_logspaces(const Sources& sources, Contents* out) {
   const auto figures = client::inspect_figures(sources.cluster);
+  if (!figures) return figures.failure();
   for (const auto& [node, worker, f] : figures->items) {
     if (f.redo_bytes != 0) add_row(out, node, "REDO", 0, worker, f.redo_bytes, f.redo_used_bytes);
   }
   warn_of_gaps(*figures, out);
-  return figures.failure();
+  return {};
 }
 
 Failure fill_config_nodes(const Sources& sources, Contents* out) {
   const auto status = sources.management.status();
+  if (!status) return status.failure();
   for (const view::NodeStatus& n : status->nodes) add_row(out, n.id, node_type_word(n), n.host);
-  return status.failure();
+  return {};
 }
 
 }  // namespace ndb::info

@@ -56,6 +56,7 @@ std::ptrdiff_t all_fragments_of(const meta::Catalog& catalog, const meta::Table&
 template <class Each>
 Failure each_counted_replica(const Sources& sources, Contents* out, Each each) {
   const auto counters = client::inspect_counters(sources.cluster);
+  if (!counters) return counters.failure();
   const auto catalog = sources.cluster.catalog();
   for (const auto& item : counters->items) {
     const meta::Table* t = catalog->table(item.value.table);
@@ -67,7 +68,7 @@ Failure each_counted_replica(const Sources& sources, Contents* out, Each each) {
     });
   }
   warn_of_gaps(*counters, out);
-  return counters.failure();
+  return {};
 }
 
 }  // namespace
@@ -109,6 +110,7 @@ Failure fill_table_distribution_status(const Sources& sources, Contents* out) {
 // A row is one element, whatever its size. Tables share their pages, so no free slot belongs to a fragment.
 Failure fill_memory_per_fragment(const Sources& sources, Contents* out) {
   const auto memory = client::inspect_memory(sources.cluster);
+  if (!memory) return memory.failure();
   const auto catalog = sources.cluster.catalog();
   for (const auto& item : memory->items) {
     const wire::ReplicaMemory& m = item.value;
@@ -126,7 +128,7 @@ Failure fill_memory_per_fragment(const Sources& sources, Contents* out) {
     }
   }
   warn_of_gaps(*memory, out);
-  return memory.failure();
+  return {};
 }
 
 Failure fill_operations_per_fragment(const Sources& sources, Contents* out) {
@@ -164,12 +166,13 @@ Failure fill_dictionary_tables(const Sources& sources, Contents* out) {
 
 Failure fill_jobs(const Sources& sources, Contents* out) {
   const auto jobs = sources.management.jobs();
+  if (!jobs) return jobs.failure();
   for (const view::Job& j : *jobs) {
     add_row(out, j.id, j.kind, j.state, if_any(j.phase == "none" ? "" : j.phase), j.table, j.tables, j.tables_moved,
             j.percent, j.rows_to_move, j.rows_moved, if_any(j.rows_per_s), if_any(j.seconds_left), j.paused,
             if_any(j.started_s), if_any(j.error), if_any(j.detail));
   }
-  return jobs.failure();
+  return {};
 }
 
 }  // namespace ndb::info

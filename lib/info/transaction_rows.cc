@@ -13,6 +13,7 @@ using ListedLock = client::Inspected<wire::RowLock>::Item;
 class Owners {
  public:
   Owners(const Sources& sources, Contents* out) : activity_(sources.management.activity()) {
+    if (!activity_) return;
     for (const wire::ClientInfo& client : activity_->clients) {
       nodes_[client.id] = client.node;
       if (client.name == sources.cluster.options().name) own_.insert(client.id);
@@ -27,7 +28,7 @@ class Owners {
   Owners& operator=(const Owners&) = delete;
 
   Failure failure() const { return activity_.failure(); }
-  const std::vector<Open>& all() const { return activity_->transactions; }
+  const std::vector<Open>& all() const { return activity_->transactions; }  // REQUIRES: no failure()
   const Open* find(std::uint64_t id) const { return by_id_.contains(id) ? by_id_.at(id) : nullptr; }
   NodeId client_node(const Open* t) const {
     return t != nullptr && nodes_.contains(t->client) ? nodes_.at(t->client) : 0;
@@ -63,15 +64,17 @@ void add_lock(const ListedLock& item, Contents* out) {
 template <class Add>
 Failure each_lock(const Sources& sources, Contents* out, Add add) {
   const auto locks = client::inspect_locks(sources.cluster);
+  if (!locks) return locks.failure();
   for (const ListedLock& item : locks->items) add(item);
   warn_of_gaps(*locks, out);
   for (const NodeId node : locks->incomplete)
     out->warnings.push_back(fmt::format("node {} has more locks than are listed", node));
-  return locks.failure();
+  return {};
 }
 
 Failure fill_transactions(const Sources& sources, bool of_server, Contents* out) {
   const Owners owners(sources, out);
+  if (Failure f = owners.failure()) return f;
   for (const Open& t : owners.all()) {
     if (t.node == 0) continue;
     const char* state = t.state == "committing" ? "Committing" : t.state == "preparing" ? "Preparing" : "Started";
@@ -79,7 +82,7 @@ Failure fill_transactions(const Sources& sources, bool of_server, Contents* out)
             owners.client_node(&t), kNull);
     if (of_server) owners.keep_if_own(&t, out);
   }
-  return owners.failure();
+  return {};
 }
 
 Failure fill_operations(const Sources& sources, bool of_server, Contents* out) {

@@ -9,10 +9,11 @@ using view::Usage;
 template <class Add>
 Failure each_node(const Sources& sources, Contents* out, Add add) {
   const auto usage = sources.management.usage();
-  if (usage && usage->nodes.empty()) return {Error::unreachable, "no data node answers"};
+  if (!usage) return usage.failure();
+  if (usage->nodes.empty()) return {Error::unreachable, "no data node answers"};
   for (const Usage::Node& node : usage->nodes) add(node);
   for (const NodeId node : usage->silent) warn_of_silence(node, out);
-  return usage.failure();
+  return {};
 }
 
 template <class Add>

@@ -410,7 +410,8 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     const auto catalog = state_->cluster->catalog();
     auto alter = parse_alter(statement, *catalog, state_->time_now(), definition_context(*catalog));
     failure = alter.failure();
-    if (!failure && alter->change && alter->change->change == meta::AlterTable::Change::rename_table) {
+    if (failure) return failure;
+    if (alter->change && alter->change->change == meta::AlterTable::Change::rename_table) {
       alter->change->database = state_->resolved.home.name;
       if (alter->table) failure = check_new_name(*state_->cluster, *alter->table, *alter->change);
     }

@@ -40,7 +40,9 @@ bool Statistics::sample(client::Cluster& cluster, const client::Table& t, const 
   rows_when_sampled_ = summary_.rows;
   different_.clear();
   auto scan = cluster.scan(t, {.batch_rows = kSampleRows / 2, .stable = false, .columns = columns_});
-  sample_ = std::move(handler::draw_sample(std::move(scan), kSampleRows, kSampleBytes)->images);
+  auto drawn = handler::draw_sample(std::move(scan), kSampleRows, kSampleBytes);
+  sample_.clear();
+  if (drawn) sample_ = std::move(drawn->images);
   return !sample_.empty();
 }
 

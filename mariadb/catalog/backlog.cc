@@ -120,7 +120,7 @@ void Backlog::load() {
   changes_.clear();
   const std::string path = in_data_directory(kBacklogFile);
   if (!os::exists(path)) return;
-  if (!decode_backlog(*os::read_file(path, kBacklogBytesMax), &changes_))
+  if (!decode_backlog(text_of_file(path, kBacklogBytesMax), &changes_))
     sql_print_error("NDB: '%s' is damaged; the cluster may lack changes of this server", path.c_str());
 }
 

@@ -10,6 +10,7 @@
 #include "meta/declared.h"
 #include "meta/joined_columns.h"
 #include "meta/names.h"
+#include "meta/features.h"
 #include "meta/widening.h"
 #include "meta/word_table.h"
 #include "schema/instant.h"

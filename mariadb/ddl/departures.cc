@@ -24,6 +24,7 @@ std::string table_path(const char* database, const char* table, uint flags) {
 std::vector<std::string> departure_notes() {
   std::vector<std::string> paths;
   const auto names = os::list_directory(in_data_directory(""));
+  if (!names) return paths;
   for (const std::string& name : *names) {
     if (name.starts_with(kNotePrefix)) paths.push_back(in_data_directory(name));
   }
@@ -45,8 +46,10 @@ bool drop_local_table(std::string_view engine_name, const std::string& path) {
 // Nothing: the cluster does not answer.
 std::optional<bool> cluster_has(std::string_view id) {
   if (SchemaClient(nullptr).reach()) return std::nullopt;
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return std::nullopt;
   std::int64_t number = 0;
-  return parse_number(id, &number) && (*dictionary().catalog())->table(static_cast<TableId>(number)) != nullptr;
+  return parse_number(id, &number) && (*catalog)->table(static_cast<TableId>(number)) != nullptr;
 }
 
 std::string departure_note_of(const THD& thd) {
@@ -113,7 +116,7 @@ void fail_departure(THD* thd, const char* path, Failure failure) {
 // The cluster drops its table only after the copy has got its final name.
 void undo_departure(const char* path) {
   for (const std::string& note : departure_notes()) {
-    const std::string text = *os::read_file(note, kNoteBytesMax);
+    const std::string text = text_of_file(note, kNoteBytesMax);
     const std::vector<std::string_view> lines = split_words(text, "\n");
     if (lines.size() != kNoteLines || lines[kOldPath] != path) continue;
     if (drop_local_table(lines[kEngine], std::string(lines[kCopyPath]))) continue;

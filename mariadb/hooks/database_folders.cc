@@ -83,7 +83,7 @@ void remove_unlisted_folder(const std::string& database) {
 }
 
 bool is_listed_database(const std::string& name) {
-  const std::string list = "\n" + *os::read_file(in_data_directory(kDatabaseList));
+  const std::string list = "\n" + text_of_file(in_data_directory(kDatabaseList));
   return name != meta::kDefaultDatabase && list.find("\n" + folder_name(name) + " ") != list.npos;
 }
 
@@ -109,7 +109,7 @@ void match_database_folders(const meta::Catalog& catalog) {
   if (abort_loop) return;  // MariaDB frees its caches of databases before it stops its plugins
   const std::lock_guard lock(list_mutex);
   const std::string list_path = in_data_directory(kDatabaseList);
-  const std::string before = *os::read_file(list_path);
+  const std::string before = text_of_file(list_path);
   const std::set<std::string> unsettled = take_unsettled_folders();
   std::vector<std::string_view> known = split_words(before, "\n");
   known.insert(known.end(), unsettled.begin(), unsettled.end());

@@ -69,7 +69,10 @@ int add_disk_files(THD* thd, TABLE& result) {
   SchemaClient tool(thd);
   const info::Table& files = *info::find_table("files");
   const auto contents = files.read({**cluster, *admin::info_source(tool)});
-  if (!contents) warn(thd, "the cluster's files are missing: " + contents.failure().sentence());
+  if (!contents) {
+    warn(thd, "the cluster's files are missing: " + contents.failure().sentence());
+    return 0;
+  }
   for (const info::Row& row : contents->rows) {
     describe_file(files, row, (*catalog)->disk, result);
     if (schema_table_store_record(thd, &result)) return 1;

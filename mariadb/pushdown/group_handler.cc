@@ -31,7 +31,8 @@ class GroupHandler final : public group_by_handler {
     counters.scans++;
     const Failure failure = session.attempt([&] {
       auto groups = handler::try_aggregate(session.transaction(), binding_.table(), query_.options);
-      groups_ = std::move(*groups);
+      groups_.reset();
+      if (groups) groups_ = std::move(*groups);
       return groups.failure();
     });
     asked_ = true;

@@ -61,9 +61,12 @@ Failure TopRows::draw_sample(client::ScanOptions scan) {
   scan.batch_rows = static_cast<std::uint16_t>(std::min<std::size_t>(wanted / 2 + 1, limits::kScanBatchRows));
   counters.scans++;
   auto drawn = handler::draw_sample(x_.read_view().committed().scan(binding_.table(), scan), wanted, kSampleBytesMax);
+  sample_.clear();
+  has_all_ = false;
+  if (!drawn) return drawn.failure();
   sample_ = std::move(drawn->images);
   has_all_ = drawn->is_whole;
-  return drawn.failure();
+  return {};
 }
 
 std::string TopRows::bound_of_column() const {
@@ -105,6 +108,7 @@ Failure TopRows::narrow(client::ScanOptions* scan) {
   scan->filter = filter_;
   if (Failure f = draw_sample(*scan); f || has_all_) return f;
   const Result<store::Filter> condition = store::Filter::parse(filter_, shape);
+  if (!condition) return condition.failure();
   std::erase_if(sample_, [&](const std::string& image) { return condition->is_undecided(image); });
   std::string narrowed = expression_.empty() ? bound_of_column() : bound_of_expression();
   if (narrowed.empty()) return {};

@@ -20,10 +20,12 @@ std::shared_ptr<const Estimates> Statistics::get(const client::Table& table, boo
   }
   const auto cluster = connections().get();
   auto summary = cluster ? client::summary_of(**cluster, table) : cluster.failure();
-  auto sample =
-      summary->rows >= kRowsWorthSampling ? handler::IndexSample::draw(**cluster, table) : handler::IndexSample();
+  handler::IndexSample sample;
+  if (summary && summary->rows >= kRowsWorthSampling) {
+    if (auto drawn = handler::IndexSample::draw(**cluster, table)) sample = std::move(*drawn);
+  }
   const std::lock_guard lock(mutex_);
-  if (summary) summary_ = std::make_shared<Estimates>(Estimates{std::move(*summary), std::move(*sample)});
+  if (summary) summary_ = std::make_shared<Estimates>(Estimates{std::move(*summary), std::move(sample)});
   return summary_;
 }
 

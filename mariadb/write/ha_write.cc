@@ -85,7 +85,7 @@ void ha_ndb::get_auto_increment(ulonglong, ulonglong, ulonglong wanted, ulonglon
   const Result<AutoIncrement::Interval> drawn = writer().draw_numbers(wanted);
   if (!drawn) fail(drawn.failure());
   *first = drawn ? drawn->first : ULONGLONG_MAX;
-  *reserved = drawn->count;
+  *reserved = drawn ? drawn->count : 0;
 }
 
 // MariaDB would go back to the end of the last interval but one, where the numbers of another session may begin.

@@ -201,8 +201,8 @@ int TableWriter::insert_numbered(const uchar* record) {
     }
     if (const int error = encode_new_row(record)) return error;
     const Result<handler::Verdict> verdict = insert_image(origin);
-    const handler::Verdict& refusal = *verdict;
-    if (!refusal || !refusal->is_number_taken()) {
+    const bool is_number_taken = verdict && verdict->has_value() && (*verdict)->is_number_taken();
+    if (!is_number_taken) {
       status = status_of(verdict);
       break;
     }
@@ -315,8 +315,9 @@ Failure TableWriter::settle_load(const Result<handler::Verdict>& verdict) {
     conditions.set_current_row_for_warning(present);
     skipped_rows_++;
   }
+  if (!verdict) return verdict.failure();
   const handler::Verdict& refusal = *verdict;
-  if (!refusal) return verdict.failure();
+  if (!refusal) return {};
   blame(*refusal);
   return refusal->failure;
 }
