@@ -1,5 +1,6 @@
 // Checks that stay on in production. A check states what the code guarantees. Input never trips one: it gets an Error.
-// A failed check prints its place and condition to stderr and aborts. In a server of others, it throws (check.cc).
+// A failed check prints its place, its condition and a stack trace to stderr, and aborts. In a server of others, it
+// throws (check.cc). `addr2line -Cfe PROGRAM OFFSET` names the function of a line "PROGRAM(+OFFSET)".
 #pragma once
 
 namespace ndb {

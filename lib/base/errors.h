@@ -4,6 +4,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
+
+#include "base/check.h"
 
 namespace ndb {
 
@@ -33,19 +36,26 @@ struct Failure {
   std::string sentence() const { return text.empty() ? std::string(error_info(error).sentence) : text; }
 };
 
-// A value or a failure. (g++ 12 in C++20 mode has no std::expected.)
+// A value or a failure. (The installed headers are C++20, which has no std::expected.)
+// Making a failure from Error::ok fails a check, and so does reading the value of a failure.
 template <class T>
 class Result {
  public:
-  Result(T v) : value_(std::move(v)) {}                                     // NOLINT: implicit on purpose
-  Result(Failure f) : failure_(std::move(f)) {}                             // NOLINT
-  Result(Error e, std::string text = {}) : failure_{e, std::move(text)} {}  // NOLINT
+  Result(T v) : value_(std::move(v)) {}                             // NOLINT: implicit on purpose
+  Result(Failure f) : failure_(std::move(f)) { NDB_CHECK(!ok()); }  // NOLINT
+  Result(Error e, std::string text = {}) : failure_{e, std::move(text)} { NDB_CHECK(!ok()); }  // NOLINT
   bool ok() const noexcept { return failure_.error == Error::ok; }
   explicit operator bool() const noexcept { return ok(); }
-  T& operator*() { return value_; }
-  const T& operator*() const { return value_; }
-  T* operator->() { return &value_; }
-  const T* operator->() const { return &value_; }
+  T& operator*() {
+    NDB_CHECK(ok());
+    return value_;
+  }
+  const T& operator*() const {
+    NDB_CHECK(ok());
+    return value_;
+  }
+  T* operator->() { return &**this; }
+  const T* operator->() const { return &**this; }
   const Failure& failure() const noexcept { return failure_; }
   Error error() const noexcept { return failure_.error; }
 
