@@ -23,8 +23,6 @@ bool reader_is_gone() {
   return ::poll(&output, 1, 0) == 1;
 }
 
-bool has_journal(const client::Cluster& cluster) { return cluster.catalog()->feature_level >= meta::kLevelWithJournal; }
-
 struct Changes final : cli::Command {
   client::FeedOptions options{.patience = 0};  // next() waits, and says why
   std::string from = "oldest";
@@ -75,7 +73,7 @@ struct Changes final : cli::Command {
     if (!cluster) return tool.fail(cluster.failure());
     for (const std::string& name : options.tables) {
       const auto table = (*cluster)->table(name);
-      if (table.error() == Error::no_such_table && options.definitions && has_journal(**cluster)) continue;  // any more
+      if (table.error() == Error::no_such_table && options.definitions) continue;  // any more
       if (!table) return tool.fail(table.failure());
       if (table->definition().owner != 0 || same_name(name, meta::kApplyStatus))
         return tool.refuse("table '" + name + "' is an internal one, and cannot be chosen");
@@ -83,8 +81,6 @@ struct Changes final : cli::Command {
     }
     if (Failure f = database_names.empty() ? Failure{} : choose_databases(*(*cluster)->catalog(), sql))
       return tool.fail(f);
-    if (options.definitions && !sql && !has_journal(**cluster))
-      tool.note("warning: changes of definitions are printed as without --definitions until 'ndb-mgm upgrade'");
     const Failure failure = sql ? print_sql(tool, **cluster, skipped) : print(tool, **cluster);
     return failure ? tool.fail(failure) : cli::kExitDone;
   }

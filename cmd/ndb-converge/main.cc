@@ -121,10 +121,7 @@ class Converge final : public Command {
   }
 
   // A mere repair takes none, because a run with a file may be waiting for the failed member.
-  bool needs_lock(const ClusterStatus& status) const {
-    if (path_.empty() || script_.empty() || status.stock) return false;
-    return status.feature_level >= meta::kLevelWithTableLocks;
-  }
+  bool needs_lock(const ClusterStatus& status) const { return !path_.empty() && !script_.empty() && !status.stock; }
 
   Time deadline_of_step() const {
     if (manner_.timeout_s == 0 || manner_.timeout_s > UINT32_MAX) return kNever;
@@ -176,10 +173,9 @@ class Converge final : public Command {
       return {Error::generation_moved,
               fmt::format("the configuration is at generation {}, not {}", status.generation, if_generation_)};
     if (status.stock && !manner_.pace.empty()) return stock_failure(manner_.pace.front());
-    if ((!repair_after_s_ && replaced_ == 0) || status.feature_level >= meta::kLevelWithSpares) return {};
-    const std::string option = replaced_ == 0 ? "--repair" : "--replace";
-    if (status.stock) return stock_failure(option);
-    return {Error::illegal_change, option + " needs a higher feature level; use 'ndb-mgm upgrade' first"};
+    if (status.stock && replaced_ != 0) return stock_failure("--replace");
+    if (status.stock && repair_after_s_) return stock_failure("--repair");
+    return {};
   }
 
   converge::NextStep next_repair(const State& state) {

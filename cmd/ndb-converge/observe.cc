@@ -77,9 +77,7 @@ Result<bool> is_spread(Tool& tool, const converge::State& state) {
        {Error::not_enough_memory, Error::not_enough_disk_space, Error::all_nodes_dead, Error::not_ready}) {
     if (plan.error() == obstacle) return false;
   }
-  if (plan.error() != Error::bad_message) return plan.failure();
-  // A server of release 1.3 plans single tables only. It knows which groups have no rows.
-  return std::ranges::none_of(state.status.groups, &ClusterStatus::Group::spare);
+  return plan.failure();
 }
 
 void add_restart_of_server(const JsonValue& node, converge::State* state) {

@@ -122,7 +122,7 @@ Failure Run::read_again(const converge::Step& step, bool is_done) {
   if (generation != state_.status.generation && !is_expected && !config::diff(now->config, foreseen.config).empty())
     return {Error::generation_moved,
             fmt::format("somebody else has changed the configuration, to generation {}", generation)};
-  // Rows that grow unevenly must not keep a run alive, and older servers cannot tell what a step has left unspread.
+  // Rows that grow unevenly must not keep a run alive.
   if (is_done && step.action == converge::Action::spread) has_spread_ = true;
   if (!foreseen.is_spread) has_spread_ = false;
   const bool should_be_spread = (is_done ? foreseen : state_).is_spread;

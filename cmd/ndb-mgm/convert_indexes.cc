@@ -3,7 +3,6 @@
 #include "convert_indexes.h"
 
 #include "commands.h"
-#include "meta/features.h"
 #include "os/waiting.h"
 #include "schema/requests.h"
 #include "text/json.h"
@@ -78,8 +77,6 @@ struct ConvertIndexes final : Command {
 Result<std::vector<std::string>> unconverted_tables(Tool& tool) {
   const auto list = ask_about_tables(tool, "ndb list tables", {}, 0);
   if (!list) return list.failure();
-  if ((*list)["feature_level"].number() < meta::kLevelWithKeyOrder)
-    return {Error::illegal_change, "the conversion needs feature level 11; 'ndb-mgm upgrade' raises it"};
   std::vector<std::string> names;
   for (const JsonValue& table : (*list)["tables"].items) {
     if (table["unconverted"].boolean()) names.push_back(table["name"].text);

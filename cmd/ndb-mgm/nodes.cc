@@ -152,7 +152,7 @@ Failure give_order(Tool& tool, const ClusterStatus& status, const OrderTo& o) {
   return tool.order(command_of(o.kind), keys_of(o)).failure();
 }
 
-// Other failures concern the question itself: an earlier release does not know it, or the caller may only observe.
+// Other failures concern the question itself: the caller may only observe.
 Failure ask_for_objection(Tool& tool, const ClusterStatus& status, const OrderTo& o) {
   if (status.stock || o.nodes.empty()) return {};
   Tool::Keys keys = keys_of(o);

@@ -32,8 +32,7 @@ struct Upgrade final : Command {
   int run(Tool& tool) override {
     auto r = tool.change("ndb upgrade", {}, change);
     if (!r && Tool::unknown_command(r.failure())) {
-      return tool.fail(
-          {Error::not_supported, "this management server is NDB's own, or of a release without 'upgrade'"});
+      return tool.fail({Error::not_supported, "this management server is NDB's own"});
     }
     if (!r) return tool.fail(r.failure());
     const bool changed = r->value("changed") == "1";
@@ -45,7 +44,7 @@ struct Upgrade final : Command {
       text = "raised the cluster to " + r->value("text") + "; servers of earlier releases can no longer join";
     if (changed && note_triggers(tool)) text += "; triggers bind all programs as soon as an SQL server runs";
     if (const auto tables = unconverted_tables(tool); tables && !tables->empty())
-      text += "; run 'ndb-mgm convert-indexes' once the clients are upgraded, too";
+      text += "; run 'ndb-mgm convert-indexes', too";
     text::Json j;
     j.object().member("format_version", 1).member("changed", changed).member("text", text);
     if (change.dry_run) j.member("would_change", r->value("would_change") == "1");

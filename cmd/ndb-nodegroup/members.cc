@@ -28,8 +28,7 @@ class ChangeMember final : public Command {
            member_.adds ? "wait until the node is in sync" : "wait until the node's machine can be switched off");
     o.number("--timeout", &timeout_s_, "with --wait: give up waiting (exit 7) after this time; 0 = never (0)",
              "SECONDS");
-    o.flag("--force", &member_.force,
-           member_.adds ? "skip the checks of memory, disk and old clients" : "skip the check for old clients");
+    o.flag("--force", &member_.force, member_.adds ? "skip the checks of memory and disk" : "has no effect");
     change_.declare(o);
   }
 

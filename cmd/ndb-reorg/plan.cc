@@ -79,33 +79,25 @@ struct Plans {
   bool would_change = false;
 };
 
-// All in one request, because they have to fit together. Servers up to release 1.3 plan only one at a time.
+// All in one request, because they have to fit together.
 Result<Plans> read_plans(Tool& tool, bool all, const std::vector<std::string>& tables, const std::string& drain,
                          std::uint64_t if_version) {
+  const bool takes_all = all || tables.empty();
+  const auto r = tool.change("ndb start reorg", {{"drain", drain}, {"all", takes_all ? "1" : "0"}},
+                             admin::ChangeOptions{.dry_run = true, .if_version = if_version},
+                             takes_all ? "" : names_as_bulk(tables));
+  auto v = r ? JsonValue::parse(r->bulk) : r.failure();
+  if (!v) return v.failure();
   Plans plans;
-  const auto ask = [&](const std::vector<std::string>& names) -> Failure {
-    const auto r = tool.change("ndb start reorg", {{"drain", drain}, {"all", names.empty() ? "1" : "0"}},
-                               admin::ChangeOptions{.dry_run = true, .if_version = if_version},
-                               names.empty() ? "" : names_as_bulk(names));
-    auto v = r ? JsonValue::parse(r->bulk) : r.failure();
-    if (!v) return v.failure();
-    view::read_json(*v, plans.forecast);
-    view::each_field(plans.forecast, [&](std::string_view name, const auto&) {
-      std::erase_if(v->members, [&](const JsonValue::Member& m) { return m.first == name; });
-    });
-    const auto several = std::ranges::find(v->members, "plans", &JsonValue::Member::first);
-    if (several == v->members.end()) {
-      plans.tables.push_back(std::move(*v));
-    } else {
-      plans.tables = std::move(several->second.items);
-    }
-    return {};
-  };
-  if (const Failure together = ask(all ? std::vector<std::string>() : tables)) {
-    if (together.error != Error::bad_message) return together;
-    for (const std::string& table : tables) {
-      if (Failure f = ask({table})) return f;
-    }
+  view::read_json(*v, plans.forecast);
+  view::each_field(plans.forecast, [&](std::string_view name, const auto&) {
+    std::erase_if(v->members, [&](const JsonValue::Member& m) { return m.first == name; });
+  });
+  const auto several = std::ranges::find(v->members, "plans", &JsonValue::Member::first);
+  if (several == v->members.end()) {
+    plans.tables.push_back(std::move(*v));
+  } else {
+    plans.tables = std::move(several->second.items);
   }
   plans.would_change =
       std::ranges::any_of(plans.tables, [](const JsonValue& t) { return t["would_change"].boolean(); });
@@ -265,15 +257,16 @@ int show_plan(Tool& tool, const TableOptions& which, const std::vector<std::stri
               std::uint64_t if_version) {
   const auto plans = read_plans(tool, which.all, tables, drain, if_version);
   if (!plans) return refused(tool, plans.failure());
-  const auto activity = read_activity(tool, true);  // an earlier release counts no look-ups
+  const auto activity = read_activity(tool, true);
+  const Broadcasts broadcasts = activity ? activity->broadcasts : Broadcasts();
   if (tool.json()) {
-    print_line(plans_json(*plans, activity->broadcasts));
+    print_line(plans_json(*plans, broadcasts));
   } else if (tool.format_word == "html") {
     print(plans_page(*plans));
   } else {
     print_plans(tool, *plans);
     print_warnings(tool, plans->forecast);
-    if (tool.format() == Format::table) print_broadcasts(tool, activity->broadcasts, tables);
+    if (tool.format() == Format::table) print_broadcasts(tool, broadcasts, tables);
   }
   return kExitDone;
 }

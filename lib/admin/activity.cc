@@ -9,7 +9,7 @@ Result<std::string> ask_for_survey(Client& tool, const std::string& command, con
   auto reply = tool.ask(command, keys);
   if (reply) return std::move(reply->bulk);
   if (!Client::unknown_command(reply.failure())) return reply.failure();
-  return Failure{Error::not_supported, "this management server is NDB's own, or of a release before feature level 10"};
+  return Failure{Error::not_supported, "this management server is NDB's own"};
 }
 
 }  // namespace
@@ -29,7 +29,7 @@ Result<view::Usage> read_usage(Client& tool) {
 }
 
 Failure add_activity(Client& tool, ClusterStatus* status) {
-  if (!status->has_jobs() || status->feature_level < wire::kLevelWithActivity) return {};
+  if (!status->has_jobs() || status->generation == 0) return {};
   auto activity = read_activity(tool, true);
   if (activity) status->activity = std::move(*activity);
   return activity.failure();

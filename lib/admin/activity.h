@@ -8,7 +8,7 @@ namespace ndb::admin {
 Result<std::string> read_activity_json(Client& tool, bool brief = false);
 Result<view::Activity> read_activity(Client& tool, bool brief = false);
 Result<view::Usage> read_usage(Client& tool);
-// For its findings. It stays empty if the cluster is NDB's own, is of an earlier release, or has no leader.
+// For its findings. It stays empty if the cluster is NDB's own or has no leader.
 Failure add_activity(Client& tool, ClusterStatus* status);
 
 }  // namespace ndb::admin

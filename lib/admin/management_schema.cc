@@ -34,11 +34,6 @@ class ManagementSchema : public client::Schema {
     if (Failure f = check_admitted()) return f;
     return follow(admin::redefine_table(tool_, definition, t, until == Until::planned), until);
   }
-  bool takes_whole_statements() override {
-    if (tool_.is_member()) return true;
-    const auto level = feature_level();
-    return level && *level >= meta::kLevelWithChanges;
-  }
   Result<Redefined> change_table(const meta::TableChange& change, const meta::Table& t, Until until) override {
     if (Failure f = check_admitted()) return f;
     return follow(admin::change_table(tool_, change, t, until == Until::planned), until);
@@ -46,10 +41,6 @@ class ManagementSchema : public client::Schema {
   Result<Version> rename_tables(const meta::RenameTables& renames) override {
     if (Failure f = check_admitted()) return f;
     return admin::rename_tables(tool_, renames);
-  }
-  Result<std::uint8_t> feature_level() override {
-    const auto level = read_feature_level(tool_);
-    return level ? Result<std::uint8_t>(static_cast<std::uint8_t>(*level)) : level.failure();
   }
   Result<Version> create_database(const meta::CreateDatabase& x) override {
     if (Failure f = check_admitted()) return f;

@@ -18,10 +18,6 @@ std::string place_of_directory(const std::string& directory) {
   return (std::filesystem::absolute(directory, ignored) / "").lexically_normal().parent_path();
 }
 
-bool keeps_no_protection(const Failure& failure) {
-  return Client::unknown_command(failure) || failure.text.find("feature level") != std::string::npos;
-}
-
 Result<view::KnownProtection> read_protection(Client& client) {
   const auto reply = client.ask("ndb get protection");
   if (!reply) return reply.failure();
@@ -65,7 +61,8 @@ void Notebook::send(const meta::ProtectionNote& news) {
 
 void Notebook::warn(const Failure& failure) {
   has_given_up_ = cluster().empty() || failure.error == Error::unreachable || failure.error == Error::not_authorised;
-  if (keeps_no_protection(failure)) return;
+  // NDB's own servers keep no such records, and a rehearsal needs the newest level.
+  if (Client::unknown_command(failure) || failure.text.contains("feature level")) return;
   // A remote can be used on a host that knows of no cluster.
   const bool was_named = !client_.connectstring.empty() || std::getenv("NDB_CONNECTSTRING") != nullptr;
   if (failure.error == Error::unreachable && !was_named) return;

@@ -8,8 +8,6 @@ namespace ndb::admin {
 // The name of a directory in the catalog: absolute, and without a slash at its end.
 std::string place_of_directory(const std::string& directory);
 
-// The cluster has no such records: its feature level is below 12, or its servers are older.
-bool keeps_no_protection(const Failure& failure);
 Result<view::KnownProtection> read_protection(Client& client);
 // Whether something has changed, or with a dry run would.
 Result<bool> state_expectation(Client& client, const view::KnownProtection& known, const meta::Expectation& expectation,

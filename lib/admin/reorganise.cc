@@ -15,16 +15,14 @@ namespace {
 constexpr int kMovesMax = 8;  // jobs for one request
 constexpr Time kReportsAwaited = 5 * kSecond;
 
-// The job of this answer, and those that make copies of fully replicated tables beside it. Below feature level 10 these
-// look like any other alteration.
+// The job of this answer, and those that make copies of fully replicated tables beside it.
 Result<std::vector<std::uint64_t>> jobs_of(Client& tool, const ReorgStart& start) {
   if (start.job == 0) return std::vector<std::uint64_t>();
   std::vector<std::uint64_t> ids{start.job};
   const auto jobs = read_jobs(tool);
   if (!jobs) return jobs.failure();
   for (auto j = jobs->rbegin(); j != jobs->rend(); ++j) {
-    if (j->id > start.job && start.changed && !start.behind && j->kind == "alter" && (j->copies || j->running()))
-      ids.push_back(j->id);
+    if (j->id > start.job && start.changed && !start.behind && j->kind == "alter" && j->copies) ids.push_back(j->id);
   }
   return ids;
 }

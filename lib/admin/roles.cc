@@ -4,18 +4,6 @@
 
 namespace ndb::admin {
 
-namespace {
-
-meta::Nodes read_roles_from_level(Client& tool, const StoredConfig& stored, std::uint8_t level) {
-  if (stored.stock()) return {};
-  const auto status = read_status(tool);
-  if (!status || status->leader == 0) return {};
-  if (status->generation != stored.generation || status->feature_level < level) return {};
-  return roles_in(*status);
-}
-
-}  // namespace
-
 meta::Nodes roles_in(const ClusterStatus& status) {
   meta::Nodes nodes;
   for (const NodeStatus& n : status.nodes) {
@@ -28,10 +16,15 @@ meta::Nodes roles_in(const ClusterStatus& status) {
   return nodes;
 }
 
-meta::Nodes read_roles(Client& tool, const StoredConfig& stored) { return read_roles_from_level(tool, stored, 0); }
+meta::Nodes read_roles(Client& tool, const StoredConfig& stored) {
+  if (stored.stock()) return {};
+  const auto status = read_status(tool);
+  if (!status || status->leader == 0 || status->generation != stored.generation) return {};
+  return roles_in(*status);
+}
 
 config::Config read_real_config(Client& tool, const StoredConfig& present) {
-  return config::with_real_roles(present.config, read_roles_from_level(tool, present, meta::kLevelWithSpares));
+  return config::with_real_roles(present.config, read_roles(tool, present));
 }
 
 }  // namespace ndb::admin

@@ -8,7 +8,7 @@ namespace ndb::admin {
 meta::Nodes roles_in(const ClusterStatus& status);
 // Empty, unless `stored` is the present generation of a running cluster of ours.
 meta::Nodes read_roles(Client& tool, const StoredConfig& stored);
-// With the real roles, as far as they are known and all servers would accept them.
+// With the real roles, as far as they are known.
 config::Config read_real_config(Client& tool, const StoredConfig& present);
 
 }  // namespace ndb::admin

@@ -27,23 +27,9 @@ Result<Client::Reply> send(Client& tool, schema::Request request, const Client::
 
 Client::Keys based_on(const meta::Table& t) { return {{"based_on", hex(fingerprint(t))}}; }
 
-// A server of an earlier release would pass over the details of a definition.
-Failure admit_details(Client& tool, bool any, std::uint8_t needed = meta::kLevelWithDetails) {
-  if (tool.is_member() && needed <= meta::kLevelWithSqlServers) return {};
-  const auto level = any ? read_feature_level(tool) : std::uint64_t{needed};
-  if (!level || *level >= needed) return level.failure();
-  return meta::level_needed({}, needed);
-}
-
-Failure admit_details(Client& tool, const meta::Table& t) {
-  return admit_details(tool, has_details(t),
-                       t.has_global_index() ? meta::kLevelWithGlobalIndexes : meta::kLevelWithDetails);
-}
-
 Result<Version> change_database(Client& tool, const std::string& name, const schema::Request& request) {
   if (auto wrong = meta::wrong_name(name); !wrong.empty())
     return {Error::bad_definition, "the name of the database " + wrong};
-  if (Failure f = admit_details(tool, true)) return f;
   Client::Keys keys = request.keys;
   if (tool.is_member()) keys.emplace_back("member", "1");
   return version_in(tool.change(request.command, std::move(keys), {}));
@@ -55,20 +41,15 @@ Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not
 }
 
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists, const meta::Provenance& from) {
-  if (Failure f = admit_details(tool, table)) return f;
   return version_in(send(tool, schema::create_request(table, if_not_exists), text::write_provenance(from)));
 }
 
 Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const meta::Table& table) {
-  if (Failure f =
-          admit_details(tool, !change.database.empty() || has_details(change.column) || has_details(change.index)))
-    return f;
   return version_in(send(tool, schema::alter_request(change, table)));
 }
 
 Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition, const meta::Table& from,
                                      bool dry_run) {
-  if (Failure f = admit_details(tool, definition)) return f;
   meta::Table named = definition;
   take_name(&named, from);
   return send(tool, schema::redefine_request(named), based_on(from), dry_run);

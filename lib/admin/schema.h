@@ -9,13 +9,11 @@ namespace ndb::admin {
 
 // Each returns the version of the catalog in which the change is visible. Client::last_reply() has the rest.
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists);
-// REQUIRES: the cluster has meta::kLevelWithJournal, or the provenance is empty.
 Result<Version> create_table(Client& tool, const meta::Table& table, bool if_not_exists, const meta::Provenance& from);
 Result<Version> alter_table(Client& tool, const meta::AlterTable& change, const meta::Table& table);
 // `from`: the table as known here. The job of the reply, if there is one, runs on.
 Result<Client::Reply> redefine_table(Client& tool, const meta::Table& definition, const meta::Table& from,
                                      bool dry_run = false);
-// The next three REQUIRE: the cluster has meta::kLevelWithChanges.
 Result<Client::Reply> change_table(Client& tool, const meta::TableChange& change, const meta::Table& from,
                                    bool dry_run);
 Result<Version> rename_tables(Client& tool, const meta::RenameTables& renames);

@@ -20,13 +20,6 @@ std::string stock_state(const std::string& word) {
 
 }  // namespace
 
-Result<std::uint64_t> read_feature_level(Client& tool) {
-  const auto reply = tool.ask("ndb status");
-  const auto status = reply ? parse_status(reply->bulk) : reply.failure();
-  if (!status) return status.failure();
-  return status->feature_level;
-}
-
 ClusterStatus parse_stock_status(const std::map<std::string, std::string>& values) {
   ClusterStatus s;
   s.stock = true;

@@ -17,7 +17,6 @@ using view::parse_status;
 Result<ClusterStatus> read_status(Client& tool, Time patience = 0);
 // With live answers of the data nodes: present rows, clients, and values that they keep. Takes longer.
 Result<ClusterStatus> read_fresh_status(Client& tool);
-Result<std::uint64_t> read_feature_level(Client& tool);
 ClusterStatus parse_stock_status(const std::map<std::string, std::string>& values);  // of `get status`
 // A stock server knows the groups of started nodes only. The other nodes fill the vacancies: those that the
 // configuration has in the group first, then those with the nearest ids.

@@ -52,9 +52,6 @@ Result<bool> file_is_settled(const ClusterStatus& status, const meta::ChangeDisk
 
 Result<Version> start_disk_change(Client& tool, const meta::ChangeDiskObjects& x) {
   if (Failure f = check_disk_names(x)) return f;
-  const auto level = read_feature_level(tool);  // a server of release 1.0 does not know the request
-  if (!level) return level.failure();
-  if (*level < meta::kLevelWithDiskData) return meta::level_needed({}, meta::kLevelWithDiskData);
   const auto reply = tool.change("ndb change disk objects", text::write_disk_change(x), {});
   if (!reply) return reply.failure();
   return static_cast<Version>(std::strtoull(reply->value("version").c_str(), nullptr, 10));

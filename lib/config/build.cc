@@ -44,10 +44,10 @@ class Builder {
     std::sort(config_.nodes.begin(), config_.nodes.end(), [](const Node& a, const Node& b) { return a.id < b.id; });
     std::sort(config_.links.begin(), config_.links.end(),
               [](const Link& a, const Link& b) { return std::pair(a.node1, a.node2) < std::pair(b.node1, b.node2); });
-    foreign_ |= assign_groups(config_);
-    foreign_ |= check_config(config_, origin_, problems_);
+    assign_groups(config_);
+    check_config(config_, origin_, problems_);
     sort_problems(problems_);
-    return {std::move(config_), std::move(problems_), foreign_};
+    return {std::move(config_), std::move(problems_)};
   }
 
  private:
@@ -59,7 +59,6 @@ class Builder {
   bool ignores(int line, const std::string& why) {
     if (why.empty()) return false;
     if (warned_foreign_.insert(why).second) warning(line, why);
-    foreign_ = true;
     return true;
   }
 
@@ -144,7 +143,6 @@ class Builder {
     }
     const std::string name(p->name);
     if (is_node(s.kind) && same_name(v.name, "Id")) warning(v.line, "'Id' is deprecated; write 'NodeId'");
-    foreign_ |= name == kTotalMemory;
     if (s.values.count(name)) {
       const std::string twice = "parameter " + quoted(name) + " is given twice in this section";
       name == kTotalMemory ? warning(v.line, twice + "; the first line counts") : error(v.line, twice);
@@ -325,7 +323,6 @@ class Builder {
   std::set<std::pair<Kind, std::string>> warned_unused_;
   std::set<std::string> warned_foreign_;
   bool system_seen_ = false;
-  bool foreign_ = false;
 };
 
 // Explicit groups are kept. Data nodes without a NodeGroup fill, in the order of their ids, the lowest group with room.
@@ -380,11 +377,8 @@ void orient(Link& l, Kind kind1, Kind kind2) {
 }
 
 // Nodes in reserve stay outside, unless only the count of RonDB, which includes inactive nodes, gives whole groups.
-bool assign_groups(Config& c) {
-  if (fill_groups(c, false)) return false;
-  if (fill_groups(c, true)) return true;
-  fill_groups(c, false);
-  return false;
+void assign_groups(Config& c) {
+  if (!fill_groups(c, false) && !fill_groups(c, true)) fill_groups(c, false);
 }
 
 void sort_problems(std::vector<Problem>& problems) {

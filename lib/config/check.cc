@@ -38,7 +38,7 @@ class Checker {
  public:
   Checker(const Config& c, const Origin& o, std::vector<Problem>& p) : c_(c), origin_(o), problems_(p) {}
 
-  bool check() {
+  void check() {
     counts();
     bool replicas_agree = true;
     for (const Node& n : c_.nodes) {
@@ -56,11 +56,10 @@ class Checker {
     initial_disk_objects();
     one_value_for_all();
     heartbeat_order();
-    const bool placeholders = hosts_need_placeholders();
+    host_names();
     redundancy();
     arbitrators();
     links();
-    return placeholders;
   }
 
  private:
@@ -235,15 +234,14 @@ class Checker {
   }
 
   // The host of an inactive node is often made up, so mistakes count only among the others.
-  bool hosts_need_placeholders() {
+  void host_names() {
     const std::size_t before = problems_.size();
     host_mix(true);
     addresses(true);
-    if (problems_.size() == before) return false;
+    if (problems_.size() == before) return;
     problems_.resize(before);
     host_mix(false);
     addresses(false);
-    return true;
   }
 
   // Other computers cannot reach a node whose host is localhost.
@@ -352,8 +350,6 @@ class Checker {
 
 }  // namespace
 
-bool check_config(const Config& c, const Origin& o, std::vector<Problem>& problems) {
-  return Checker(c, o, problems).check();
-}
+void check_config(const Config& c, const Origin& o, std::vector<Problem>& problems) { Checker(c, o, problems).check(); }
 
 }  // namespace ndb::config

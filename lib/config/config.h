@@ -77,7 +77,6 @@ std::string problem_line(const Problem&);  // "line 12: error: .."
 struct ParseResult {
   Config config;
   std::vector<Problem> problems;  // by line
-  bool foreign = false;           // written for RonDB or an earlier NDB in a way that release 1.0 refuses
   bool ok() const noexcept { return !has_errors(problems); }
 };
 

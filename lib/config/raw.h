@@ -41,13 +41,12 @@ struct Origin {
 ParseResult build_config(const std::vector<RawSection>& sections, std::vector<Problem> problems);
 std::string written_value(const Config&, const Node&,
                           std::string_view name);  // its own, else its default section's
-bool assign_groups(Config&);                       // true: inactive nodes were needed to fill the groups
-bool says_something(const Link&);                  // false: an implied link about which only internal values are known
-bool may_link(Kind a, Kind b);                     // API nodes only with data nodes
-void orient(Link& l, Kind kind1, Kind kind2);      // turns it around when its ends stand the wrong way, see config.h
+void assign_groups(Config&);
+bool says_something(const Link&);              // false: an implied link about which only internal values are known
+bool may_link(Kind a, Kind b);                 // API nodes only with data nodes
+void orient(Link& l, Kind kind1, Kind kind2);  // turns it around when its ends stand the wrong way, see config.h
 
-// True: it has passed over the host of an inactive node (ParseResult::foreign).
-bool check_config(const Config&, const Origin&, std::vector<Problem>& problems);
+void check_config(const Config&, const Origin&, std::vector<Problem>& problems);
 void sort_problems(std::vector<Problem>&);
 
 inline void add_error(std::vector<Problem>& problems, int line, std::string text) {

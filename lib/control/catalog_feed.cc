@@ -25,23 +25,21 @@ void CatalogFeed::note(const meta::Catalog& c) {
   if (past_.size() > kPastKept) past_.pop_front();
 }
 
-std::shared_ptr<EncodedCatalog> CatalogFeed::encoded(Version have, const meta::Catalog& now, bool divides) {
+std::shared_ptr<EncodedCatalog> CatalogFeed::encoded(Version have, const meta::Catalog& now) {
   const auto past =
       std::find_if(past_.begin(), past_.end(), [&](const Past& p) { return have >= p.view && have <= p.until; });
   const View from = have == 0 || past == past_.end() ? 0 : past->view;
   for (const Encoded& e : encoded_) {
-    if (e.from == from && e.version == now.version && e.divides == divides) return e.bytes;
+    if (e.from == from && e.version == now.version) return e.bytes;
   }
   if (encoded_.size() == kEncodedKept) encoded_.pop_front();
-  encoded_.push_back({from, now.version, divides,
-                      std::make_shared<EncodedCatalog>(now, from == 0 ? nullptr : &past->tables, divides)});
+  encoded_.push_back({from, now.version, std::make_shared<EncodedCatalog>(now, from == 0 ? nullptr : &past->tables)});
   return encoded_.back().bytes;
 }
 
-void CatalogFeed::ask(env::LinkId link, WorkerId to, std::uint32_t request, Version have, const meta::Catalog& now,
-                      bool divides) {
+void CatalogFeed::ask(env::LinkId link, WorkerId to, std::uint32_t request, Version have, const meta::Catalog& now) {
   forget(link);
-  askers_.push_back({link, to, request, now.version, now.version > have ? encoded(have, now, divides) : nullptr, 0});
+  askers_.push_back({link, to, request, now.version, now.version > have ? encoded(have, now) : nullptr, 0});
 }
 
 void CatalogFeed::forget(env::LinkId link) {

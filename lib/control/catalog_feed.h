@@ -20,13 +20,11 @@ class CatalogFeed {
   // If one is left out, clients receive more than they need.
   void note(const meta::Catalog& applied);
   // `to`: the worker number that the request came from. Another request on the same link replaces the first.
-  // `divides`: as for EncodedCatalog.
-  void ask(env::LinkId link, WorkerId to, std::uint32_t request, Version have, const meta::Catalog& now,
-           bool divides = true);
+  void ask(env::LinkId link, WorkerId to, std::uint32_t request, Version have, const meta::Catalog& now);
   void forget(env::LinkId link);
   void pump(Time now, env::Outbox& out);  // requests its next call with wake_at()
   // The whole catalog, for a client that has none.
-  std::shared_ptr<EncodedCatalog> whole(const meta::Catalog& now) { return encoded(0, now, true); }
+  std::shared_ptr<EncodedCatalog> whole(const meta::Catalog& now) { return encoded(0, now); }
 
  private:
   struct Asker {
@@ -45,11 +43,10 @@ class CatalogFeed {
   struct Encoded {
     View from = 0;  // 0 = whole
     Version version = 0;
-    bool divides = true;
     std::shared_ptr<EncodedCatalog> bytes;
   };
   static bool send_piece(Asker& a, Writer& w);
-  std::shared_ptr<EncodedCatalog> encoded(Version have, const meta::Catalog& now, bool divides);
+  std::shared_ptr<EncodedCatalog> encoded(Version have, const meta::Catalog& now);
 
   std::vector<Asker> askers_;
   std::deque<Past> past_;

@@ -19,7 +19,7 @@ std::string key_of_drain(const meta::Command& command) {
 
 bool Drains::admit(Time now, const meta::Command& command) {
   const auto catalog = member_.catalog();
-  if (timeout_ == 0 || catalog->feature_level < wire::kLevelWithDrains) return true;
+  if (timeout_ == 0) return true;
   follow_catalog(now);
   auto found = wanted_.empty() ? wanted_.end() : wanted_.find(key_of_drain(command));
   if (found == wanted_.end()) {
@@ -33,7 +33,7 @@ bool Drains::admit(Time now, const meta::Command& command) {
 }
 
 void Drains::watch_job(Time now, const meta::Job& job, std::uint64_t rows) {
-  if (timeout_ == 0 || job.pace.paused || member_.catalog()->feature_level < wire::kLevelWithDrains) return;
+  if (timeout_ == 0 || job.pace.paused) return;
   WatchedJob& watched = jobs_[job.id];
   if (watched.order == 0 || watched.rows != rows) watched = {++last_id_, rows, now};
   watched.asked = now;

@@ -1,18 +1,16 @@
 // A catalog as clients receive it. The bytes of all tables are megabytes, which no step copies: they stay in the blocks
 // that the catalog's versions share (meta/shared_map.h).
 #pragma once
-#include <optional>
 #include <vector>
 
-#include "meta/client_tables.h"
+#include "meta/catalog.h"
 
 namespace ndb::control {
 
 class EncodedCatalog {
  public:
   // before: the tables that the client has; null = none.
-  // divides: the client may be of an earlier release (meta/recent.h). That costs a look at every table.
-  EncodedCatalog(const meta::Catalog& now, const meta::Tables* before, bool divides = true);
+  EncodedCatalog(const meta::Catalog& now, const meta::Tables* before);
 
   // Encodes a few hundred tables. True: all are encoded, as the other functions require.
   bool prepare_some();
@@ -22,13 +20,8 @@ class EncodedCatalog {
   std::size_t copy(std::size_t from, std::size_t n, Writer& w) const;
 
  private:
-  bool divide_some(std::vector<Bytes>* parts);
-
   Writer head_, tail_;
   meta::Tables tables_;  // between them
-  // The shared blocks mix recent tables with others, so a catalog with any has bytes of its own.
-  std::optional<meta::ClientTables> divided_;
-  TableId next_ = 0;
   std::vector<Bytes> parts_;
   std::size_t size_ = 0;
 };

@@ -64,7 +64,7 @@ void EpochClock::order(wire::EpochStep step) {
 }
 
 wire::EpochOrder EpochClock::present_order() const {
-  const bool must_be_new = is_new_to_view_ && step_ == wire::EpochStep::enter;
+  const bool must_be_new = step_ == wire::EpochStep::enter;
   return {round_, epoch_, step_, time_ms_, view_, must_be_new, must_be_new && has_joiner_};
 }
 
@@ -76,7 +76,6 @@ void EpochClock::begin(Time now, const meta::Catalog& c, Epoch epoch) {
   round_++;
   view_ = c.view;
   epoch_ = epoch;
-  is_new_to_view_ = c.feature_level >= meta::kLevelWithPeerRounds;
   const auto joins = [&](const auto& taker) { return c.node(taker.first)->state == meta::NodeState::joining; };
   has_joiner_ = std::ranges::any_of(takers_, joins);
   repeat_ = now + kRepeat;
@@ -165,7 +164,7 @@ void EpochClock::advance(Time now, Member& member, env::Outbox& out) {
   // A leader's first round tells it how far its predecessor had moved the nodes.
   if (std::exchange(first_round_, false) && highest_ > epoch_ + 1) next_ = now;
   const View view = member.catalog()->view;
-  const bool allows_peer_rounds = is_new_to_view_ && !has_joiner_ && view_ == view;
+  const bool allows_peer_rounds = !has_joiner_ && view_ == view;
   request_ = member.propose(now, {{}, 0, meta::EpochDurable{epoch_, view, allows_peer_rounds}});
 }
 

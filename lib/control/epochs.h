@@ -80,8 +80,8 @@ class EpochClock {
   Time between_epochs_ = 0, between_durable_ = 0;
   std::map<NodeId, Taker> takers_;
   std::map<NodeId, Applicant> applicants_;
-  bool is_new_to_view_ = false, has_joiner_ = false;  // as in the orders of this round
-  bool all_visible_ = false;                          // by the reports of the step `enter` so far
+  bool has_joiner_ = false;   // as in the orders of this round
+  bool all_visible_ = false;  // by the reports of the step `enter` so far
   bool running_ = false;
   bool was_leading_ = false;
   bool first_round_ = false;

@@ -455,7 +455,7 @@ void Leader::declare(Time now, Member& member, const meta::Node& node, const cha
   meta::Command c;
   // The leader number voids the verdict if another leader takes over first: that leader has heard the node.
   meta::NodeDown verdict{node.id, node.incarnation, reason, forced, number_};
-  if (member.catalog()->feature_level >= meta::kLevelWithSpares) verdict.failed_s = (now + out.unix_offset) / kSecond;
+  verdict.failed_s = (now + out.unix_offset) / kSecond;
   c.body = std::move(verdict);
   watched_[node.id].verdict = member.propose(now, std::move(c));
 }

@@ -169,7 +169,6 @@ bool Leader::suffices(Time now, const meta::Catalog& catalog, const Attendance& 
 // The member with the longest log speaks for its group, since the end of another one may be damaged. The group with the
 // shortest decides. The choice may fall again, if the files of such a member fail later on.
 std::optional<Epoch> Leader::choose_restart_epoch(Time now, const meta::Catalog& catalog, env::Outbox& out) {
-  if (catalog.feature_level < meta::kLevelWithPeerRounds) return catalog.durable_epoch;
   const Attendance nodes = attendance(now, catalog, [&](const meta::Node&, const wire::Heartbeat& h) {
     return h.reach || h.restored != 0 ? std::optional(reach_of(catalog, h).has_value()) : std::nullopt;
   });

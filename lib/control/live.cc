@@ -5,7 +5,6 @@
 #include "config/image.h"
 #include "config/intervals.h"
 #include "config/memory.h"
-#include "meta/features.h"
 
 namespace ndb::control {
 
@@ -32,8 +31,7 @@ config::Settings LiveValues::settings(const meta::Catalog& catalog, NodeId node)
 std::uint64_t LiveValues::data_memory(const meta::Catalog& catalog, NodeId node, std::uint64_t host_bytes) const {
   const std::uint64_t stated = settings(catalog, node).data_memory;
   const meta::StoredConfig* image = catalog.config();
-  if (image == nullptr || find("DataMemory") != nullptr || catalog.feature_level < meta::kLevelWithAutomaticLimits)
-    return stated;
+  if (image == nullptr || find("DataMemory") != nullptr) return stated;
   if (lowered(image->text).find("memoryconfig") == std::string::npos) return stated;  // spares the parsing
   const config::Config config = config::from_image(*image).config;
   const config::Node* n = config.find(node);

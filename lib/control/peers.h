@@ -153,7 +153,7 @@ class Peers {
     std::string address;
     wire::Hello hello;       // of the peer, when open
     bool of_member = false;  // its data node was not down, when watch() looked last
-    bool beats = false;      // the management server at its other end sends heartbeats
+    bool beats = false;      // the management server at its other end has sent a heartbeat
     Time next_beat = 0;
   };
   struct Dial {              // one for each server entry, and for each data node that is dialled or knocked at

@@ -25,8 +25,7 @@ const char* kind_word(wire::PeerKind k) {
 
 bool expects_rights(const wire::Hello& hello) {
   if (hello.kind != wire::PeerKind::api) return false;
-  if (hello.worker_links != 0) return false;  // its link to the node has brought them
-  return hello.incarnation >= wire::kLevelWithClientRights;
+  return hello.worker_links == 0;  // otherwise its link to the node has brought them
 }
 
 }  // namespace

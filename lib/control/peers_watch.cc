@@ -41,7 +41,6 @@ void Peers::watch_node(Time now, Link& link) {
   link.deadline = kNever;
 }
 
-// Servers of earlier releases send no heartbeats, and ignore these.
 void Peers::watch_server(Time now, env::LinkId id, Link& link, env::Outbox& out) {
   if (link.beats) link.deadline = link.heard + kServerSilence;
   if (now >= link.next_beat) {

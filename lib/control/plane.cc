@@ -190,10 +190,7 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
       Reader r(m.body);
       const std::uint32_t request = r.u32();
       const Version have = r.u64();
-      const wire::Hello* hello = peers_.hello_of(link);
-      const bool reads_all = hello != nullptr && hello->kind == wire::PeerKind::api &&
-                             hello->incarnation >= meta::kLevelWithInstantChanges;
-      if (r.done()) feed_.ask(link, m.from, request, have, *catalog_, !reads_all);
+      if (r.done()) feed_.ask(link, m.from, request, have, *catalog_);
       return true;
     }
     case wire::Type::heartbeat:

@@ -24,7 +24,7 @@ namespace ndb::control {
 
 class RollCall {
  public:
-  // Whether this message between members is an answer to the roll call. Members of release 1.0 drop these.
+  // Whether this message between members is an answer to the roll call.
   static bool is_answer(Bytes message);
   void on_answer(Time now, std::uint64_t from_raft_id, Bytes message);
   void step(Time now, Member& member, const Peers& peers, env::Outbox& out);  // after each tick of the member

@@ -6,7 +6,6 @@
 
 namespace ndb::meta {
 
-inline constexpr std::uint8_t kLevelWithAsciiEscapes = 10;
 inline constexpr std::uint32_t kAsciiEscapeBytes = 3;
 
 inline bool is_ascii(const Column& c) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "meta/old_levels.h"
+
 namespace ndb::meta {
 
 // One backup runs at a time, and is complete when its epoch is durable, so the next one has a later epoch. A failed one

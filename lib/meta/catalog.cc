@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "meta/listed.h"
 #include "meta/members.h"
+#include "meta/old_levels.h"
 #include "meta/weights.h"
 #include "meta/worker_spread.h"
 

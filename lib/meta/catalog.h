@@ -242,9 +242,9 @@ struct Catalog {
   Version changed_version = 0;      // of the last entry that changed tables, groups, jobs or the generation (I3)
   std::uint64_t leader_number = 0;  // +1 each time a member becomes leader of the log
   std::uint64_t leader_raft_id = 0;
-  NodeId single_user = 0;          // the only API node that is served (single user mode); 0 = all
-  std::uint32_t lease_ms = 0;      // the longest lease that a leader may give; 0 = limits::kLease
-  std::uint8_t feature_level = 1;  // clients are not told
+  NodeId single_user = 0;      // the only API node that is served (single user mode); 0 = all
+  std::uint32_t lease_ms = 0;  // the longest lease that a leader may give; 0 = limits::kLease
+  std::uint8_t feature_level = 1;
   TableId next_table = 1;
   std::uint64_t next_job = 1;
   std::uint64_t next_backup = 1;  // no lower id is free, also after the loss of a whole cluster (NodeJoins::backup)

@@ -4,6 +4,7 @@
 
 #include "meta/directory_table.h"
 #include "meta/members.h"
+#include "meta/old_levels.h"
 #include "meta/word_table.h"
 
 namespace ndb::meta {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "meta/features.h"
 #include "meta/table.h"
 
 namespace ndb::meta {
@@ -54,36 +53,25 @@ constexpr CollationFacts kCollations[] = {
 };
 static_assert(std::size(kCollations) == static_cast<std::size_t>(kLastCollation) + 1);
 
-// The defaults of MySQL 8 and of MariaDB 11, and their variants without rules of a language. One that is also listed
-// above is replaced only below its feature level.
+// The default of MySQL 8, and its variants without rules of a language.
 struct Substitute {
   const char* name;
   std::uint32_t number;  // in MySQL; 0: it has none
   Collation nearest;
   const char* difference;
 };
-constexpr const char* kOlderAndPadded = "follows Unicode 5.2 and ignores trailing blanks";
-constexpr const char* kByCodePoints = "orders by code points and ignores trailing blanks";
 constexpr Substitute kSubstitutes[] = {
     {"utf8mb4_0900_ai_ci", 255, Collation::utf8mb4_uca1400_nopad_ai_ci, "follows Unicode 14"},
     {"utf8mb4_0900_as_ci", 305, Collation::utf8mb4_uca1400_nopad_as_ci, "follows Unicode 14"},
     {"utf8mb4_0900_as_cs", 278, Collation::utf8mb4_uca1400_nopad_as_cs, "follows Unicode 14"},
     {"utf8mb4_0900_bin", 309, Collation::utf8mb4_nopad_bin, "differs only in its name"},
-    {"utf8mb4_uca1400_nopad_as_ci", 0, Collation::utf8mb4_unicode_520_ci, "ignores accents and trailing blanks"},
-    {"utf8mb4_uca1400_nopad_as_cs", 0, Collation::utf8mb4_bin, kByCodePoints},
-    {"utf8mb4_nopad_bin", 0, Collation::utf8mb4_bin, "ignores trailing blanks"},
-    {"utf8mb4_uca1400_ai_ci", 0, Collation::utf8mb4_unicode_520_ci, "follows Unicode 5.2"},
-    {"utf8mb4_uca1400_as_ci", 0, Collation::utf8mb4_unicode_520_ci, "ignores accents"},
-    {"utf8mb4_uca1400_as_cs", 0, Collation::utf8mb4_bin, "orders by code points"},
-    {"utf8mb3_uca1400_ai_ci", 0, Collation::utf8mb3_unicode_520_ci, "follows Unicode 5.2"},
-    {"utf8mb4_uca1400_nopad_ai_ci", 0, Collation::utf8mb4_unicode_520_ci, kOlderAndPadded},
 };
 
 const CharsetFacts& facts_of(Charset s) { return kCharsets[static_cast<std::size_t>(s)]; }
 
 template <class Matches>
-std::optional<FoundCollation> find_collation(Matches matches, Collation last = kLastCollation) {
-  for (std::size_t i = 0; i <= static_cast<std::size_t>(last); i++) {
+std::optional<FoundCollation> find_collation(Matches matches) {
+  for (std::size_t i = 0; i < std::size(kCollations); i++) {
     if (matches(kCollations[i])) return FoundCollation{static_cast<Collation>(i)};
   }
   for (const Substitute& s : kSubstitutes) {
@@ -135,14 +123,6 @@ Result<FoundCollation> collation_named(std::string_view name) {
     if (c.charset == charset) known.append(known.empty() ? "" : ", ").append(c.name);
   }
   return {Error::bad_definition, fmt::format("collation \"{}\" is unknown; {} has {}", name, name_of(charset), known)};
-}
-
-FoundCollation at_level(Collation c, std::uint8_t feature_level) {
-  const std::string_view name = name_of(c);
-  Collation last = kLastCollation;
-  if (feature_level < kLevelWithSensitiveCollations) last = Collation::utf8mb4_uca1400_nopad_ai_ci;
-  if (feature_level < kLevelWithUnicode14) last = Collation::latin1_general_cs;
-  return *find_collation([&](const auto& known) { return name == known.name; }, last);
 }
 
 Result<FoundCollation> collation_numbered(std::uint32_t number) {

@@ -65,7 +65,6 @@ struct FoundCollation {
   std::string warning{};  // not empty: the cluster lacks the collation, and this one is the nearest
 };
 Result<FoundCollation> collation_named(std::string_view name);
-FoundCollation at_level(Collation c, std::uint8_t feature_level);  // or the nearest one that this level has
 // By the number that MySQL gives it, as in NDB's backups.
 Result<FoundCollation> collation_numbered(std::uint32_t number);
 

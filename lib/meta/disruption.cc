@@ -1,7 +1,7 @@
 #include "meta/disruption.h"
 
 #include "base/text.h"
-#include "wire/replay.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 namespace {
@@ -107,7 +107,7 @@ std::optional<Disruption> disruption_by(const Command& command, const Catalog& c
   if (d.scope == wire::DrainScope{}) return std::nullopt;
   // A change of a definition waits for its table's transactions, as under one server's metadata lock.
   const bool moves_rows = is_of_group || is_command_of<StartReorg, AdvanceReorg, AbortReorg>(body);
-  d.scope.allows_replays = moves_rows && catalog.feature_level >= wire::kLevelWithReplays;
+  d.scope.allows_replays = moves_rows && catalog.feature_level >= kLevelWithReplays;
   return d;
 }
 

@@ -5,6 +5,7 @@
 #include "meta/catalog.h"
 #include "meta/codec/codec.h"
 #include "meta/members.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 

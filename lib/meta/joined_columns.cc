@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "meta/features.h"
+#include "meta/old_levels.h"
 #include "meta/origin.h"
 
 namespace ndb::meta {

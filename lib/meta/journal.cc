@@ -7,6 +7,7 @@
 #include "base/work.h"
 #include "meta/catalog.h"
 #include "meta/codec/codec.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 

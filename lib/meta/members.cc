@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "meta/old_levels.h"
+
 namespace ndb::meta {
 
 std::uint32_t wanted_replicas(const Catalog& c) {

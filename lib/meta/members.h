@@ -20,7 +20,7 @@ bool has_leaving_member(const Catalog& c);
 std::vector<NodeId> staying_members(const Catalog& c, const Group& g, NodeId but = 0);
 // The group in which the configuration reserves a place for this node (NodeActive=0); nullptr = none.
 const Group* reserved_in(const Catalog& c, NodeId node);
-// Whether clients of release 1.0 can find the primaries. They cannot read the catalog otherwise.
+// Every group has `replicas` members, and no passage. That is a law below kLevelWithMemberChanges.
 bool suits_old_clients(const Catalog& c);
 // The node that copies this fragment for the backup; 0 = none. Members that come or go meanwhile do not change it.
 NodeId backup_writer(const Catalog& c, const Backup& b, const Group& g, FragmentRef f);

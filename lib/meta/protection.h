@@ -13,7 +13,7 @@
 
 namespace ndb::meta {
 
-inline constexpr std::uint8_t kLevelWithProtection = 12, kLevelWithRehearsals = 13;
+inline constexpr std::uint8_t kLevelWithRehearsals = 13;
 inline constexpr std::size_t kArchiversMax = 16;
 // Beyond these bounds, the catalog forgets the oldest.
 inline constexpr std::size_t kArchivesMax = 2 * kArchiversMax, kSpansMax = 16;

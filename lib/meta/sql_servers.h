@@ -10,8 +10,6 @@
 
 namespace ndb::meta {
 
-inline constexpr std::uint8_t kLevelWithSqlServers = 11;
-inline constexpr std::uint8_t kLevelWithHolds = 12;
 inline constexpr std::uint16_t kSqlServersMax = 511;
 inline constexpr std::size_t kHoldsMax = 1024;
 

@@ -4,8 +4,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/keys.h"
-#include "meta/recent.h"
 #include "meta/table.h"
+#include "meta/table_formats.h"
 
 namespace ndb::meta {
 

@@ -3,10 +3,8 @@
 #include <algorithm>
 
 #include "base/hash.h"
-#include "meta/features.h"
 #include "meta/listed.h"
 #include "meta/names.h"
-#include "meta/recent.h"
 #include "meta/ties.h"
 #include "meta/word_table.h"
 #include "base/work.h"
@@ -74,7 +72,7 @@ Tables::Tables(std::vector<Table> ascending) {
     share_maps(&t);
     count(t, true);
     for (const std::uint32_t place : places_of(t)) places.emplace_back(place, t.id);
-    in_tier_[outlines.emplace_back(t.id, outline_of(t)).second.tier]++;
+    outlines.emplace_back(t.id, outline_of(t));
     by_id.emplace_back(t.id, std::make_shared<const Table>(std::move(t)));
   }
   std::sort(places.begin(), places.end());
@@ -91,23 +89,7 @@ Tables::Tables(std::vector<Table> ascending) {
 Tables::Outline Tables::outline_of(const Table& t) {
   const Distribution& d = t.distribution;
   if (!last_groups_ || *last_groups_ != d.groups) last_groups_ = std::make_shared<const std::vector<GroupId>>(d.groups);
-  const bool related = !t.foreign.empty() || !t.children.empty() || t.alteration.target;
-  const Tier tier = tier_of(t);
-  const bool moving = d.phase != Phase::none;
-  return {last_groups_, t.purpose, t.balance, moving,    t.fully_replicated,
-          tier >= 1,    tier >= 2, related,   tier >= 3, tier};
-}
-
-bool Tables::any_from(Tier tier) const {
-  return std::any_of(in_tier_.begin() + tier, in_tier_.end(), [](std::size_t tables) { return tables != 0; });
-}
-
-void Tables::set_outline(TableId id, const Table* t) {
-  if (const Outline* before = outlines_.find(id)) in_tier_[before->tier]--;
-  if (t == nullptr) return void(outlines_.erase(id));
-  Outline outline = outline_of(*t);
-  in_tier_[outline.tier]++;
-  outlines_.put(id, std::move(outline));
+  return {last_groups_, t.purpose, t.balance, d.phase != Phase::none, t.fully_replicated};
 }
 
 void Tables::share_maps(Table* t) {
@@ -143,7 +125,7 @@ void Tables::put(Pointer t) {
       by_name_.put(place, std::move(ids));
     }
   }
-  set_outline(id, t.get());
+  outlines_.put(id, outline_of(*t));
   by_id_.put(id, std::move(t));
 }
 
@@ -152,7 +134,7 @@ void Tables::erase(TableId id) {
   if (t == nullptr) return;
   count(*t, false);
   forget_name(*t);
-  set_outline(id, nullptr);
+  outlines_.erase(id);
   by_id_.erase(id);
 }
 

@@ -1,7 +1,6 @@
 // The tables of a catalog, by id and by name, and which node groups they use. Copies share what they have in
 // common: a change costs a table or two, whatever the number of tables (up to limits::kTablesMax).
 #pragma once
-#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -17,8 +16,6 @@ class Tables {
  public:
   using Pointer = std::shared_ptr<const Table>;
   using Map = SharedMap<Pointer>;
-  using Tier = std::uint8_t;  // meta/recent.h
-  static constexpr Tier kTiers = 5;
 
   // What decides whether a reorganisation concerns a table. Thousands of outlines are much quicker to look through than
   // their tables, which are in no cache.
@@ -27,9 +24,6 @@ class Tables {
     Purpose purpose;
     Balance balance;
     bool moving, fully_replicated;
-    bool recent, newest, related;  // tier 1 or more; 2 or more; foreign keys lead to it or from it
-    bool latest = false;           // tier 3 or more
-    Tier tier = 0;
   };
 
   Tables() = default;
@@ -65,10 +59,6 @@ class Tables {
   const std::set<TableId>& without_parents() const { return without_parents_; }
   // Those whose rows are moving between memory and disk.
   const std::set<TableId>& with_storage_passes() const { return with_storage_passes_; }
-  bool any_from(Tier tier) const;  // whether a table has this tier, or a higher one
-  bool any_recent() const { return any_from(1); }
-  bool any_newest() const { return any_from(2); }
-  bool any_latest() const { return any_from(3); }
   std::size_t text_bytes() const { return text_bytes_; }  // of their columns and checks, about
   // The number of tables that the two do not share.
   std::size_t differences(const Tables& other) const;
@@ -80,7 +70,6 @@ class Tables {
   void count(const Table& t, bool more);
   void share_maps(Table* t);
   void forget_name(const Table& t);
-  void set_outline(TableId id, const Table* t);  // null: the table is gone
   Outline outline_of(const Table& t);
 
   Map by_id_;
@@ -90,7 +79,6 @@ class Tables {
   std::map<GroupId, Use> uses_;
   std::set<TableId> with_new_indexes_, without_parents_, with_storage_passes_;
   std::size_t text_bytes_ = 0;
-  std::array<std::size_t, kTiers> in_tier_{};
   std::vector<BucketMap> maps_;  // of the last tables, each once
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "meta/names.h"
+#include "meta/old_levels.h"
 #include "meta/tablespaces.h"
 #include "meta/worker_spread.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "meta/features.h"
 #include "meta/keys.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 namespace {

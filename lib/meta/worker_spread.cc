@@ -4,7 +4,7 @@
 #include <map>
 
 #include "base/text.h"
-#include "meta/features.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 

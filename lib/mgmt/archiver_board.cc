@@ -5,8 +5,6 @@
 namespace ndb::mgmt {
 namespace {
 
-using meta::kArchiversMax;
-
 struct KeptArchivers {
   std::string cluster;
   std::vector<view::ArchiverState> archivers;
@@ -26,19 +24,10 @@ void ArchiverBoard::load(Time now, std::uint64_t cluster) {
   for (const view::ArchiverState& state : kept->archivers) reports_[state.directory] = {state, now};
 }
 
-Failure ArchiverBoard::post(Time now, view::ArchiverState state) {
-  if (!reports_.contains(state.directory) && reports_.size() >= kArchiversMax)
-    return {Error::illegal_change, fmt::format("a management server watches at most {} archivers", kArchiversMax)};
-  Report& report = reports_[state.directory];
-  report = {std::move(state), now};
-  return save();
-}
-
 Failure ArchiverBoard::forget(const std::string& directory) {
   return reports_.erase(directory) == 0 ? Failure{} : save();
 }
 
-// It leaves out what changes with each report, so the file is rarely written.
 Failure ArchiverBoard::save() {
   KeptArchivers kept{hex(cluster_), {}};
   for (const auto& [directory, report] : reports_)

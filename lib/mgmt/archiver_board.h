@@ -1,6 +1,5 @@
-// Below feature level 12, the archivers that have reported to this server and were not stopped on purpose. The list
-// outlasts a restart, because an archiver often dies together with the host of a management server. From that level on
-// the catalog has them (meta/protection.h), and the board keeps only those that have not reported since.
+// The archivers that this server has stored in its own file, under release 1.3 or earlier. The catalog has all others
+// (meta/protection.h). One stays here, and counts as silent, until it reports there or is stopped on purpose.
 #pragma once
 #include <map>
 
@@ -14,7 +13,6 @@ class ArchiverBoard {
   explicit ArchiverBoard(KeptText* file) : file_(file) {}  // null: the list is only in memory
 
   void load(Time now, std::uint64_t cluster);  // does nothing for the cluster of the last call
-  Failure post(Time now, view::ArchiverState state);
   Failure forget(const std::string& directory);
   std::vector<view::ArchiverState> states(Time now) const;
 

@@ -54,7 +54,7 @@ void end_search_after_deletion(Context& context, Waiting& w) {
 void start_unused_backup(Context& context, Session& s, const Request& r, meta::StartBackup start) {
   const meta::Catalog& c = *context.seen;
   const std::uint64_t id = start.backup;
-  const bool is_lower = id != 0 && id < c.next_backup && c.feature_level >= meta::kLevelWithAnyBackupIds;
+  const bool is_lower = id != 0 && id < c.next_backup;
   if (!is_lower || c.backup_jobs.contains(id) || !start.options.directory.empty())  // the catalog decides
     return change(context, s, r, std::move(start));
   BackupSearch search;
@@ -70,7 +70,7 @@ bool await_backup_deletion(Context& context, Waiting& w, const meta::CommandResu
   const auto c = context.catalog();
   const auto b = c->backup_jobs.find(outcome.ids.empty() ? static_cast<std::uint64_t>(w.request.number("backup"))
                                                          : outcome.ids.front());
-  if (b == c->backup_jobs.end() || c->feature_level < meta::kLevelWithAnyBackupIds) return false;
+  if (b == c->backup_jobs.end()) return false;
   // A backup may have failed because the files in its place are another cluster's.
   if (b->second.state != meta::BackupState::removed && b->second.error != Error::cancelled) return false;
   BackupSearch search;

@@ -1,6 +1,6 @@
 // Asks the data nodes whether they have files of a backup, where the catalog cannot tell: before an id below the
 // highest one is used, and until the files of a removed or aborted backup are gone. A node looks without blocking, so
-// it is asked repeatedly until it knows. Below feature level 10, nobody is asked.
+// it is asked repeatedly until it knows.
 #pragma once
 #include <string_view>
 

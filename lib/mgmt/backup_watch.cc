@@ -75,7 +75,6 @@ void BackupWatch::ask(Context& context, const meta::Node& node) {
 
 void BackupWatch::step(Context& context) {
   const meta::Catalog& catalog = *context.seen;
-  if (catalog.feature_level < meta::kLevelWithAnyBackupIds) return;  // older nodes do not know the question
   if (version_ != catalog.version) choose_backup(context);
   if (backup_.id == 0) return;
   const auto has_left = [&](NodeId id) { return catalog.node(id) == nullptr || catalog.node(id)->disabled; };
@@ -98,9 +97,6 @@ void BackupWatch::on_report(Time now, NodeId node, std::uint32_t request, std::s
     holding.bytes = parse_part_sizes(text.substr(kParts.size()));
   } else if (text.starts_with(kSize)) {
     holding.bytes = parse_part_sizes(fmt::format("{}:{}", node, text.substr(kSize.size())));
-  } else if (text.starts_with("backup_files=")) {  // from release 1.2, which tells no size
-    holding.bytes.reset();
-    if (text == "backup_files=0\n") holding.bytes.emplace();
   } else {
     return;
   }

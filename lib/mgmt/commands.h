@@ -85,7 +85,7 @@ const meta::Node* node_of(const Context&, const Request&, std::string_view key);
 // --- Configurations
 // For every way of changing the configuration.
 std::vector<config::Problem> check_config_change(const Context&, const config::Config& present,
-                                                 const config::Config& next, bool foreign);
+                                                 const config::Config& next);
 // Until a leader is elected, the server sees only its last snapshot; the entries behind it are stored, though.
 const meta::Catalog& newest_catalog(const Context& context);
 void get_config(Context&, Session&, const Request&);

@@ -9,12 +9,6 @@ namespace {
 
 constexpr Time kUnlockPatience = 10 * kSecond;
 
-bool refuses_activity(Context& context, Session& s, const Request& r) {
-  const Failure f = meta::level_needed(*context.seen, wire::kLevelWithActivity);
-  if (f) context.complain(s, r, f);
-  return static_cast<bool>(f);
-}
-
 // Calls `answers` in every step, until it says that it has answered.
 void answer_when_ready(Context& context, Session& s, const Request& r, std::function<bool(Session&)> answers) {
   Waiting& w = context.wait(s, r, kNever);
@@ -102,7 +96,6 @@ view::Activity activity_with_load(const Context& context, const Answers& answers
 }
 
 void ndb_activity(Context& context, Session& s, const Request& r) {
-  if (refuses_activity(context, s, r)) return;
   const auto answers =
       context.surveys.survey(context, r.number("brief") != 0 ? Surveys::kBrief : wire::kSurveyItemsMax);
   answer_when_ready(context, s, r, [&context, answers, header = reply_header(r)](Session& asker) {
@@ -116,7 +109,6 @@ void ndb_activity(Context& context, Session& s, const Request& r) {
 }
 
 void ndb_usage(Context& context, Session& s, const Request& r) {
-  if (refuses_activity(context, s, r)) return;
   const auto answers = context.surveys.survey(context, 0);
   answer_when_ready(context, s, r, [&context, answers, header = reply_header(r)](Session& asker) {
     if (!answers->complete) return false;
@@ -133,7 +125,6 @@ void ndb_kill(Context& context, Session& s, const Request& r) {
   if (order.id < wire::kPublicIdMin || order.id >= wire::kPublicIdEnd)
     return context.complain(
         s, r, {Error::illegal_change, "the id of a transaction, snapshot, lock or client has twelve digits"});
-  if (refuses_activity(context, s, r)) return;
   const auto answers = context.surveys.kill(context, order);
   const std::vector<meta::TableLockId> locks = end_table_locks(context, order);
   const Time deadline = context.now + kUnlockPatience;

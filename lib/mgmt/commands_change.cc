@@ -38,8 +38,6 @@ std::vector<std::vector<NodeId>> parse_groups(std::string_view text, std::string
   return groups;
 }
 
-bool uses_seals(const Context& context) { return context.seen->feature_level >= meta::kLevelWithSeals; }
-
 void set_enabled(Context& context, Session& s, const Request& r, bool enabled) {
   if (const Failure f = enabled ? check_reserved_node(context, as_node(r.number("node"))) : Failure{})
     return context.complain(s, r, f);
@@ -78,9 +76,6 @@ void create_nodegroup(Context& context, Session& s, const Request& r) {
 }
 void ndb_create_nodegroup(Context& context, Session& s, const Request& r) {
   const auto lowest_id = static_cast<GroupId>(std::clamp<std::int64_t>(r.number("lowest_id"), 0, kNoGroup));
-  if (lowest_id != 0) {  // older members could not read the entry
-    if (const Failure f = level_needed(*context.seen, meta::kLevelWithChosenIds)) return context.complain(s, r, f);
-  }
   change(context, s, r, meta::CreateGroups{parse_groups(r.text("nodes"), ","), lowest_id});
 }
 
@@ -137,35 +132,18 @@ void ndb_alter_table(Context& context, Session& s, const Request& r) {
     if (auto shape = store::RowShape::make(after); !shape) x = shape.failure();
     if (Failure f = room_for_definitions(context)) x = f;
   }
-  if (x && (x->revision != 0 || x->change == meta::AlterTable::Change::revise)) {
-    if (Failure f = level_needed(*context.seen, meta::kLevelWithRevisions)) x = f;
-  }
-  if (x && (x->unchecked || x->change == meta::AlterTable::Change::identify || !x->database.empty() ||
-            has_details(x->column) || has_details(x->index))) {  // older servers cannot read it
-    if (Failure f = level_needed(*context.seen, meta::kLevelWithDetails)) x = f;
-  }
-  if (x && (x->change == meta::AlterTable::Change::convert || is_sensitive(x->column.collation))) {
-    if (Failure f = level_needed(*context.seen, meta::kLevelWithKeyOrder)) x = f;
-  }
-  if (x && x->column.scale > limits::kShortScaleMax) {
-    if (Failure f = level_needed(*context.seen, meta::kLevelWithWideScales)) x = f;
-  }
   if (!x) {
     context.complain(s, r, x.failure());
     return;
   }
-  if (x->change == meta::AlterTable::Change::truncate && uses_seals(context))
+  if (x->change == meta::AlterTable::Change::truncate)
     return change(context, s, r, meta::SealTable{x->table, false, true, x->unchecked});
   change(context, s, r, std::move(*x));
 }
 void ndb_drop_table(Context& context, Session& s, const Request& r) {
-  const meta::DropTable drop{std::string(r.text("name")), r.number("if_exists") != 0, r.number("unchecked") != 0};
-  const bool for_copy = r.number("for_copy") != 0;
-  const std::uint8_t level = for_copy ? meta::kLevelWithFollowedCopies : drop.unchecked ? meta::kLevelWithCycles : 0;
-  if (Failure f = level_needed(*context.seen, level)) return context.complain(s, r, f);
-  if (uses_seals(context))
-    return change(context, s, r, meta::SealTable{drop.name, drop.if_exists, false, drop.unchecked, for_copy});
-  change(context, s, r, drop);
+  change(context, s, r,
+         meta::SealTable{std::string(r.text("name")), r.number("if_exists") != 0, false, r.number("unchecked") != 0,
+                         r.number("for_copy") != 0});
 }
 
 void ndb_upgrade(Context& context, Session& s, const Request& r) {
@@ -201,14 +179,9 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
   }
   const auto provenance = text::parse_provenance(r.text("origin"), r.text("identity"));
   if (!provenance) return context.complain(s, r, provenance.failure());
-  if (context.seen->feature_level >= meta::kLevelWithJournal) c.provenance = *provenance;
+  c.provenance = *provenance;
   c.lock = std::strtoull(std::string(r.text("lock")).c_str(), nullptr, 16);
-  if (c.lock != 0 && context.seen->feature_level < meta::kLevelWithTableLocks)
-    return context.complain(s, r, {Error::not_ready, "this server knows no table locks below feature level 10"});
-  if (r.number("lease") != 0 && !std::holds_alternative<meta::ChangeSqlServers>(c.body)) {
-    if (Failure f = level_needed(*context.seen, meta::kLevelWithHolds)) return context.complain(s, r, f);
-    c.holder = holder_in(r);
-  }
+  if (r.number("lease") != 0 && !std::holds_alternative<meta::ChangeSqlServers>(c.body)) c.holder = holder_in(r);
   if (r.number("dry_run") != 0) {
     context.answer(s, change_reply(context, r, c.request, meta::dry_run(*context.catalog(), c), bulk));
     return;

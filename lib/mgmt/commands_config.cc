@@ -11,7 +11,6 @@
 #include "config/settings.h"
 #include "config/stock_binary.h"
 #include "config/undone.h"
-#include "meta/numbering.h"
 #include "mgmt/commands.h"
 #include "mgmt/reload.h"
 
@@ -156,9 +155,7 @@ Failure check_replicas(const meta::Catalog& c, const config::Config& present, co
   if (!whole && (!c.started || !config::changes_replicas(present, next)))
     return {Error::illegal_change,
             fmt::format("each node group needs {} members (NoOfReplicas)", config::replicas(next))};
-  if (!c.started || (whole && config::replicas(present) == config::replicas(next))) return {};
-  const Failure f = level_needed(c, meta::kLevelWithMemberChanges);
-  return f ? Failure{f.error, "a change of the number of replicas: " + f.sentence()} : f;
+  return {};
 }
 
 // What all ways of changing the configuration share. NDB's requests get only the result, ours the report.
@@ -188,7 +185,7 @@ void apply_config(Context& context, Session& s, const Request& r, NewConfig next
   std::vector<config::Problem> of_change;  // only their warnings have to be accepted
   if (parsed.ok()) {
     changes = config::diff_in_cluster(present, parsed.config, context.seen->nodes);
-    if (!changes.empty()) of_change = check_config_change(context, present, parsed.config, parsed.foreign);
+    if (!changes.empty()) of_change = check_config_change(context, present, parsed.config);
   }
   std::vector<config::Problem> problems = parsed.problems;
   config::drop_warnings_of_enabled(present, nodes_in_reserve(*context.seen), problems);
@@ -227,14 +224,10 @@ const meta::Catalog& newest_catalog(const Context& context) {
 }
 
 std::vector<config::Problem> check_config_change(const Context& context, const config::Config& present,
-                                                 const config::Config& next, bool foreign) {
+                                                 const config::Config& next) {
   std::vector<config::Problem> problems =
       config::check_change(present, next, removable_nodes(context), nodes_in_reserve(*context.seen),
                            config::members_of(context.seen->nodes));
-  const auto says_spare = [&](const config::Node& n) { return !config::effective(next, n, "Spare").empty(); };
-  if (const Failure f = level_needed(*context.seen, meta::kLevelWithSpares);
-      f && std::ranges::any_of(next.nodes, says_spare))
-    problems.push_back({0, config::Severity::error, "Spare: " + f.sentence()});
   const auto times_disk = [&](const config::Node& n) {
     const config::Values stated = config::effective_values(next, n, [](const config::Parameter&) { return false; });
     return stated.contains("SlowDiskTimeout");
@@ -248,10 +241,6 @@ std::vector<config::Problem> check_config_change(const Context& context, const c
     problems.push_back(
         {0, config::Severity::error, fmt::format("a client uses node id {}; give the data node another one", n.id)});
   }
-  if (const Failure f = level_needed(*context.seen, meta::kLevelWithInactiveNodes); f && foreign) {
-    problems.push_back(
-        {0, config::Severity::error, "what only RonDB or earlier releases of NDB know: " + f.sentence()});
-  }
   if (const Failure f = check_replicas(*context.seen, present, next))
     problems.push_back({0, config::Severity::error, f.sentence()});
   // The servers would refuse to start, and a stopped cluster could not take it back.
@@ -264,10 +253,6 @@ std::vector<config::Problem> check_config_change(const Context& context, const c
   if (!context.options.has_certificate && requires_tls(next) && !requires_tls(present)) {
     problems.push_back({0, config::Severity::error,
                         "RequireTls and RequireCertificate need certificates; restart the cluster with them first"});
-  }
-  for (const char* name : {meta::kIncrementParameter, meta::kOffsetParameter}) {
-    if (const Failure f = level_needed(*context.seen, meta::kLevelWithNumberingSteps); f && next.system.contains(name))
-      problems.push_back({0, config::Severity::error, fmt::format("{}: {}", name, f.sentence())});
   }
   // Members close their links to a server that is removed, and the log may still need its vote.
   for (const auto& [id, n] : context.seen->nodes) {

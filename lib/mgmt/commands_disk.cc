@@ -11,9 +11,7 @@ namespace {
 
 using DiskVerb = meta::ChangeDiskObjects::Change;
 
-// Servers of an earlier release cannot decode the command, so it must not reach the log below its level.
-Result<meta::ChangeDiskObjects> disk_change_in(const Context& context, const Request& r) {
-  if (Failure f = level_needed(*context.seen, meta::kLevelWithDiskData)) return f;
+Result<meta::ChangeDiskObjects> disk_change_in(const Request& r) {
   const auto* named = std::find(std::begin(meta::kDiskChanges) + 1, std::end(meta::kDiskChanges), r.text("change"));
   if (named == std::end(meta::kDiskChanges))
     return {Error::bad_message, "'change' names no change of a tablespace or a log file group"};
@@ -48,7 +46,7 @@ Failure check_file_at(NodeId node, std::string_view report, const meta::ChangeDi
 }  // namespace
 
 void ndb_change_disk_objects(Context& context, Session& s, const Request& r) {
-  const auto x = disk_change_in(context, r);
+  const auto x = disk_change_in(r);
   if (!x) return context.complain(s, r, x.failure());
   meta::Catalog after = *context.seen;
   const bool changes = apply(&after, after.version + 1, {{}, 0, *x}).changed;  // else the log gives the reason
@@ -63,7 +61,7 @@ void ndb_change_disk_objects(Context& context, Session& s, const Request& r) {
 
 void finish_disk_change(Context& context, Session& s, Waiting& w) {
   const Request r = w.request;
-  const auto x = disk_change_in(context, r);
+  const auto x = disk_change_in(r);
   for (const auto& [node, report] : w.gather->files) {
     if (Failure f = check_file_at(node, report, *x)) return context.complain(s, r, f);
   }

@@ -99,21 +99,10 @@ Failure check_replaced_is_down(const meta::Catalog& c, const meta::ChangeMembers
   return {Error::bad_node_state, fmt::format("node {} is not down", x.replaces)};
 }
 
-Failure check_old_clients(const meta::Catalog& c, const Fresh& fresh) {
-  const auto old = std::ranges::find_if(fresh.nodes, [](const auto& n) { return n.second.old_clients != 0; });
-  if (old == fresh.nodes.end() || !suits_old_clients(c)) return {};
-  return {Error::illegal_change,
-          fmt::format("node {} has clients of release 1.0, which stop working unless every node group has {} member{}; "
-                      "upgrade them first, or use --force",
-                      old->first, c.replicas, c.replicas == 1 ? "" : "s")};
-}
-
 }  // namespace
 
 void ndb_change_member(Context& context, Session& s, const Request& r) {
   if (answer_again(context, s, r)) return;
-  const std::uint8_t level = r.has("replaces") ? meta::kLevelWithSpares : meta::kLevelWithMemberChanges;
-  if (const Failure f = level_needed(*context.seen, level)) return context.complain(s, r, f);
   ask_nodes(context, s, r, all_nodes(context, meta::NodeType::data), "now").gather->status = true;
 }
 
@@ -126,8 +115,7 @@ void finish_change_member(Context& context, Session& s, Waiting& w) {
   if (meta::dry_run(c, {{}, 0, x}).changed) {
     const Fresh& fresh = w.gather->fresh;
     const bool forced = r.number("force") != 0;
-    Failure f = forced ? Failure{} : check_old_clients(c, fresh);
-    if (!f && r.number("running") == 0) f = check_replaced_is_down(c, x);
+    Failure f = r.number("running") == 0 ? check_replaced_is_down(c, x) : Failure{};
     if (!f && x.step == meta::ChangeMembers::Step::remove) f = check_others_answer(c, x, fresh);
     if (!f && !forced && c.node(x.node)->group == kNoGroup) f = check_room_of(context, x, fresh);
     if (f) return context.complain(s, r, f);

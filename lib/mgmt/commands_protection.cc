@@ -19,7 +19,6 @@ Failure check_reader(const Session& s) {
 }
 
 Result<meta::ProtectionNote> parse_note(const Context& context, const Request& r) {
-  if (Failure failure = level_needed(*context.seen, meta::kLevelWithProtection)) return failure;
   const Failure unreadable{Error::bad_message, "the note cannot be read"};
   if (r.bad_bulk || r.bulk.size() > kNoteBytesMax) return unreadable;
   const auto told = view::parse_record<view::ClusterNote>(r.bulk);
@@ -74,7 +73,7 @@ view::Recovery recovery_of(const Context& context) {
   return judge_recovery(*context.seen, context.now_s(), std::move(seen));
 }
 
-// From archivers of release 1.3 or earlier, from all archivers below feature level 12, and from `archive stop`.
+// From `archive stop`.
 void ndb_report_archiver(Context& context, Session& s, const Request& r) {
   if (Failure failure = check_reader(s)) return context.complain(s, r, failure);
   const bool has_stopped = r.number("stopped") != 0;
@@ -84,17 +83,12 @@ void ndb_report_archiver(Context& context, Session& s, const Request& r) {
   if (has_stopped) {
     if (Failure failure = context.archivers.forget(state.directory)) return context.complain(s, r, failure);
   }
-  if (context.seen->feature_level >= meta::kLevelWithProtection && r.number("stopped") != kStoppedAndNoted)
-    return propose_note(context, s, r, note_of(context, state, has_stopped));
-  if (!has_stopped) {
-    if (Failure failure = context.archivers.post(context.now, state)) return context.complain(s, r, failure);
-  }
+  if (r.number("stopped") != kStoppedAndNoted) return propose_note(context, s, r, note_of(context, state, has_stopped));
   context.answer(s, Reply(reply_header(r)).ok().done());
 }
 
 void ndb_get_protection(Context& context, Session& s, const Request& r) {
   const meta::Catalog& c = *context.seen;
-  if (Failure failure = level_needed(c, meta::kLevelWithProtection)) return context.complain(s, r, failure);
   const view::KnownProtection known{hex(c.cluster_id), c.version, protection_of(c)};
   context.answer(s, Reply(reply_header(r)).ok().done_json(view::json_of_record(known)));
 }

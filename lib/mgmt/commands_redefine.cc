@@ -1,7 +1,6 @@
 // Another definition for a table: its plan, and a start that is checked against the nodes' memory.
 #include "base/text.h"
 #include "client/constraints/checks.h"
-#include "meta/recent.h"
 #include "meta/weights.h"
 #include "mgmt/commands.h"
 #include "mgmt/disk_plans.h"
@@ -64,19 +63,11 @@ Demand demand_of_alteration(const meta::Catalog& c, const meta::Table& t, const 
   return demand;
 }
 
-// The definition may come from a backup of a newer cluster.
-Result<meta::CreateTable> parse_for_level(const Context& context, const Request& r) {
-  auto parsed = text::parse_table(r.bulk);
-  if (parsed && context.seen->feature_level < meta::kLevelWithRevisions) parsed->table.revision = 0;
-  return parsed;
-}
-
 // The request has passed definition_in(). With `from`, it is for a whole statement.
 Result<meta::CommandBody> command_in(const Context& context, const Request& r, std::uint64_t rows) {
   const std::uint64_t based_on = std::strtoull(std::string(r.text("based_on")).c_str(), nullptr, 16);
   if (!r.has("from"))
-    return meta::CommandBody(meta::RedefineTable{parse_for_level(context, r)->table, based_on, context.now_s(), rows});
-  if (Failure f = level_needed(*context.seen, meta::kLevelWithChanges)) return f;
+    return meta::CommandBody(meta::RedefineTable{text::parse_table(r.bulk)->table, based_on, context.now_s(), rows});
   const meta::Table* old = context.seen->table(r.text("from"));
   if (old == nullptr) return Failure{Error::no_such_table, fmt::format("no such table: '{}'", r.text("from"))};
   if (based_on != 0 && based_on != fingerprint(*old))
@@ -113,7 +104,7 @@ AlterationPlan plan_alteration(const Context& context, const Request& r, const m
   command.room = weights;
   const bool job = !apply(&after, after.version + 1, command).ids.empty();
   const meta::Table* t =
-      after.table(job && r.has("from") ? std::string(r.text("from")) : parse_for_level(context, r)->table.name);
+      after.table(job && r.has("from") ? std::string(r.text("from")) : text::parse_table(r.bulk)->table.name);
   AlterationPlan plan;
   if (t == nullptr) return plan;
   const TableSize size = size_from_replicas(t->distribution, gathered.tables[t->id]);
@@ -144,7 +135,7 @@ AlterationPlan plan_alteration(const Context& context, const Request& r, const m
 AlterationPlan plan_with_room(const Context& context, const Request& r, const meta::CommandBody& x, Gather& gathered) {
   AlterationPlan usual = plan_alteration(context, r, x, gathered, {});
   const bool fits = !usual.room.refusal && usual.room.warnings.empty();
-  if (fits || !usual.makes_tables || context.seen->feature_level < meta::kLevelWithPlacement) return usual;
+  if (fits || !usual.makes_tables) return usual;
   meta::Weights spare = spare_memory(*context.seen, last_reports(context));
   if (usual.is_partitioned)  // any of its buckets may get all rows
     std::erase_if(spare, [&](const auto& group) { return group.second < whole_number(usual.taken.bytes); });
@@ -197,13 +188,10 @@ Failure room_for_definitions(const Context& context) {
 
 Result<meta::CreateTable> definition_in(const Context& context, const Request& r) {
   if (r.bad_bulk) return {Error::bad_definition, "the definition is empty or too long"};
-  auto parsed = parse_for_level(context, r);
+  auto parsed = text::parse_table(r.bulk);
   if (!parsed) return parsed;
   const meta::Table& t = parsed->table;
-  Failure f = uses_rules(t) ? level_needed(*context.seen, meta::kLevelWithRules) : Failure{};
-  if (!f && has_details(t)) f = level_needed(*context.seen, meta::kLevelWithDetails);  // older servers cannot read it
-  if (!f && is_newest(t)) f = level_needed(*context.seen, level_needed_by(t));
-  if (!f) f = room_for_definitions(context);
+  Failure f = room_for_definitions(context);
   if (!f) f = check_definition(t);
   if (!f) f = store::RowShape::make(t).failure();
   if (!f) f = client::Checks(t).malformed();
@@ -212,8 +200,7 @@ Result<meta::CreateTable> definition_in(const Context& context, const Request& r
 
 void ndb_redefine_table(Context& context, Session& s, const Request& r) {
   const auto parsed = definition_in(context, r);
-  if (Failure f = parsed ? level_needed(*context.seen, meta::kLevelWithRules) : parsed.failure())
-    return context.complain(s, r, f);
+  if (!parsed) return context.complain(s, r, parsed.failure());
   if (Failure f = client::Checks::admit(parsed->table)) return context.complain(s, r, f);
   const std::string name = r.has("from") ? std::string(r.text("from")) : parsed->table.name;
   const meta::Table* t = context.seen->table(name);

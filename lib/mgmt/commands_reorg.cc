@@ -61,17 +61,6 @@ Failure check_taken(const meta::Catalog& c, const std::vector<GroupId>& drain, c
   return {};
 }
 
-// An older log cannot queue the copies of a table behind an alteration, and would take them for done.
-Failure check_copies_can_follow(const meta::Catalog& c, const meta::StartReorg& x) {
-  if (c.feature_level >= meta::kLevelWithQueuedCopies || meta::dry_run(c, {{}, 0, x}).changed) return {};
-  for (const auto& [id, outline] : c.tables.outlines()) {
-    if (!outline.fully_replicated || !meta::rules::is_requested(*c.table(id), x)) continue;
-    if (meta::rules::has_copies_as_asked(c, *c.table(id), x)) continue;
-    if (Failure f = meta::rules::alteration_lock(c, *c.table(id))) return f;
-  }
-  return {};
-}
-
 view::Forecast forecast_for(const ReorgPlan& plan, const Session& asker) {
   return plan.forecast(
       [&](const meta::Table& t) { return !asker.identity || has_right(*asker.identity, env::Right::read, t); });
@@ -122,7 +111,6 @@ void show_plans(Context& context, Session& s, const Request& r, const std::share
 }
 
 void start_as_planned(Context& context, Session& s, const Request& r, const ReorgPlan& plan) {
-  if (Failure f = check_copies_can_follow(*context.seen, plan.command())) return context.complain(s, r, f);
   const view::Forecast forecast = plan.forecast([](const meta::Table&) { return false; });
   if (plan.moves_tables()) context.sizes.keep_forecast(context.seen->next_job, forecast.nodes);
   Json j;

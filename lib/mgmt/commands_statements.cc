@@ -6,15 +6,13 @@ namespace ndb::mgmt {
 
 void ndb_rename_tables(Context& context, Session& s, const Request& r) {
   auto renames = text::parse_renames(r.bulk);
-  if (Failure f = renames ? level_needed(*context.seen, meta::kLevelWithChanges) : renames.failure())
-    return context.complain(s, r, f);
+  if (!renames) return context.complain(s, r, renames.failure());
   change(context, s, r, std::move(*renames));
 }
 
 void ndb_exchange_table(Context& context, Session& s, const Request& r) {
   auto result = definition_in(context, r);
-  if (Failure f = result ? level_needed(*context.seen, meta::kLevelWithTableLocks) : result.failure())
-    return context.complain(s, r, f);
+  if (!result) return context.complain(s, r, result.failure());
   change(context, s, r, meta::ExchangeTable{std::string(r.text("from")), std::move(result->table)});
 }
 
@@ -24,7 +22,6 @@ meta::Holder holder_in(const Request& r) {
 
 // The log also decides about an unknown hold, since the request may repeat one that has succeeded.
 void ndb_release_table(Context& context, Session& s, const Request& r) {
-  if (Failure f = level_needed(*context.seen, meta::kLevelWithHolds)) return context.complain(s, r, f);
   const meta::Table* t = context.seen->table(r.text("name"));
   meta::ChangeSqlServers release{meta::ChangeSqlServers::Step::release};
   for (const auto& [id, hold] : context.seen->sql_servers.holds) {

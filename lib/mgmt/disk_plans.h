@@ -11,7 +11,7 @@ namespace ndb::mgmt {
 // not_enough_disk_space, with the numbers and the statement that makes room.
 Failure check_disk_space(const Demand& demand, const meta::Catalog& catalog,
                          const std::map<NodeId, const wire::Heartbeat*>& reports);
-// The same for one worker with so many bytes. Below kLevelWithPlacement, workers have fixed shares.
+// The same for one worker with so many bytes.
 Failure check_worker_room(const meta::Catalog& catalog, const meta::Tablespace& space, NodeId node,
                           std::uint8_t workers, std::uint64_t bytes);
 // For DROP DATAFILE. `after`: the catalog in which the file is closed.

@@ -34,7 +34,7 @@ Failure check_tablespaces(const meta::Catalog& c, GroupId group, const NodeSize&
   for (const wire::DiskReport::Space& told : report.spaces) {
     const meta::Tablespace* space = c.disk.space(told.id);
     if (space == nullptr || size.workers == 1) continue;
-    if (c.feature_level >= meta::kLevelWithPlacement && !space->can_grow()) continue;  // its workers share it
+    if (!space->can_grow()) continue;  // its workers share it
     const std::uint64_t fullest = at_fullest_worker(c, group, size.workers, told.live_bytes, told.id);
     if (Failure f = check_worker_room(c, *space, size.node, size.workers, fullest)) return f;
   }

@@ -191,13 +191,12 @@ std::optional<PlacementGoal> ReorgPlan::goal(const LastReports& reports) const {
 
 // The families beyond the limit go by buckets, and have their turn in the next job.
 void ReorgPlan::set_destinations() {
-  const std::size_t most = catalog_->feature_level >= meta::kLevelWithPlacement ? meta::kDestinationsMax : 0;
   std::vector<meta::Destination> all;
   for (Family& family : families_) {
-    if (all.size() == most || family.requested.empty()) family.next = family.usual;
+    if (all.size() == meta::kDestinationsMax || family.requested.empty()) family.next = family.usual;
     // The usual maps of tables in memory and on disk may differ.
     const bool is_mixed = family.tablespace != 0 && !family.is_on_disk && family.changes_fragments();
-    if (all.size() == most || (!is_mixed && std::ranges::equal(family.next, family.usual))) continue;
+    if (all.size() == meta::kDestinationsMax || (!is_mixed && std::ranges::equal(family.next, family.usual))) continue;
     const meta::Distribution& now = catalog_->table(family.tables.front())->distribution;
     all.push_back({family.requested, origin_of(now), family.groups, family.next});
   }
@@ -296,7 +295,7 @@ Demand ReorgPlan::demand() {
 bool ReorgPlan::can_save_memory(const LastReports& reports) const {
   constexpr std::uint64_t kLargeShare = 8;
   const meta::Catalog& c = *catalog_;
-  if (!command_.drain.empty() || c.feature_level < meta::kLevelWithWorkerSpread) return false;
+  if (!command_.drain.empty()) return false;
   const auto moving = meta::tables_to_move(c, command_.tables, {}, meta::Spread::only_groups);
   if (std::ranges::any_of(*moving, [&](TableId id) { return c.table(id)->distribution.next.empty(); })) return true;
   std::uint64_t at_home = 0;

@@ -333,8 +333,7 @@ std::string table_json(const meta::Catalog& c, const meta::Table& t, const Repli
   j.member("name", t.name).member("created", t.created);
   if (const meta::Table* of = c.table(t.owner)) j.member("index_of", of->name);
   if (needs_conversion(t)) j.member("unconverted", true);
-  const bool identified = t.owner == 0 && c.feature_level >= meta::kLevelWithJournal;
-  write_definition(j, t, identified ? c.journal.identity_of(t) : meta::TableIdentity{});
+  write_definition(j, t, t.owner == 0 ? c.journal.identity_of(t) : meta::TableIdentity{});
   j.name("distribution").object().member("view", d.view).member("phase", meta::name_of(d.phase));
   j.member("buckets", d.map.size());
   write_list(j, "groups", groups_of(d));
@@ -410,7 +409,6 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
     const std::string_view name = line.substr(0, equal), value = line.substr(equal + 1);
     for (auto [which, number] : {std::pair<std::string_view, std::uint64_t*>{"rows", &n.rows},
                                  {"clients", &n.clients},
-                                 {"old_clients", &n.old_clients},
                                  {"disk_free", &n.disk_free},
                                  {"data_disk_free", &n.data_disk_free},
                                  {"memory_used", &n.memory_used},

@@ -22,8 +22,7 @@ namespace ndb::mgmt {
 struct Fresh {
   struct Node {
     std::uint64_t rows = 0, memory_used = 0, memory_total = 0;
-    std::uint64_t clients = 0;      // with those that it does not list
-    std::uint64_t old_clients = 0;  // of release 1.0 or earlier
+    std::uint64_t clients = 0;  // with those that it does not list
     std::uint64_t disk_free = UINT64_MAX,
                   data_disk_free = UINT64_MAX;  // where its files and data files are, if it tells
     std::vector<std::string> kept;  // "name=value": former values of the configuration, until its next start

@@ -121,7 +121,6 @@ class Server final : public env::Machine, private ServerCore, private control::P
   std::string told_no_quorum_;          // into our log
   Time led_since_ = kNever;             // a leader of the log has been known since then
   std::optional<config::Config> file_;  // the configuration file, parsed
-  bool file_is_foreign_ = false;        // config::ParseResult::foreign
   meta::RequestId file_request_;
   std::shared_ptr<const meta::Catalog> seen_;  // the last one that on_catalog() told
   Time now_ = 0;

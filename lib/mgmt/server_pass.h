@@ -1,6 +1,5 @@
 // Runs a pass (client/constraints/row_pass.h) over a whole table through a client, one transaction at a time. A
-// management server does that where the data nodes do not: below feature level 9, and to remove the long values of
-// dropped columns.
+// management server does that where the data nodes do not: to remove the long values of dropped columns.
 #pragma once
 #include "client/machine.h"
 #include "client/constraints/row_pass.h"

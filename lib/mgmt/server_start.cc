@@ -60,7 +60,6 @@ void Server::begin() {
       return;
     }
     file_ = std::move(parsed.config);
-    file_is_foreign_ = parsed.foreign;
     file_checked_ = options_.borrows_file;  // its owner compares it with a cluster that exists
   }
   peers_.set_cluster(stored_cluster_ != 0 ? stored_cluster_ : options_.cluster);
@@ -237,7 +236,7 @@ void Server::propose_file() {
     if (!is_current() && std::ranges::any_of(changes, lowers_memory)) return;  // the nodes have yet to report
     file_checked_ = true;
     if (changes.empty()) return;
-    for (const config::Problem& problem : check_config_change(context_, present, *file_, file_is_foreign_)) {
+    for (const config::Problem& problem : check_config_change(context_, present, *file_)) {
       if (problem.severity != config::Severity::error) continue;
       refuse_file(fmt::format("the configuration file '{}' is not an allowed change of generation {}: {}",
                               options_.config_source, now_is->generation, problem.text));

@@ -103,7 +103,7 @@ void Surveys::step(Context& context) {
   }
   std::erase_if(rounds_, [](const auto& round) { return round.second.answers->complete; });
   if (renewal_ && renewal_->complete) latest_ = std::exchange(renewal_, nullptr);
-  const bool is_wanted = context.options.has_pages && context.seen->feature_level >= wire::kLevelWithActivity;
+  const bool is_wanted = context.options.has_pages && context.seen->generation != 0;
   if (!is_wanted || renewal_ || context.now < renew_at_) return;  // heartbeats wake the server often enough
   renew_at_ = context.now + limits::kStatisticsEvery;
   renewal_ = survey(context, kBrief);

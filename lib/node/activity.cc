@@ -9,11 +9,6 @@ namespace {
 constexpr std::size_t kDepartedClientsKept = 256;
 constexpr std::size_t kSqlServersListedMax = 256;
 
-std::uint64_t level_of_client(const control::Peers& peers, env::LinkId link) {
-  const wire::Hello* hello = peers.hello_of(link);
-  return hello == nullptr ? meta::kNewestLevel : hello->incarnation;
-}
-
 }  // namespace
 
 void Activity::on_peer_change(const control::Peers::Change& c) {
@@ -24,12 +19,9 @@ void Activity::on_peer_change(const control::Peers::Change& c) {
     const auto who = context_.out->identity(c.link);
     clients_[c.link] = {wire::id_of_client(c.session), c.node, peers_.address_of(c.link),
                         who ? who->name : "",          {},     true};
-    // Such a client does not say what it is.
-    if (level_of_client(peers_, c.link) < wire::kLevelWithActivity) old_sql_servers_.insert(c.link);
   }
   if (c.kind != Kind::down || !clients_.contains(c.link)) return;
   sql_servers_changed_ |= sql_servers_.erase(c.link) != 0;
-  old_sql_servers_.erase(c.link);
   terms_.erase(c.link);
   departed_.emplace_back(std::move(clients_.extract(c.link).mapped())).connected = false;
   if (departed_.size() > kDepartedClientsKept) departed_.pop_front();
@@ -46,7 +38,6 @@ void Activity::on_message(const wire::Message& m, env::LinkId link) {
     const wire::ClientName* const name = &introduction->name;
     clients_[link].name = *name;
     if (name->sql_server) sql_servers_changed_ |= sql_servers_.insert(link).second;
-    if (name->sql_server && level_of_client(peers_, link) < meta::kLevelWithSqlServers) old_sql_servers_.insert(link);
   }
   if (peers_.kind_of(link) != wire::PeerKind::mgm) return;
   if (type == wire::Type::survey) {
@@ -65,7 +56,7 @@ void Activity::report(const ServerDesk& desk) {
   next_report_ = context_.now - context_.now % limits::kStatisticsEvery + limits::kStatisticsEvery;
   sql_servers_changed_ = false;
   if (is_due) report_certificates();
-  if (!context_.catalog || context_.catalog->feature_level < wire::kLevelWithActivity) return;
+  if (!context_.catalog || context_.catalog->generation == 0) return;
   wire::SqlServers list{{}, desk.notes()};
   std::set<std::tuple<std::string_view, std::uint32_t, std::uint16_t>> processes;  // each has several connections
   for (const env::LinkId link : sql_servers_) {

@@ -19,8 +19,6 @@ class Activity {
     if (context_.now >= next_report_ || sql_servers_changed_) [[unlikely]]
       report(desk);
   }
-  bool has_old_sql_server() const { return !old_sql_servers_.empty(); }  // one that cannot be a member
-  bool is_member(env::LinkId link) const { return sql_servers_.contains(link) && !old_sql_servers_.contains(link); }
 
  private:
   void report(const ServerDesk& desk);
@@ -38,7 +36,7 @@ class Activity {
   };
   std::map<env::LinkId, Term> terms_;      // of the certificates of the clients that have told them
   std::deque<wire::ClientInfo> departed_;  // the last ones, since past deadlocks name them
-  std::set<env::LinkId> sql_servers_, old_sql_servers_;
+  std::set<env::LinkId> sql_servers_;
   std::map<NodeId, std::uint64_t> connects_;
   bool sql_servers_changed_ = false;
   Time next_report_ = 0;

@@ -92,7 +92,7 @@ const char* Node::reason_to_leave() const {
   if (workers_.any([](const Status& s) { return s.redo_runs_out; })) return wire::kRedoRunsOut;
   if (has_left_for_speed()) return wire::kLeftForSlowDisk;
   const meta::Catalog& catalog = *context_.catalog;
-  if (catalog.disk.spaces().empty() || catalog.feature_level < wire::kLevelWithReplays) return nullptr;
+  if (catalog.disk.spaces().empty()) return nullptr;
   const bool has_left = stop_ != Stop::no && !in_sync();
   return lacks_next_file(disk_report_of(workers_), catalog, has_left) ? wire::kDataFilesRunOut : nullptr;
 }

@@ -56,8 +56,7 @@ void LockKeeper::on_call(const wire::Message& m, env::LinkId link, ServerDesk& d
   if (refusal) return reply(caller, {refusal.error, refusal.text, {}, false});
   if (!x.tables.empty() && x.tables.front().mode == meta::TableLockMode::named) {
     caller.name = x.tables.front().name;
-    if (const Failure f = desk.check_name_is_free(*caller.name, link, x.id))
-      return reply(caller, {f.error, f.text, {}, false});
+    if (const Failure f = desk.check_name_is_free(*caller.name)) return reply(caller, {f.error, f.text, {}, false});
   }
   propose(caller, x.tables.empty() ? meta::CommandBody(meta::UnlockTables{x.id, x.owner}) : x);
 }
@@ -83,8 +82,6 @@ void LockKeeper::propose(const Caller& caller, meta::CommandBody body) {
   // Clients that wait for a lock ask again and again, which must not fill the log.
   if (const meta::CommandResult trial = dry_run(*context_.catalog, command); trial.error != Error::ok)
     return reply(caller, trial);
-  if (const Failure f = level_needed(*context_.catalog, meta::kLevelWithTableLocks))
-    return reply(caller, {f.error, f.text, {}, false});
   callers_[context_.plane.member().propose(context_.now, std::move(command))] = caller;
 }
 

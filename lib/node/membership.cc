@@ -6,7 +6,6 @@
 #include "meta/members.h"
 #include "node/disk_report.h"
 #include "node/node.h"
-#include "wire/replay.h"
 #include "wire/trouble.h"
 
 namespace ndb::node {
@@ -195,7 +194,7 @@ void Node::join() {
     j.initial = options_.disks.empty();
     j.empty_disk = !options_.disks.empty() && !options_.has_rows;
     j.backup = options_.last_backup;
-    if (options_.host_memory && context_.catalog->feature_level >= meta::kLevelWithPlacement) {
+    if (options_.host_memory) {
       const std::uint64_t memory = plane_.live().data_memory(*context_.catalog, j.node, options_.host_memory());
       if (memory != plane_.live().settings(*context_.catalog, j.node).data_memory) j.host_memory = memory;
     }
@@ -228,7 +227,7 @@ void Node::ask_for_sync(const meta::Node& self) {
     const Version needed = std::max(last_change_, catalog.view);
     if (!workers_.every([&](const Status& s) { return s.filled && s.version >= needed; })) return;
     const bool stores_rows = !options_.disks.empty() && holds_fragments(catalog, self.group);
-    if (stores_rows && catalog.feature_level >= meta::kLevelWithFlushedJoin) {
+    if (stores_rows) {
       epoch_orders_.apply();
       wish.flushed = epoch_orders_.flushed();
       if (wish.flushed == 0) return;
@@ -260,7 +259,7 @@ void Node::give_up_start() {
 // The leader gives no lease to a node with a full disk that its group can do without. Such a node is healthy, so it
 // uses the rest of its lease for a planned stop.
 static bool is_given_up_for_room(const wire::Heartbeat& h, const meta::Catalog& catalog, Time lease_left) {
-  if (!wire::lacks_room(h.doing) || catalog.feature_level < wire::kLevelWithReplays) return false;
+  if (!wire::lacks_room(h.doing)) return false;
   return lease_left > kSecond && lease_left < catalog.longest_lease() / 3 * 2;
 }
 
@@ -362,9 +361,8 @@ void Node::heartbeat() {
   h.memory_used = std::min(told_used_, h.memory_total);
   h.clients = reports_.api_nodes();
   h.backup = workers_.backup_progress();
-  const bool tells_more = context_.catalog->feature_level >= meta::kLevelWithPeerRounds;
-  if (tells_more && !in_sync()) h.reach = workers_.reach();
-  const bool tells_of_feed = tells_more && handover_of(workers_).feed_position != UINT64_MAX;
+  if (!in_sync()) h.reach = workers_.reach();
+  const bool tells_of_feed = handover_of(workers_).feed_position != UINT64_MAX;
   if (has_leaving_member(*context_.catalog) || h.reach || tells_of_feed) h.handover = handover_of(workers_);
   if (!context_.catalog->disk.spaces().empty()) h.disk = disk_report_of(workers_);
   tell_of_step(longest_step_of(workers_, context_.out->longest_step), &h);

@@ -161,7 +161,7 @@ class Node : public env::Machine, private control::Plane::Owner {
   LockKeeper lock_keeper_{context_};
   Activity activity_{context_, progress_};
   DrainDesk drain_desk_{context_};
-  ServerDesk server_desk_{context_, activity_, lock_keeper_};
+  ServerDesk server_desk_{context_, lock_keeper_};
   Health health_{context_};
   HeldRequests held_reports_;  // of SQL servers
 

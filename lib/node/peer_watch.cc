@@ -31,10 +31,7 @@ std::vector<NodeId> PeerWatch::silent_peers(bool leased) {
     Peer& p = peers_[id];
     if (p.incarnation != node.incarnation) p = {node.incarnation, context_.now};
     const bool needed = node.state == meta::NodeState::in_sync && (context_.in_sync() || node.group == group->id);
-    const wire::Hello* hello = context_.plane.peers().hello_of(link);
-    // Releases that know revisions of tables all send `alive` within their groups.
-    const bool says_alive = p.said_alive != 0 || (hello != nullptr && node.group == group->id &&
-                                                  hello->feature_level() >= meta::kLevelWithRevisions);
+    const bool says_alive = p.said_alive != 0 || node.group == group->id;
     if ((!leased && !p.reported) || !needed || (link != 0 && !says_alive)) p.heard = context_.now;
     p.reported = context_.now - p.heard > limits::kPeerPatience + 2 * c.longest_lease();
     if (p.reported && !(holds_fragments(c, group->id) && holds_fragments(c, node.group))) {

@@ -23,7 +23,7 @@ class PeerWatch {
   struct Peer {
     std::uint32_t incarnation = 0;
     Time heard = 0;
-    Time said_alive = 0;    // older releases may not; until a peer is known to, an open link counts
+    Time said_alive = 0;    // until a node of another group has, its open link counts
     bool reported = false;  // which may cost this node its lease
   };
 

@@ -244,8 +244,6 @@ std::string Reports::report_text(bool tables) const {
   add("memory_total", total);
   if (context_.options.free_disk) add("disk_free", context_.options.free_disk());
   if (context_.options.free_data_disk) add("data_disk_free", context_.options.free_data_disk());
-  const auto is_old = [&](env::LinkId link) { return peers_.hello_of(link)->incarnation == 0; };
-  add("old_clients", static_cast<std::uint64_t>(std::ranges::count_if(peers_.links(wire::PeerKind::api), is_old)));
   return t + clients_text();
 }
 

@@ -1,7 +1,6 @@
 #include "node/server_desk.h"
 
 #include "meta/rights.h"
-#include "node/activity.h"
 #include "node/lock_keeper.h"
 #include "servers/registrar.h"
 #include "wire/client_lease.h"
@@ -83,7 +82,6 @@ class ServerDesk::Office final : private servers::Registrar::Host {
     return {Error::no_write_right, who->lacks(env::Right::write)};
   }
   std::map<std::string, std::uint64_t> taken_names() const override { return desk_.lock_keeper_.taken_names(); }
-  bool has_old_server() const override { return desk_.activity_.has_old_sql_server(); }
   Time lease_length() const override {
     const Time interval = context_.plane.settings().client_interval;
     return std::clamp(wire::kIntervalsInLease * interval, kShortestServerLease, meta::kLeaseMax);
@@ -95,8 +93,8 @@ class ServerDesk::Office final : private servers::Registrar::Host {
   servers::Registrar registrar_;
 };
 
-ServerDesk::ServerDesk(Context& context, const Activity& activity, const LockKeeper& lock_keeper)
-    : context_(context), activity_(activity), lock_keeper_(lock_keeper) {}
+ServerDesk::ServerDesk(Context& context, const LockKeeper& lock_keeper)
+    : context_(context), lock_keeper_(lock_keeper) {}
 
 ServerDesk::~ServerDesk() = default;
 
@@ -142,7 +140,7 @@ void ServerDesk::on_message(const wire::Message& m, env::LinkId link) {
   if (type == wire::Type::server_probe) {
     probes_[link] = {context_.now, wire::read_record<servers::Probe>(body).value_or(servers::Probe{})};
     const meta::Catalog& c = *context_.catalog;
-    const servers::ProbeAnswer answer{c.sql_servers.term, c.sql_servers.registrar, activity_.has_old_sql_server(),
+    const servers::ProbeAnswer answer{c.sql_servers.term, c.sql_servers.registrar, false,
                                       static_cast<std::uint32_t>(silence_before_verdict() / kMillisecond),
                                       management_addresses(c)};
     return answer_server(context_, caller, bytes_of(answer));
@@ -176,11 +174,9 @@ void ServerDesk::step(Time serves_until) {
 }
 
 // Only the registrar knows the named locks of the members. A client then tries the next node.
-Failure ServerDesk::check_name_is_free(const std::string& name, env::LinkId asker, meta::TableLockId lock) {
-  if (context_.catalog->feature_level < meta::kLevelWithSqlServers) return {};
+Failure ServerDesk::check_name_is_free(const std::string& name) {
   follow_catalog();
-  const std::uint32_t connection = activity_.is_member(asker) ? static_cast<std::uint32_t>(lock) : 0;
-  return office_ ? office_->registrar().check_name_is_free(name, connection) : Failure{Error::not_ready, {}};
+  return office_ ? office_->registrar().check_name_is_free(name) : Failure{Error::not_ready, {}};
 }
 
 std::uint64_t ServerDesk::binlog_lag_ms() const {

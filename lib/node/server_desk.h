@@ -7,12 +7,11 @@
 
 namespace ndb::node {
 
-class Activity;
 class LockKeeper;
 
 class ServerDesk {
  public:
-  ServerDesk(Context& context, const Activity& activity, const LockKeeper& lock_keeper);
+  ServerDesk(Context& context, const LockKeeper& lock_keeper);
   ~ServerDesk();
   ServerDesk(const ServerDesk&) = delete;
   ServerDesk& operator=(const ServerDesk&) = delete;
@@ -26,7 +25,7 @@ class ServerDesk {
       step(serves_until);
   }
 
-  Failure check_name_is_free(const std::string& name, env::LinkId asker, meta::TableLockId lock);  // of the catalog
+  Failure check_name_is_free(const std::string& name);  // of the catalog
   std::vector<wire::ServerNote> notes() const;
   std::vector<wire::Stranded> stranded_servers() const;
   std::uint64_t binlog_lag_ms() const;
@@ -38,7 +37,6 @@ class ServerDesk {
   Time silence_before_verdict();
 
   Context& context_;
-  const Activity& activity_;
   const LockKeeper& lock_keeper_;
   std::shared_ptr<const meta::Catalog> followed_;
   std::unique_ptr<Office> office_;                                 // null: another node is the registrar

@@ -54,7 +54,7 @@ void WorkerLinks::on_event(const env::Event& event) {
 
 bool WorkerLinks::on_message(env::LinkId link, const wire::Message& m) {
   const auto type = static_cast<wire::Type>(m.type);
-  if (type == wire::Type::worker_link_hello && allowed() && context_.plane.peers().awaits_hello(link)) {
+  if (type == wire::Type::worker_link_hello && threads() && context_.plane.peers().awaits_hello(link)) {
     on_hello(link, m.body);
     return true;
   }
@@ -69,7 +69,7 @@ void WorkerLinks::make_links() {
   for (const WorkerLink& link : context_.workers.take_ended_links()) ended(link);
   if (context_.now >= next_) {
     next_ = kNever;
-    if (!allowed() || !context_.admitted()) return;
+    if (!threads() || !context_.admitted()) return;
     for (auto& [id, peer] : peers_) {
       if (id > context_.options.node && peer.token == 0) offer(peer);
       if (!peer.pairs.empty() && !peer.dialling && dials_.size() < kDialsAtOnce) dial(id, peer);

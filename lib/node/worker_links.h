@@ -1,5 +1,5 @@
 // Makes the links between this node's workers and those of other data nodes, and hands them to the workers (route.h).
-// Both nodes need a thread for each worker, and the cluster needs meta::kLevelWithWorkerLinks.
+// Both nodes need a thread for each worker.
 //
 //   lower node id                          higher node id
 //      │ offer(token) ── nodes' link ────────▶ │
@@ -45,7 +45,6 @@ class WorkerLinks {
   };
 
   bool threads() const { return context_.options.worker_links && !context_.workers.alone(); }
-  bool allowed() const { return threads() && context_.catalog->feature_level >= meta::kLevelWithWorkerLinks; }
   std::size_t links_max() const;
   void make_links();
   void offer(Peer& peer);

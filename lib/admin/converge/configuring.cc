@@ -108,8 +108,7 @@ Failure check_changes(const std::vector<config::Change>& changes, const config::
   }
   for (const config::Change& change : changes) {
     if (Failure f = check_running_server(change, next, state.status)) return f;
-    if (change.parameter == "NoOfReplicas" && state.status.feature_level < meta::kLevelWithMemberChanges)
-      return {Error::illegal_change, "NoOfReplicas cannot change at this feature level; use 'ndb-mgm upgrade' first"};
+    if (change.parameter == "NoOfReplicas" && state.status.stock) return stock_failure("a change of NoOfReplicas");
   }
   return {};
 }
@@ -151,15 +150,13 @@ Result<File> read_file_for(const State& state, std::string text) {
   const bool has_spare =
       std::ranges::any_of(file.config.nodes, [&](const auto& n) { return config::is_spare(file.config, n); });
   if (has_spare && state.status.stock) return stock_failure("Spare");
-  if (has_spare && state.status.feature_level < meta::kLevelWithSpares)
-    return {Error::illegal_change, "Spare needs a higher feature level; use 'ndb-mgm upgrade' first"};
   file.exchanged = config::exchange_roles(&file.config, roles_in(state.status));
   return file;
 }
 
 std::vector<NodeId> leaving_nodes(const File& file, const State& state) {
   std::vector<NodeId> leaving;
-  const bool ids_can_shift = state.status.feature_level >= meta::kLevelWithChosenIds;
+  const bool ids_can_shift = !state.status.stock;
   for (const config::Node& n : state.config.nodes) {
     if (n.kind == Kind::api) continue;
     const config::Node* wanted = file.config.find(n.id);

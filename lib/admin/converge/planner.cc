@@ -65,12 +65,7 @@ class Rules {
     return false;
   }
 
-  Failure check_level(std::uint8_t level, std::string_view command) const {
-    if (status_.stock) return stock_failure(command);
-    if (status_.feature_level >= level) return {};
-    return {Error::illegal_change,
-            fmt::format("'{}' needs feature level {}; use 'ndb-mgm upgrade' first", command, level)};
-  }
+  Failure check_not_stock(std::string_view command) const { return status_.stock ? stock_failure(command) : Failure{}; }
 
   MaybeStep cancel() {
     for (auto [job, drained] : state_.moves) {
@@ -225,7 +220,7 @@ class Rules {
   bool is_free(NodeId id) const { return !status_.node(id)->group && status_.node(id)->serves(); }
 
   Failure check_entry(NodeId id, const Group& g) const {
-    if (Failure f = check_level(meta::kLevelWithMemberChanges, "ndb-nodegroup add")) return f;
+    if (Failure f = check_not_stock("ndb-nodegroup add")) return f;
     if (g.members.size() >= meta::kMembersMax)
       return {Error::wrong_number_of_nodes, fmt::format("node group {} can take no further member", g.id)};
     if (std::ranges::none_of(g.members, [&](NodeId member) { return status_.node(member)->serves(); }))
@@ -250,7 +245,7 @@ class Rules {
       if (status_.group(id) != nullptr) continue;
       if (!std::ranges::all_of(members, [&](NodeId member) { return is_free(member); })) continue;
       const bool is_next = id == lowest_free_group(status_);
-      if (!is_next && !passes(check_level(meta::kLevelWithChosenIds, "ndb-nodegroup create --lowest-id"))) continue;
+      if (!is_next && !passes(check_not_stock("ndb-nodegroup create --lowest-id"))) continue;
       return Step{
           Action::create, fmt::format("node group {}, of {}, is missing", id, node_list(members)), members, {id}};
     }
@@ -267,7 +262,7 @@ class Rules {
   }
 
   Failure check_exit(NodeId id, const Group& g) const {
-    if (Failure f = check_level(meta::kLevelWithMemberChanges, "ndb-nodegroup remove")) return f;
+    if (Failure f = check_not_stock("ndb-nodegroup remove")) return f;
     const std::vector<NodeId>& wanted = goal_.groups.at(g.id);
     std::vector<NodeId> others = sound_members(status_, g);
     const bool counts = std::erase(others, id) != 0;

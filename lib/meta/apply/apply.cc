@@ -1,7 +1,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_earlier.h"
 #include "meta/apply/apply_rules.h"
-#include "wire/drain.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 namespace {
@@ -81,6 +81,12 @@ CommandResult dry_run(const Catalog& c, const Command& command) {
 
 namespace rules {
 
+void Change::bystander_in(GroupId id) {
+  const View before = c.group(id) != nullptr ? c.group(id)->primaries_view() : 0;
+  group(id);
+  if (before != 0 && c.feature_level >= kLevelWithPlacement) c.groups.at(id).steady_since = before;
+}
+
 void remember(Catalog* c, const RequestId& id, CommandResult outcome) {
   if (id.none()) return;
   c->requests.push(id, std::move(outcome));
@@ -89,7 +95,7 @@ void remember(Catalog* c, const RequestId& id, CommandResult outcome) {
 
 // Planned restarts and slow packets change the leader, too, and must cost no transaction.
 bool ends_with_its_leader(const Catalog& c, const Job& job) {
-  if (c.feature_level >= wire::kLevelWithDrains || job.resume_on_failure) return false;
+  if (c.feature_level >= kLevelWithDrains || job.resume_on_failure) return false;
   return !job.tables.empty() && !past_commit_point(job.phase);
 }
 

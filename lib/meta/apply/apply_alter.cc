@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/directory_table.h"
+#include "meta/old_levels.h"
 #include "meta/ties.h"
 #include "meta/word_table.h"
 

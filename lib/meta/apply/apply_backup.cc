@@ -4,6 +4,7 @@
 #include "meta/apply/apply_rules.h"
 #include "meta/backup_order.h"
 #include "meta/members.h"
+#include "meta/old_levels.h"
 #include "meta/protection.h"
 
 namespace ndb::meta {

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/names.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 namespace {

@@ -4,6 +4,7 @@
 
 #include "meta/apply/apply_rules.h"
 #include "meta/joined_columns.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 namespace {

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/members.h"
+#include "meta/old_levels.h"
 #include "meta/spares.h"
 
 namespace ndb::meta {

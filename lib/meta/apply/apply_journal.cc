@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 namespace {

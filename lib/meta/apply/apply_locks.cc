@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/loads.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 namespace {

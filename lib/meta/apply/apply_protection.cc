@@ -1,6 +1,7 @@
 // The log entries that keep meta/protection.h up to date.
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 #include "meta/protection.h"
 
 namespace ndb::meta::rules {

@@ -7,6 +7,7 @@
 #include "meta/declared.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
+#include "meta/old_levels.h"
 #include "meta/rebuild.h"
 #include "meta/widening.h"
 #include "meta/word_table.h"

@@ -10,6 +10,7 @@
 #include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/destinations.h"
+#include "meta/old_levels.h"
 #include "meta/weights.h"
 
 namespace ndb::meta::rules {

@@ -29,11 +29,7 @@ struct Change {
     i->second.steady_since = 0;
   }
   // The state of a member that was not in sync and still is not, so that all primaries stay.
-  void bystander_in(GroupId id) {
-    const View before = c.group(id) != nullptr ? c.group(id)->primaries_view() : 0;
-    group(id);
-    if (before != 0 && c.feature_level >= kLevelWithPlacement) c.groups.at(id).steady_since = before;
-  }
+  void bystander_in(GroupId id);
   // Stores a table whose definition has changed: its rows stay where they are.
   void definition(Table t) {
     view();

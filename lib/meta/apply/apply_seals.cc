@@ -1,5 +1,6 @@
 // Dropping and truncating in two entries, so that no transaction loses its decision (Seal).
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 

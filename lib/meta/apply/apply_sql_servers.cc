@@ -1,6 +1,7 @@
 // The membership of SQL servers (meta/sql_servers.h).
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 namespace {

@@ -7,9 +7,10 @@
 #include "meta/apply/apply_rules.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
+#include "meta/old_levels.h"
+#include "meta/table_formats.h"
 #include "meta/weights.h"
 #include "meta/word_table.h"
-#include "meta/recent.h"
 
 namespace ndb::meta::rules {
 

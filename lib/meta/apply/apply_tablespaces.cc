@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta::rules {
 namespace {

@@ -9,6 +9,7 @@
 #include "meta/codec/codec.h"
 #include "meta/destinations.h"
 #include "meta/numbering.h"
+#include "meta/old_levels.h"
 #include "meta/protection.h"
 
 namespace ndb::meta {
@@ -499,21 +500,21 @@ void encode_head_for_client(Writer& w, const Catalog& c, bool partial) {
 }
 
 void encode_for_client(Writer& w, const Catalog& c, const Tables* before) {
-  const RecentTables recent(c.tables);
-  const bool partial = before != nullptr && recent.agrees_with(RecentTables(*before));
-  encode_changes_for_client(w, c, partial ? before : nullptr, recent);
-}
-
-void encode_changes_for_client(Writer& w, const Catalog& c, const Tables* before, const RecentTables& recent) {
   const bool partial = before != nullptr;
   encode_head_for_client(w, c, partial);
-  ClientTables changed(c, recent);
   std::vector<TableId> gone;
+  std::vector<const Table*> changed;
   (partial ? before->map() : Tables::Map()).differences(c.tables.map(), [&](TableId id, const auto*, const auto* now) {
-    now == nullptr ? gone.push_back(id) : changed.add(**now);
+    now == nullptr ? gone.push_back(id) : changed.push_back(now->get());
   });
   if (partial) codec::encode_tables(w, gone);
-  for (const Bytes part : changed.parts()) w.raw(part);
+  count(w, changed.size());
+  const Table* last = nullptr;
+  for (const Table* t : changed) {
+    encode(w, *t, codec::in_front(last, t->id));
+    last = t;
+  }
+  encode_databases_for_client(w, c);
 }
 
 bool decode_for_client(Reader& r, Catalog* c) {

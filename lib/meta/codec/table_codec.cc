@@ -3,7 +3,7 @@
 
 #include "meta/codec/catalog_codec.h"
 #include "meta/codec/codec.h"
-#include "meta/recent.h"
+#include "meta/table_formats.h"
 #include "meta/ties.h"
 #include "meta/word_table.h"
 

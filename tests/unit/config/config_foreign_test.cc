@@ -26,7 +26,6 @@ Config saved_as(const std::string& file) {
   REQUIRE(text.ok());
   const ParseResult r = parse_any(*text);
   CHECK(said_about(r).find("error") == std::string::npos);
-  CHECK_FALSE(r.foreign);
   return r.config;
 }
 
@@ -46,7 +45,6 @@ TEST_CASE("what only RonDB or an earlier NDB knows draws one warning and changes
   CAPTURE(line, said_about(r));
   REQUIRE(r.problems.size() == 1);
   CHECK(r.ok());
-  CHECK(r.foreign);
   CHECK(r.config == parse_ini(pair_with("")).config);
 }
 
@@ -62,7 +60,6 @@ TEST_CASE("inactive nodes fill the groups that need them, and their hosts are pl
     text += id % 3 == 0 ? "[ndbd]\nNodeActive=0\n" : "[ndbd]\nHostName=h" + std::to_string(id) + "\n";
   const ParseResult r = parse_ini(text + kOthers);
   CHECK(said_about(r).empty());
-  CHECK(r.foreign);
   for (NodeId id = 1; id <= 6; id++) CHECK(r.config.find(id)->group == (id - 1u) / 3);
   CHECK(is_placeholder_host(r.config, "localhost"));
   CHECK_FALSE(is_placeholder_host(r.config, "h1"));

@@ -40,13 +40,12 @@ TEST_CASE("a client's catalog is encoded in many steps, and copied in pieces of 
   CHECK((pieces.view() == whole.view()));
 }
 
-TEST_CASE("a client of this release gets only the changes, also when a table becomes unreadable for earlier ones") {
+TEST_CASE("a client that has a catalog gets only the changes") {
   Catalog client = with_many_tables(), now = client;
   Table commented = *now.table("t7");
-  commented.comment = "release 1.0.1 has no comments";
+  commented.comment = "changed";
   now.tables.put(commented);
-  control::EncodedCatalog divided(now, &client.tables, true), plain(now, &client.tables, false);
-  CHECK_FALSE(divided.prepare_some());
+  control::EncodedCatalog plain(now, &client.tables);
   REQUIRE(plain.prepare_some());
   Writer w;
   plain.copy(0, plain.size(), w);

@@ -122,7 +122,6 @@ TEST_CASE("a commit is durable after TimeBetweenGlobalCheckpoints, whenever it w
 // Neither the old nor the new primary of a fragment would wait until its last records are visible everywhere.
 TEST_CASE("a round begins again if primaries move before its flush, although the same nodes stay in sync") {
   World w(Values{{"TimeBetweenGlobalCheckpoints", "100"}}, 2);
-  w.apply(RaiseLevel{kLevelWithMemberChanges});
   w.held = GENERATE(wire::EpochStep::enter, wire::EpochStep::make_visible);
   w.run(150 * kMillisecond);
   w.flushes.clear();

@@ -40,6 +40,7 @@ struct LoneWorld {
     image->nodes.push_back({10, meta::NodeType::mgm, {}, false, kNoGroup, false, {}});
     meta::ChangeConfig change;
     change.cluster_id = 9;
+    change.feature_level = meta::kOldestServedLevel;
     change.generation.image = image;
     apply(change);
     REQUIRE(catalog().generation == 1);

@@ -1,4 +1,5 @@
 // Changes of tables: one entry each, in every state of the cluster.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

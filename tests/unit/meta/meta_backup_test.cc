@@ -1,5 +1,6 @@
 // What a drop does to a running backup; the ids of backups, and their order.
 #include "meta/backup_order.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

@@ -1,4 +1,5 @@
 // Node groups that hold only copies of fully replicated tables.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

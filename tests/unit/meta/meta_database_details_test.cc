@@ -1,4 +1,5 @@
 // The comment and the server's collation of a database, and what readers of release 1.1.0 get in their place.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -30,7 +31,7 @@ TEST_CASE("the details of a database fit into lines of an option file") {
   CHECK(storable_comment(almost_full + "e") == almost_full + "e");
 }
 
-TEST_CASE("a client gets the details of databases behind all that release 1.1.0 reads") {
+TEST_CASE("a client gets the details of databases at the end of its catalog") {
   const Story s = with_detailed_shop();
   Writer all, databases;
   encode_for_client(all, s.c, nullptr);

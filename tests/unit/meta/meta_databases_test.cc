@@ -1,5 +1,5 @@
-// Databases in the catalog: their commands, the names of their tables, rights, and what older clients get.
-#include "meta/client_tables.h"
+// Databases in the catalog: their commands, the names of their tables, rights, and what clients get.
+#include "meta/old_levels.h"
 #include "meta/rights.h"
 #include "unit/meta/meta_story.h"
 
@@ -37,22 +37,6 @@ std::string euros(std::size_t n) {
   std::string name;
   while (n-- > 0) name += "€";
   return name;
-}
-
-// Reads a whole catalog of a client as release 1.0.1 does: up to the end of the first list.
-std::set<std::string> seen_by_older_client(const Catalog& c) {
-  Writer head, all;
-  encode_head_for_client(head, c);
-  encode_for_client(all, c, nullptr);
-  ClientTables lists(c, RecentTables(c.tables));
-  for (const auto& [id, t] : c.tables) lists.add(*t);
-  const std::vector<Bytes> parts = lists.parts();
-  Reader r(all.view().substr(0, head.size() + parts[0].size() + parts[1].size()));
-  Catalog seen;
-  REQUIRE(decode_for_client(r, &seen));
-  std::set<std::string> names;
-  for (const auto& [id, t] : seen.tables) names.insert(t->name);
-  return names;
 }
 
 }  // namespace
@@ -172,7 +156,7 @@ TEST_CASE("a database goes in lots, and no foreign key ever lacks its parent") {
   CHECK(s.c.table("outside")->children.empty());
 }
 
-TEST_CASE("older clients get the tables that they can use, and newer ones all") {
+TEST_CASE("a client follows the tables and the databases by their changes") {
   Story s = with_shop();
   Catalog client;
   const auto follow = [&] {
@@ -183,27 +167,51 @@ TEST_CASE("older clients get the tables that they can use, and newer ones all") 
     CHECK(client.databases == s.c.databases);
     REQUIRE(client.tables.size() == s.c.tables.size());
     for (const auto& [id, t] : s.c.tables) CHECK(*client.table(id) == *t);
-    return seen_by_older_client(s.c);
   };
-  using Names = std::set<std::string>;
   CreateTable indexed = s.create("a");
   indexed.table.unique = {{"u", {1}}};
   s.ok(indexed);
   s.ok(table_of("", "b", "a"));
   s.ok(s.create("c"));
   s.ok(table_of("shop", "t"));
-  CHECK(follow() == Names{"a", "a$u", "b", "c"});
-  const RecentTables before(s.c.tables);
+  follow();
   s.ok(table_of("shop", "child", "b"));
-  CHECK_FALSE(RecentTables(s.c.tables).agrees_with(before));
-  CHECK(follow() == Names{"c"});
+  follow();
   s.ok(DropTable{"shop.child"});
   s.ok(renaming("c", "", euros(64)));
   s.ok(renaming("shop.t", "", "t"));
-  CHECK(follow() == Names{"a", "a$u", "b", "t"});
+  follow();
 }
 
-TEST_CASE("the formats of level 12 need that level, and come after all that release 1.3 reads") {
+TEST_CASE("a client reads the tables that a server of release 1.4 spreads over several lists") {
+  Story s = with_shop();
+  for (const char* name : {"a", "b", "c"}) s.ok(s.create(name));
+  Writer w;
+  const auto list = [&](const char* name) {
+    w.u32(1);
+    encode(w, *s.c.table(name));
+  };
+  encode_head_for_client(w, s.c);
+  list("c");
+  encode(w, s.c.databases);
+  list("a");
+  w.u8(s.c.feature_level);
+  DiskObjects::Lists filler;
+  filler.next_id++;
+  encode(w, DiskObjects(std::move(filler)));
+  w.u8(1);
+  encode(w, s.c.databases);
+  encode(w, s.c.locks);
+  w.u32(0);
+  list("b");
+  Reader r(w.view());
+  Catalog client;
+  REQUIRE(decode_for_client(r, &client));
+  REQUIRE(client.tables.size() == 3);
+  for (const auto& [id, t] : s.c.tables) CHECK(*client.table(id) == *t);
+}
+
+TEST_CASE("the formats of level 12 need that level") {
   Story s = with_shop();
   s.ok(RaiseLevel{kLevelWithManyIndexes});
   CreateTable wide = s.create("wide");
@@ -213,9 +221,6 @@ TEST_CASE("the formats of level 12 need that level, and come after all that rele
   s.ok(table_of("shop", "t"));
   s.ok(wide);
   s.ok(table_of("", "related", "wide"));
-  const RecentTables recent(s.c.tables);
-  for (const char* name : {"wide", "related"}) CHECK(recent.tier_of(s.c.table(name)->id) == 4);
-  CHECK(recent.tier_of(s.c.table("shop.t")->id) == 1);
 
   Writer w;
   encode_for_client(w, s.c, nullptr);

@@ -1,6 +1,6 @@
 // Global indexes in the catalog.
 #include "meta/directory_table.h"
-#include "meta/recent.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -39,9 +39,6 @@ TEST_CASE("older clients neither see nor write a table from the start of its glo
   const View known = s.c.view;
   const std::uint64_t job = s.ok(RedefineTable{with_global_indexes(1)}).ids.at(0);
   for (int steps = 0; steps < 10 && s.c.jobs.at(job).alters(); steps++) {
-    const RecentTables recent(s.c.tables);
-    REQUIRE(recent.newest() != nullptr);
-    for (const auto& [id, t] : s.c.tables) CHECK((recent.contains(id) && recent.newest()->contains(id)));
     CHECK((s.c.table("t")->has_insert_rules() && s.c.table("t")->rules_view > known));
     s.ok(AdvanceAlteration{job, s.c.jobs.at(job).view});
   }
@@ -52,5 +49,4 @@ TEST_CASE("older clients neither see nor write a table from the start of its glo
   drop.name = "g0";
   s.ok(drop);
   CHECK(s.c.tables.size() == 1);
-  CHECK_FALSE(RecentTables(s.c.tables).any());
 }

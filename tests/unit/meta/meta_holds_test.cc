@@ -1,4 +1,5 @@
 // Jobs and tables that a statement holds.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_journal.h"
 #include "unit/meta/meta_story.h"
 

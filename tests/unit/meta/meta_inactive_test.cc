@@ -1,4 +1,5 @@
 // A first start with nodes that are in reserve and have a place in a node group.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

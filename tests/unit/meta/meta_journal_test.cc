@@ -1,4 +1,5 @@
 // Identities of tables and columns, and the journal of changes of definitions.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_journal.h"
 #include "unit/meta/meta_story.h"
 

@@ -1,6 +1,6 @@
 // Long keys, prefixes and collations in definitions.
 #include "meta/keys.h"
-#include "meta/recent.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 namespace {
@@ -36,8 +36,6 @@ TEST_CASE("collations have names, and MySQL 8's default has a nearest one") {
   CHECK(collation_named("utf8mb4_bin")->warning.empty());
   CHECK(collation_named("utf8mb4_0900_ai_ci")->collation == Collation::utf8mb4_uca1400_nopad_ai_ci);
   CHECK(collation_numbered(255)->collation == Collation::utf8mb4_uca1400_nopad_ai_ci);
-  CHECK(at_level(Collation::utf8mb4_uca1400_ai_ci, 9).collation == Collation::utf8mb4_unicode_520_ci);
-  CHECK(at_level(Collation::utf8mb4_uca1400_ai_ci, 10).warning.empty());
   CHECK_FALSE(collation_named("utf8mb4_0900_ai_ci")->warning.empty());
   CHECK(collation_named("ascii_klingon_ci").failure().text ==
         "collation \"ascii_klingon_ci\" is unknown; ascii has ascii_general_ci, ascii_bin");
@@ -70,9 +68,9 @@ TEST_CASE("long keys and floating-point numbers in unique ones need level 9") {
   for (const Table& t : {long_key, real, long_index}) {
     cluster_at(kLevelWithLongKeys - 1).refused(Error::illegal_change, CreateTable{t});
     cluster_at(kLevelWithLongKeys).ok(CreateTable{t});
-    CHECK(is_recent(t));
+    CHECK(has_long_keys(t));
   }
-  CHECK_FALSE(is_recent(keyed_by_text(Collation::none, 1022)));
+  CHECK_FALSE(has_long_keys(keyed_by_text(Collation::none, 1022)));
   test::Story s = cluster_at(kLevelWithLongKeys - 1);
   const OrderedIndex index = std::exchange(long_index.ordered, {}).front();
   s.ok(CreateTable{long_index});

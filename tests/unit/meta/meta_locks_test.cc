@@ -1,6 +1,7 @@
 // Table locks, and the exchange of a table for its copy.
 #include "meta/loads.h"
 #include "meta/names.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_journal.h"
 #include "unit/meta/meta_story.h"
 

@@ -1,5 +1,6 @@
 // Which AUTO_INCREMENT numbers a cluster gives out, and how its clients learn that.
 #include "meta/numbering.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

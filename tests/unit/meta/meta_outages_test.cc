@@ -1,4 +1,5 @@
 // What the catalog remembers of the failures of data nodes.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

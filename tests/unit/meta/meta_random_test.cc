@@ -5,6 +5,7 @@
 
 #include "base/prng.h"
 #include "meta/names.h"
+#include "meta/old_levels.h"
 #include "meta/protection.h"
 #include "unit/meta/meta_story.h"
 

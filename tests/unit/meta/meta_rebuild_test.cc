@@ -1,4 +1,5 @@
 // A rebuild that a client asks for, although the definition stays as it is.
+#include "meta/old_levels.h"
 #include "meta/rebuild.h"
 #include "unit/meta/meta_story.h"
 

@@ -1,5 +1,6 @@
 // Statements that take several steps in one entry: ChangeTable and RenameTables.
 #include "meta/apply/apply_rules.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_journal.h"
 #include "unit/meta/meta_story.h"
 

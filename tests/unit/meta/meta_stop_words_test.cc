@@ -1,4 +1,5 @@
 // A full-text index with its own stop words.
+#include "meta/old_levels.h"
 #include "meta/word_table.h"
 #include "unit/meta/meta_story.h"
 

@@ -1,5 +1,5 @@
 // Tablespaces and log file groups in the catalog, and which columns are on disk.
-#include "meta/recent.h"
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -123,9 +123,7 @@ TEST_CASE("columns move with one entry and a pass, which a later change replaces
   CHECK_FALSE(s.ok(StorageSettled{t.id, replaced}).changed);
   settle(s, t.id);
   s.refused(Error::disk_object_in_use, disk(DiskVerb::drop_tablespace, "ts"));
-  CHECK(RecentTables(s.c.tables).contains(t.id));  // an older client could not read its side table
   settle(s, t.side);
-  CHECK_FALSE(RecentTables(s.c.tables).contains(t.id));
   s.ok(disk(DiskVerb::drop_tablespace, "ts"));
 }
 

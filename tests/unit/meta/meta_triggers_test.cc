@@ -1,5 +1,4 @@
 // The catalog's notes about triggers, and the locks that spare SQL servers.
-#include "meta/client_tables.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -67,15 +66,11 @@ TEST_CASE_METHOD(NotedTable, "a note follows its table, and ends with it") {
   CHECK(c.triggered.empty());
 }
 
-TEST_CASE_METHOD(NotedTable, "snapshots and both forms of a client's catalog have the notes") {
-  Writer whole, divided, undivided;
+TEST_CASE_METHOD(NotedTable, "snapshots and a client's catalog have the notes") {
+  Writer whole, for_client;
   encode(whole, c);
-  encode_for_client(divided, c, nullptr);
-  encode_head_for_client(undivided, c);
-  undivided.u32(1);
-  encode(undivided, *c.table("t"));
-  encode_databases_for_client(undivided, c);
-  for (const Writer* w : {&whole, &divided, &undivided}) {
+  encode_for_client(for_client, c, nullptr);
+  for (const Writer* w : {&whole, &for_client}) {
     Reader r(w->view());
     Catalog received;
     REQUIRE(decode_for_client(r, &received));

@@ -1,4 +1,5 @@
 // Tables with unique indexes as the log sees them: the hidden tables come and go with their table.
+#include "meta/old_levels.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;

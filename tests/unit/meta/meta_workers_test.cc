@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "meta/old_levels.h"
 #include "meta/worker_spread.h"
 #include "unit/meta/meta_story.h"
 

@@ -15,7 +15,7 @@ namespace {
 struct Protected {
   static constexpr const char* kRemote = "store:bucket";
 
-  Protected() { story.ok(meta::RaiseLevel{meta::kLevelWithProtection}); }
+  Protected() { story.ok(meta::RaiseLevel{meta::kOldestServedLevel}); }
   void note(meta::ProtectionNote note) {
     const meta::NoteProtection command{std::make_shared<meta::ProtectionNote>(std::move(note))};
     REQUIRE(story.apply(command).error == Error::ok);

@@ -3,7 +3,6 @@
 #include "meta/apply/apply_rules.h"
 #include "meta/declared.h"
 #include "meta/joined_columns.h"
-#include "meta/recent.h"
 #include "meta/widening.h"
 #include "meta/word_table.h"
 #include "schema/instant.h"
@@ -170,18 +169,4 @@ TEST_CASE("the declared order outlasts comments of indexes, and a rebuild by a p
   const Table& next = *s.c.table("t")->alteration.target;
   CHECK(next.names(declared_columns(next)) == Names{"c", "id", "b"});
   CHECK(schema::index_comments(next).at("i") == "note");
-}
-
-TEST_CASE("a table needs the highest level of anything in it") {
-  Table t = table_named("t");
-  CHECK(level_needed_by(t) == 0);
-  t.comment = "note";
-  CHECK(level_needed_by(t) == 9);
-  t.fulltext = {{"f", {1}}};
-  CHECK(level_needed_by(t) == 10);
-  t.foreign = {{"k", {1}, "p", {"e"}}};
-  make_numbered(&t, t.foreign[0]);
-  Table next = table_named("t");
-  next.former = Definition(t);
-  CHECK(level_needed_by(next) == 12);
 }
