@@ -15,10 +15,12 @@
 // that returns may have a vote in the log without knowing any address. They also try nodes whose link has been missing
 // for longer than that, whatever their ids. Management servers of a started cluster do the same among themselves.
 //
-// A Hello is refused for another protocol version, cluster id or cluster name (both values in the text), a node id that
-// is not in the configuration or is disabled, a node of another kind, an incarnation older than the catalog's, and a
-// node id whose holder (another raft id) was heard within the last limits::kLease. Values that one side does not know
-// yet (0, empty) are not compared. A second Hello of the same process replaces its first link: `down`, then `up`.
+// A Hello is refused for another protocol version, cluster id or cluster name (both values in the text), a program
+// before meta::kOldestServedRelease, a node id that is not in the configuration or is disabled, a node of another kind,
+// an incarnation older than the catalog's, and a node id whose holder (another raft id) was heard within the last
+// limits::kLease. Clients are refused until the feature level is one that is served (level_gate.h). Values that one
+// side does not know yet (0, empty) are not compared. A second Hello of the same process replaces its first link:
+// `down`, then `up`.
 //
 // A data node that is up in the catalog, has no link, and is not dialled by this process anyway, is knocked at: its
 // port is connected to every limits::kKnockRetry, and a connection that succeeds is closed again. So every process

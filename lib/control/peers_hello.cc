@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "control/level_gate.h"
 #include "control/peers.h"
 #include "wire/client_rights.h"
 
@@ -26,6 +27,22 @@ const char* kind_word(wire::PeerKind k) {
 bool expects_rights(const wire::Hello& hello) {
   if (hello.kind != wire::PeerKind::api) return false;
   return hello.worker_links == 0;  // otherwise its link to the node has brought them
+}
+
+Failure check_release(const wire::Hello& hello) {
+  const bool is_client = hello.kind == wire::PeerKind::api;
+  const std::uint64_t level = is_client ? hello.incarnation : hello.feature_level();
+  if (level >= meta::kOldestServedLevel) return {};
+  if (is_client) {
+    return {Error::wrong_protocol,
+            fmt::format("this client is too old for the cluster; upgrade it to release {} or later, or rebuild it "
+                        "with that library",
+                        meta::kOldestServedRelease)};
+  }
+  return {Error::wrong_protocol,
+          fmt::format("node id {} runs a program that is too old; upgrade it, in a running cluster by way of release "
+                      "{} and 'ndb-mgm upgrade'",
+                      hello.node, meta::kOldestServedRelease)};
 }
 
 }  // namespace
@@ -92,7 +109,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
                        .cluster = hello.cluster_id,
                        .text = hello.cluster_name});
   }
-  if (why.error == Error::wrong_protocol)
+  if (why.error == Error::wrong_protocol && hello.kind != wire::PeerKind::api)
     changes.push_back({.kind = Change::Kind::too_old, .node = hello.node, .peer = hello.kind, .text = why.text});
   if (why) {
     refuse(id, link, why, out);
@@ -177,6 +194,7 @@ Failure Peers::check(const wire::Hello& hello) const {
     return {Error::wrong_cluster,
             "cluster '" + hello.cluster_name + "' at the peer, cluster '" + self_.cluster_name + "' here"};
   }
+  if (Failure failure = check_release(hello)) return failure;
   const std::uint8_t most = hello.kind == wire::PeerKind::api ? self_.worker_links : std::uint8_t{0};
   if (hello.worker_links > most) {
     return {Error::bad_message,
@@ -219,7 +237,11 @@ Failure Peers::check_fresh(Time now, const wire::Hello& hello, const Link& link)
   if (link.server != 0 && hello.kind != wire::PeerKind::mgm) {
     return {Error::wrong_node_id, std::string(kind_word(hello.kind)) + " answers at " + link.address};
   }
-  if (hello.kind == wire::PeerKind::api) return {};
+  if (hello.kind == wire::PeerKind::api) {
+    const meta::Catalog* known = newest_catalog();
+    if (known == nullptr || !is_unserved(*known)) return {};
+    return {Error::not_ready, "the cluster is starting from the files of an earlier release; try again"};
+  }
   const meta::Node* node = catalog_ ? catalog_->node(hello.node) : nullptr;
   if (node != nullptr && hello.incarnation != 0 && hello.incarnation < node->incarnation) {
     return {Error::wrong_node_id, fmt::format("node {}, incarnation {} was replaced by incarnation {}", hello.node,

@@ -53,28 +53,48 @@ void Plane::run() {
   for (int round = 0; round < kRoundsMax; ++round) {
     drain();
     if (!started_ || member_.failed) return;
-    former_members_.step(member_, leader_);
-    leader_.hold_placements(former_members_.holds_placements());
-    leader_.step(now_, member_, peers_, *out_);
-    driver_.step(now_, member_, leader_, drains_, *out_);
-    index_watch_.step(now_, member_, leader_);
-    storage_watch_.step(now_, member_, leader_);
-    backups_.step(now_, member_, leader_);
-    alterations_.step(now_, member_, leader_, drains_);
-    if (epochs_.is_idle(*member_.catalog())) alterations_.note_idle_clock(member_.catalog()->durable_epoch);
-    lost_copies_.step(now_, member_, leader_, *out_);
-    member_changes_.step(now_, member_, leader_, drains_, *out_);
-    epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted(),
-                           member_changes_.durable_wanted(), former_members_.durable_wanted()}));
-    epochs_.observe(out_->epoch);
-    epochs_.step(now_, member_, leader_, *out_);
-    if (epochs_.present() > out_->epoch) {
-      out_->epoch = epochs_.present();
-      owner_.on_epoch(epochs_.present());
-    }
-    send_epoch_orders();
+    gate_.step(now_, member_, peers_, *out_);
+    if (!awaits_level()) run_services();
     if (idle()) return;
   }
+}
+
+std::shared_ptr<const meta::Catalog> Plane::served_catalog() const {
+  auto applied = member_.catalog();
+  if (is_unserved(*applied)) return catalog_;
+  return applied;
+}
+
+// Until there is a leader, a member without a snapshot has applied nothing.
+bool Plane::awaits_level() const {
+  if (catalog_->generation != 0) return false;
+  const auto applied = member_.catalog();
+  if (applied->generation != 0 || member_.leading()) return is_unserved(*applied);
+  const meta::Catalog* stored = peers_.newest_catalog();
+  return stored != nullptr && is_unserved(*stored);
+}
+
+void Plane::run_services() {
+  former_members_.step(member_, leader_);
+  leader_.hold_placements(former_members_.holds_placements());
+  leader_.step(now_, member_, peers_, *out_);
+  driver_.step(now_, member_, leader_, drains_, *out_);
+  index_watch_.step(now_, member_, leader_);
+  storage_watch_.step(now_, member_, leader_);
+  backups_.step(now_, member_, leader_);
+  alterations_.step(now_, member_, leader_, drains_);
+  if (epochs_.is_idle(*member_.catalog())) alterations_.note_idle_clock(member_.catalog()->durable_epoch);
+  lost_copies_.step(now_, member_, leader_, *out_);
+  member_changes_.step(now_, member_, leader_, drains_, *out_);
+  epochs_.want(std::max({driver_.durable_wanted(), backups_.durable_wanted(), alterations_.durable_wanted(),
+                         member_changes_.durable_wanted(), former_members_.durable_wanted()}));
+  epochs_.observe(out_->epoch);
+  epochs_.step(now_, member_, leader_, *out_);
+  if (epochs_.present() > out_->epoch) {
+    out_->epoch = epochs_.present();
+    owner_.on_epoch(epochs_.present());
+  }
+  send_epoch_orders();
 }
 
 // A leader commits nothing that it has not stored itself, so one whose disk hangs hands over.
@@ -107,8 +127,8 @@ void Plane::drain() {
     owner_.on_applied(a);
   }
   member_.replaced = false;
-  if (catalog_ != member_.catalog()) {
-    catalog_ = member_.catalog();
+  if (auto served = served_catalog(); served != catalog_) {
+    catalog_ = std::move(served);
     if (catalog_->generation != settings_generation_ || catalog_->feature_level != settings_level_) configure();
     owner_.on_catalog(catalog_);
   }
@@ -118,6 +138,7 @@ void Plane::drain() {
 void Plane::drain_changes() {
   while (!peers_.changes.empty()) {
     for (const Peers::Change& c : std::exchange(peers_.changes, {})) {
+      gate_.on_change(c);
       leader_.on_change(now_, c);
       if (c.kind == Peers::Change::Kind::down) {
         if (c.raft_id != 0) member_.lost(now_, c.raft_id);
@@ -190,7 +211,8 @@ bool Plane::on_message(env::LinkId link, const wire::Message& m) {
       Reader r(m.body);
       const std::uint32_t request = r.u32();
       const Version have = r.u64();
-      if (r.done()) feed_.ask(link, m.from, request, have, *catalog_);
+      const bool has_nothing = catalog_->generation == 0;
+      if (r.done()) feed_.ask(link, m.from, request, has_nothing ? catalog_->version : have, *catalog_);
       return true;
     }
     case wire::Type::heartbeat:

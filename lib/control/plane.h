@@ -29,6 +29,7 @@
 #include "control/former_members.h"
 #include "control/index_watch.h"
 #include "control/leader.h"
+#include "control/level_gate.h"
 #include "control/live.h"
 #include "control/lost_copies.h"
 #include "control/member.h"
@@ -112,9 +113,14 @@ class Plane {
   const Driver& driver() const { return driver_; }
   // The last catalog that the owner was told.
   const std::shared_ptr<const meta::Catalog>& catalog() const { return catalog_; }
+  // The member's catalog, if its feature level is served (level_gate.h). Otherwise one without a configuration.
+  std::shared_ptr<const meta::Catalog> served_catalog() const;
+  bool awaits_level() const;  // the owner must neither act as the leader nor propose changes
+  const std::string& refusal() const { return gate_.refusal(); }  // if there is one, the process has to end
   std::shared_ptr<EncodedCatalog> encoded_catalog() { return feed_.whole(*catalog_); }
 
  private:
+  void run_services();
   void drain();
   void drain_changes();
   void configure();
@@ -132,6 +138,7 @@ class Plane {
   Owner& owner_;
   Member member_;
   Peers peers_;
+  LevelGate gate_;
   Leader leader_;
   Drains drains_;
   Driver driver_;

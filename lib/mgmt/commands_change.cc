@@ -191,6 +191,8 @@ void change(Context& context, Session& s, const Request& r, meta::CommandBody bo
                      {Error::not_leader, "the management servers of the first configuration are not complete yet"});
     return;
   }
+  if (context.plane.awaits_level())
+    return context.complain(s, r, {Error::not_leader, "no leader has raised the cluster's old feature level yet"});
   Waiting& w = context.wait(s, r, kNever);
   w.bulk = std::move(bulk);
   w.must_publish = r.number("member") == 0 && changes_definitions(c.body, *context.seen);

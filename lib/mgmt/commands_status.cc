@@ -310,7 +310,7 @@ void answer_in_pieces(Context& context, Session& s, const Request& r, std::funct
 void ndb_get_catalog(Context& context, Session& s, const Request& r) {
   Reply reply(reply_header(r));
   reply.ok().key("version", context.seen->version);
-  if (static_cast<std::int64_t>(context.seen->version) <= r.number("have")) {
+  if (context.seen->generation == 0 || static_cast<std::int64_t>(context.seen->version) <= r.number("have")) {
     context.answer(s, reply.done());
     return;
   }

@@ -81,7 +81,7 @@ struct Context {
   BackupWatch& backups;
   const HealthBoard& health;
 
-  std::shared_ptr<const meta::Catalog> catalog() const { return member.catalog(); }
+  std::shared_ptr<const meta::Catalog> catalog() const { return plane.served_catalog(); }
   std::int64_t now_s() const { return (now + out->unix_offset) / kSecond; }
   void answer(Session& session, std::string_view bytes) const {
     session.busy = false;

@@ -107,6 +107,7 @@ void Server::on_event(const env::Event& event) {
 
 // A data node that leads may keep the leadership until its reorganisation ends. The first server steps in meanwhile.
 bool Server::runs_passes() const {
+  if (plane_.awaits_level()) return false;
   if (member_.leading()) return true;
   const meta::Node* leader = seen_->running_job() != nullptr ? seen_->node(leader_node(context_)) : nullptr;
   if (leader == nullptr || leader->type != meta::NodeType::data) return false;
@@ -115,6 +116,7 @@ bool Server::runs_passes() const {
 }
 
 void Server::act() {
+  if (!plane_.refusal().empty()) fail(plane_.refusal());
   if (plane_.started() && !member_.failed) propose_file();
   check_file_against_catalog();
   check_current();

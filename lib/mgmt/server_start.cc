@@ -122,6 +122,7 @@ bool Server::known_to_others() const {
 // A restarted member has the catalog of its last snapshot. Only a leader can tell which later entries are committed,
 // and only it has the newer ones.
 bool Server::caught_up() const {
+  if (plane_.awaits_level()) return false;
   if (member_.leading()) return true;
   if (cluster_known() && catalog()->generation == 0) return false;  // the log of a server that lost its files is empty
   const log::Log& log = member_.log();
@@ -131,6 +132,7 @@ bool Server::caught_up() const {
 
 // Right after a snapshot, a server may seem to have caught up.
 bool Server::knows_newest_config() const {
+  if (plane_.awaits_level()) return false;
   if (member_.leading()) return true;
   const wire::Hello* leader = peers_.hello_of(peers_.link_of_raft(member_.leader_raft_id()));
   return leader != nullptr && catalog()->view >= leader->view && caught_up();

@@ -74,6 +74,7 @@ void Node::on_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   if (start_ == StartStage::joined && stop_ != Stop::gone) {
     tell_state();
     if (read_lease_.end() != read_until_) tell_leases();  // before the workers fill a node that has joined
+    NDB_CHECK(context_.catalog->feature_level >= meta::kOldestServedLevel);
     workers_.tell_all({.kind = Directive::Kind::catalog, .catalog = context_.catalog});
   }
 }

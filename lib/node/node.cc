@@ -54,7 +54,7 @@ bool Node::begin() {
     context_.out->exit(kExitError);
     return false;
   }
-  context_.catalog = member_.catalog();
+  context_.catalog = plane_.served_catalog();
   // The voters have to find each other before anything is committed: their last known addresses are tried.
   peers_.expect(expected_);
   peers_.update(std::exchange(expected_, {}), options_.servers);
@@ -141,6 +141,7 @@ void Node::step_fully() {
   env::Outbox& out = *context_.out;
   plane_.run();
   if (member_.failed) die(member_.failure);
+  if (!plane_.refusal().empty()) die(plane_.refusal());
   epoch_orders_.pass_on();
   workers_.look();
   join();

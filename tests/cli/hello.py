@@ -1,7 +1,7 @@
 """Says a hello of its own making on the frame port of a data node and prints the sentence of the refusal.
 
-hello.py PORT protocol=N | cluster=HEX:NAME | node=N    that of an API client otherwise
-hello.py PORT node=N level=N                            that of a data node, on the port of a management server
+hello.py PORT protocol=N | cluster=HEX:NAME | node=N | knows=LEVEL    that of an API client otherwise
+hello.py PORT node=N level=N                                          that of a data node, on the port of a management server
 """
 import socket
 import struct
@@ -31,7 +31,8 @@ def greeting(words):
     name = name.encode()
     body = struct.pack("<IQI", int(words.get("protocol", 4)), int(cluster, 16), len(name)) + name
     is_client = "level" not in words
-    body += struct.pack("<BHQIQHBQ", is_client, int(words.get("node", 0)), 0, 0, int(words.get("level", 77)), 0, 0, 0)
+    knows = int(words.get("knows", 13)) if is_client else 0
+    body += struct.pack("<BHQIQHBQ", is_client, int(words.get("node", 0)), 0, knows, int(words.get("level", 77)), 0, 0, 0)
     return (b"" if is_client else b"transporter connect\n\n") + frame(message(1, 255, body))
 
 

@@ -118,6 +118,8 @@ end_transaction() {
   port=$(cat "$DIR/port1")
   hello() { python3 "$BATS_TEST_DIRNAME/hello.py" "$port" "$1"; }
   [ "$(hello node=0)" = accepted ]
+  [ "$(hello knows=12)" = accepted ]
+  [[ $(hello knows=11) == 'this client is too old'*'release 1.4'* ]]
   run hello protocol=7
   echo "$output"
   [[ $output == *"protocol version 7 at the peer, 4 here"* ]]

@@ -52,6 +52,7 @@ struct Joining : LoneWorld {
     h.kind = wire::PeerKind::data;
     h.node = id;
     h.raft_id = 100u + id;
+    h.session = kNewestLevel;
     Writer body;
     wire::encode(body, h);
     wire::Message m;

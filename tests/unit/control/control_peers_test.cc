@@ -42,6 +42,7 @@ struct World {
 
   World() {
     catalog->generation = 1;
+    catalog->feature_level = kOldestServedLevel;
     catalog->cluster_id = 77;
     catalog->name = "mine";
   }
@@ -248,6 +249,8 @@ wire::Hello hello(PeerKind kind, NodeId node) {
   h.raft_id = 5;
   h.cluster_id = 77;
   h.cluster_name = "mine";
+  if (kind == PeerKind::api) h.incarnation = kNewestLevel;
+  if (kind != PeerKind::api) h.session = kNewestLevel;
   return h;
 }
 
@@ -337,6 +340,25 @@ TEST_CASE("hellos that are refused say why") {
   CHECK(refused(h).text == "node 1, incarnation 3 was replaced by incarnation 4");
 }
 
+TEST_CASE("programs of the previous release are let in, and older ones are told what to do") {
+  Cluster w;
+  wire::Hello client = hello(PeerKind::api, 0), server = hello(PeerKind::data, 1);
+  server.session = client.incarnation = GENERATE(0u, kOldestServedLevel - 1u);
+  CHECK(w.greet(10, client).error == Error::wrong_protocol);
+  CHECK(w.greet(10, client).text.contains("upgrade it to release 1.4"));
+  CHECK(w.greet(10, server).error == Error::wrong_protocol);
+  CHECK(w.greet(10, server).text.contains("release 1.4 and 'ndb-mgm upgrade'"));
+  server.session = client.incarnation = kOldestServedLevel;
+  CHECK(w.greet(10, client).hello);
+  CHECK(w.greet(10, server).hello);
+}
+
+TEST_CASE("no client gets in before the feature level is one that is served") {
+  Cluster w;
+  w.catalog->feature_level = kOldestServedLevel - 1;
+  CHECK(w.greet(1, hello(PeerKind::api, 0)).error == Error::not_ready);
+}
+
 TEST_CASE("an unknown server of this cluster is let in if it has a newer catalog") {
   Cluster w;
   wire::Hello h = hello(PeerKind::data, 99);
@@ -375,9 +397,7 @@ TEST_CASE("a client's link may be for one worker, where workers want that") {
     up.kind = env::EventKind::link_up;
     up.link = ++next;
     p.on_event(w.now, up, out);
-    wire::Hello h;
-    h.kind = kind;
-    h.node = node;
+    wire::Hello h = hello(kind, node);
     h.worker_links = worker_links;
     Writer body;
     encode(body, h);

@@ -53,7 +53,7 @@ struct Process : Plane::Owner {
       if (now >= out.wake) step([] {}, [] {});
     }
   }
-  void hello(env::LinkId link, wire::PeerKind kind, NodeId node) {
+  void hello(env::LinkId link, wire::PeerKind kind, NodeId node, std::uint8_t level = meta::kNewestLevel) {
     env::Event up;
     up.kind = env::EventKind::link_up;
     up.link = link;
@@ -62,6 +62,7 @@ struct Process : Plane::Owner {
     h.kind = kind;
     h.node = node;
     h.raft_id = 100u + node;
+    h.session = level;
     Writer body;
     wire::encode(body, h);
     step([&] { plane.peers().on_event(now, up, out); }, [] {});
@@ -76,7 +77,60 @@ struct Process : Plane::Owner {
   }
 };
 
+// The only voter of a log of an earlier release, in which data node 1 is up.
+struct OldLog : Process {
+  static constexpr std::uint8_t kLevel = meta::kOldestServedLevel - 1;
+
+  OldLog() : Process(wire::PeerKind::mgm) {
+    step([&] { REQUIRE_FALSE(plane.start(true)); }, [] {});
+    run(2 * kSecond);
+    auto image = std::make_shared<meta::StoredConfig>();
+    image->name = "c";
+    image->replicas = 1;
+    image->nodes.push_back({1, meta::NodeType::data, {}, false, kNoGroup, false, {}});
+    image->nodes.push_back({9, meta::NodeType::mgm, {}, false, kNoGroup, false, {}});
+    meta::ChangeConfig first;
+    first.cluster_id = 9;
+    first.feature_level = kLevel;
+    first.generation.image = image;
+    // The plane sees neither entry before both are applied.
+    plane.member().propose(now, {{1, 1}, 0, first});
+    plane.member().propose(now, {{1, 2}, 0, meta::NodeJoins{1, 101, "host", 5001, 1, 1, false}});
+    for (int ms = 0; ms < 20; ms++, now += kMillisecond) {
+      for (sim::MemoryLogStore::Completion c; store.complete(&c);) plane.member().stored(now, c.tag, c.status);
+      plane.member().tick(now);
+    }
+    REQUIRE(plane.member().catalog()->node(1)->state == meta::NodeState::joining);
+    run(100 * kMillisecond);
+  }
+  void on_catalog(std::shared_ptr<const meta::Catalog> catalog) override { CHECK_FALSE(is_unserved(*catalog)); }
+  unsigned level() const { return plane.member().catalog()->feature_level; }
+};
+
 }  // namespace
+
+TEST_CASE_METHOD(OldLog, "a leader raises an old feature level before its owner sees the catalog") {
+  CHECK(level() == kLevel);
+  CHECK(plane.awaits_level());
+  CHECK(plane.served_catalog()->generation == 0);
+  SECTION("when the nodes that were up have called") {
+    hello(1, wire::PeerKind::data, 1);
+    run(100 * kMillisecond);
+  }
+  SECTION("or when they stay away") { run(3 * kSecond); }
+  CHECK(level() == meta::kOldestServedLevel);
+  CHECK_FALSE(plane.awaits_level());
+  CHECK(plane.catalog()->generation == 1);
+  CHECK(plane.refusal().empty());
+}
+
+TEST_CASE_METHOD(OldLog, "beside a server of an earlier release, it gives up and leaves the level alone") {
+  hello(1, wire::PeerKind::data, 1, GENERATE(std::uint8_t{kLevel}, std::uint8_t{meta::kOldestServedLevel}));
+  run(5 * kSecond);
+  CHECK(plane.refusal().contains("'ndb-mgm upgrade'"));
+  CHECK(level() == kLevel);
+  CHECK(plane.catalog()->generation == 0);
+}
 
 TEST_CASE("what an owner proposes at the end of a step comes back: entry, catalog, result") {
   Process p(wire::PeerKind::data);

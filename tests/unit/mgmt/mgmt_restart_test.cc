@@ -83,6 +83,7 @@ TEST_CASE("a server that lost its files has not caught up before it has a config
   h.kind = wire::PeerKind::data;
   h.node = 2;
   h.raft_id = 102;
+  h.session = meta::kNewestLevel;
   h.cluster_id = 77;
   w.message(link, wire::Type::hello, h);
   w.run(20 * kMillisecond);
