@@ -18,6 +18,7 @@ Drain::Drain(std::uint64_t id, meta::Disruption disruption, Time now)
       closed_at_(now) {}
 
 void Drain::begin_round(Time now, Gate gate) {
+  NDB_CHECK(!is_granted_ || gate == Gate::open);
   if (order_.gate == Gate::open) closed_at_ = now;
   order_.gate = gate;
   order_.round++;

@@ -28,6 +28,7 @@ bool EncodedCatalog::prepare_some() {
 }
 
 std::size_t EncodedCatalog::copy(std::size_t from, std::size_t n, Writer& w) const {
+  NDB_CHECK(prepared());
   std::size_t copied = 0;
   for (auto part = parts_.begin(); part != parts_.end() && copied < n; ++part) {
     const std::size_t skipped = std::min(from, part->size());

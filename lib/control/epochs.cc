@@ -56,6 +56,8 @@ bool EpochClock::is_idle(const meta::Catalog& c) const {
 }
 
 void EpochClock::order(wire::EpochStep step) {
+  NDB_CHECK(running_);
+  NDB_CHECK(step == wire::EpochStep::enter || step > step_);
   step_ = step;
   for (auto& [id, t] : takers_) {
     t.answered = false;

@@ -396,12 +396,14 @@ bool Leader::serves(Time now, const meta::Catalog& catalog, const meta::Group& g
 }
 
 bool Leader::all_rows_served(Time now, const meta::Catalog& catalog) const {
+  NDB_CHECK(leading());
   return std::all_of(catalog.groups.begin(), catalog.groups.end(), [&](const auto& g) {
     return !holds_rows_that_count(catalog, g.first) || serves(now, catalog, g.second);
   });
 }
 
 bool Leader::all_groups_serve(Time now, const meta::Catalog& catalog) const {
+  NDB_CHECK(leading());
   return std::all_of(catalog.groups.begin(), catalog.groups.end(),
                      [&](const auto& g) { return catalog.primary(g.first, 0) == 0 || serves(now, catalog, g.second); });
 }
@@ -451,6 +453,8 @@ bool Leader::has_peer_with_room(const meta::Catalog& catalog, const meta::Node& 
 
 void Leader::declare(Time now, Member& member, const meta::Node& node, const char* reason, bool forced,
                      env::Outbox& out) {
+  NDB_CHECK(node.state != meta::NodeState::down);
+  NDB_CHECK(watched_.at(node.id).verdict.none());
   out.log(env::Severity::warning, fmt::format("declaring node {} dead: {}", node.id, reason));
   meta::Command c;
   // The leader number voids the verdict if another leader takes over first: that leader has heard the node.

@@ -21,7 +21,9 @@ bool passage_is_stuck(const meta::Catalog& c, const meta::Group& g, const meta::
 bool feeds_have_passed(Epoch epoch, const meta::Catalog& c, const Leader& leader) {
   return std::ranges::all_of(c.nodes, [&](const auto& n) {
     if (n.second.state != meta::NodeState::in_sync || n.second.group == kNoGroup) return true;
-    const auto& handover = leader.report(n.first)->last.handover;
+    const Leader::Report* report = leader.report(n.first);
+    NDB_CHECK(report != nullptr);
+    const auto& handover = report->last.handover;
     return !handover || handover->feed_position >= epoch;
   });
 }

@@ -183,14 +183,21 @@ bool Peers::link_down(Time now, env::LinkId id) {
   }
   if (link->stage == Stage::open) {
     unmap(id, *link);
-    link->stage = Stage::closing;
+    advance(*link, Stage::closing);
   }
   forget(id);
   return true;
 }
 
+// A link can be closed at any stage. Otherwise it takes them one by one.
+void Peers::advance(Link& link, Stage next) {
+  NDB_CHECK(next == Stage::closing || static_cast<int>(next) == static_cast<int>(link.stage) + 1);
+  link.stage = next;
+}
+
 // Ends an open link: removes it from the maps and tells the owner.
 void Peers::unmap(env::LinkId id, const Link& link) {
+  NDB_CHECK(link.stage == Stage::open);
   auto n = by_node_.find(link.hello.node);
   if (n != by_node_.end() && n->second == id) by_node_.erase(n);
   auto r = by_raft_.find(link.hello.raft_id);
@@ -200,6 +207,7 @@ void Peers::unmap(env::LinkId id, const Link& link) {
 }
 
 void Peers::count_client(const Link& link, bool up) {
+  NDB_CHECK(up || has_client(link.hello.node));
   clients_ += up ? 1 : std::size_t{0} - 1;
   std::size_t& n = clients_of_[link.hello.node];
   n += up ? 1 : std::size_t{0} - 1;
@@ -276,11 +284,11 @@ void Peers::wish(Time t, env::Outbox& out) {
 // Handles a link that was dialled here and has no Hello yet.
 void Peers::look_after(Time now, env::LinkId id, Link& link, env::Outbox& out) {
   if (link.stage == Stage::upgrading) {
-    link.stage = Stage::hello_due;
+    advance(link, Stage::hello_due);
     wish(now, out);
   } else if (link.stage == Stage::hello_due) {
     say_hello(id, out);
-    link.stage = Stage::waiting;
+    advance(link, Stage::waiting);
   }
   if (link.deadline > now) {
     if (link.deadline != kNever) wish(link.deadline, out);

@@ -165,6 +165,7 @@ class Peers {
     Time missed_since = kNever;     // since when it has had no link
   };
 
+  static void advance(Link& link, Stage next);
   void look_after(Time now, env::LinkId id, Link& link, env::Outbox& out);
   void watch(Time now, env::Outbox& out);
   void watch_node(Time now, Link& link);

@@ -129,7 +129,7 @@ void Peers::received_hello(Time now, env::LinkId id, Link& link, Bytes body, env
   }
   if (!link.ours) say_hello(id, out, hello.kind == wire::PeerKind::api ? self_.worker_links : std::uint8_t{0});
   if (expects_rights(hello)) wire::write_client_rights(out.link(id), out.identity(id).get());
-  link.stage = Stage::open;
+  advance(link, Stage::open);
   link.deadline = kNever;
   link.hello = std::move(hello);
   if (link.hello.kind == wire::PeerKind::api) count_client(link, true);
@@ -279,7 +279,7 @@ void Peers::retire(env::LinkId id, env::Outbox& out) {
 }
 
 void Peers::close(env::LinkId id, Link& link, env::Outbox& out) {
-  link.stage = Stage::closing;
+  advance(link, Stage::closing);
   link.deadline = kNever;
   out.close(id);
 }

@@ -26,6 +26,7 @@ Plane::Plane(log::Store& store, Peers::Self self, std::uint64_t seed, std::uint3
 }
 
 Failure Plane::start(bool bootstrap) {
+  NDB_CHECK(!started_);
   if (bootstrap) {
     if (Failure f = member_.bootstrap()) return f;
   }

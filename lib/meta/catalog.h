@@ -145,6 +145,7 @@ class TableQueue {
   bool empty() const { return size() == 0; }
   TableId operator[](std::size_t i) const { return (*ids_)[taken_ + i]; }
   void pop() {  // REQUIRES: !empty()
+    NDB_CHECK(!empty());
     if (++taken_ == ids_->size()) *this = {};
   }
   friend bool operator==(const TableQueue& a, const TableQueue& b) {

@@ -40,6 +40,7 @@ bool is_directory(const Table& t) {
 }
 
 Failure check_global_indexes(const Table& t) {
+  NDB_CHECK(!t.primary_key.empty());
   std::size_t count = 0;
   for (const OrderedIndex& index : t.ordered) {
     if (!index.global) continue;

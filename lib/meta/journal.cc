@@ -72,6 +72,7 @@ bool SchemaEvent::only_releases() const {
 }
 
 TableState with_old_rows(const SchemaEvent& e) {
+  NDB_CHECK(e.after);
   if (!e.rebuilds() || !e.after->former) return e.after;
   Table t = *e.after.table;
   for (Column& c : t.columns) {

@@ -178,6 +178,7 @@ Column prefix_column(const Column& whole, std::size_t place, std::uint32_t prefi
 std::uint32_t stored_bytes_of(const Table& t, const std::vector<std::uint16_t>& columns) {
   std::uint32_t bytes = 0;
   for (const std::uint16_t n : columns) {
+    NDB_CHECK(n < t.columns.size());
     const Column& c = t.columns[n];
     bytes += c.characters != 0 ? c.length + 2 : bytes_max(c);
   }

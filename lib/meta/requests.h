@@ -43,6 +43,7 @@ class Requests {
   std::size_t size() const { return full_.size() * kChunk + newest_.size() - skipped_; }
   // REQUIRES: i < size(). 0 is the oldest.
   const Entry& operator[](std::size_t i) const {
+    NDB_CHECK(i < size());
     i += skipped_;
     return i / kChunk < full_.size() ? full_[i / kChunk]->entries[i % kChunk] : newest_[i - full_.size() * kChunk];
   }

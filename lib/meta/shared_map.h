@@ -18,6 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
+
 namespace ndb::meta {
 
 template <class Value>
@@ -206,6 +208,7 @@ class SharedMap {
   }
   static Ref without(const Node& n, unsigned h, Key key) {  // REQUIRES: it is there
     const Key digit = key >> ((h - 1) * kBits) & (kWidth - 1);
+    NDB_CHECK((n.present >> digit & 1) != 0);
     const auto place = static_cast<std::ptrdiff_t>(n.place(digit));
     Ref child = h == 1 ? nullptr : without(*n.children[static_cast<std::size_t>(place)], h - 1, key);
     if (child == nullptr && n.present == Key{1} << digit) return nullptr;

@@ -123,7 +123,10 @@ class BucketMap {
   BucketMap() = default;
   BucketMap(std::vector<FragmentId> map);                 // NOLINT: a vector is what it is made of, everywhere
   std::uint32_t fragments() const { return fragments_; }  // 1 + the highest one
-  FragmentId operator[](std::size_t bucket) const { return at_[bucket]; }  // REQUIRES: !empty()
+  FragmentId operator[](std::size_t bucket) const {       // REQUIRES: !empty()
+    NDB_CHECK(!empty());
+    return at_[bucket];
+  }
   bool empty() const { return at_ == nullptr; }
   std::size_t size() const { return map_ == nullptr ? 0 : map_->size(); }
   const FragmentId* begin() const { return at_; }

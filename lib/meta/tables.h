@@ -34,7 +34,11 @@ class Tables {
   Map::Iterator begin() const { return by_id_.begin(); }  // ascending by id
   Map::Iterator end() const { return by_id_.end(); }
   const Pointer* pointer(TableId id) const { return by_id_.find(id); }
-  const Pointer& at(TableId id) const { return *by_id_.find(id); }  // REQUIRES: it is there
+  const Pointer& at(TableId id) const {  // REQUIRES: it is there
+    const Pointer* p = by_id_.find(id);
+    NDB_CHECK(p != nullptr);
+    return *p;
+  }
   const Table* find(TableId id) const {
     const Pointer* p = by_id_.find(id);
     return p == nullptr ? nullptr : p->get();

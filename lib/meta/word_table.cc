@@ -67,6 +67,7 @@ bool is_word_table(const Table& t) {
 }
 
 Failure check_fulltext(const Table& t) {
+  NDB_CHECK(!t.primary_key.empty());
   if (t.fulltext.empty()) return {};
   if (t.fulltext.size() > kFullTextIndexesMax || t.owner != 0)
     return definition::bad(fmt::format("a table takes at most {} full-text indexes", kFullTextIndexesMax));

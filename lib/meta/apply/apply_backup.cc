@@ -61,9 +61,32 @@ bool complete(const Catalog& c, const Backup& b) {
   });
 }
 
+bool may_follow(const Backup& b, BackupState next) {
+  switch (next) {
+    case BackupState::recording:
+      return b.running();
+    case BackupState::copying:
+      return b.state == BackupState::recording;
+    case BackupState::closing:
+      return b.state == BackupState::copying;
+    case BackupState::done:
+      return b.state == BackupState::closing;
+    case BackupState::failed:
+      return b.running() || b.state == BackupState::failed;  // an attempt can fail for two reasons
+    case BackupState::removed:
+      return b.state == BackupState::done;
+  }
+  return false;
+}
+
+void set_backup_state(Backup* b, BackupState next) {
+  NDB_CHECK(may_follow(*b, next));
+  b->state = next;
+}
+
 void fail(const Catalog& c, Backup* b, Error error, std::string detail) {
   if (c.feature_level >= kLevelWithAnyBackupIds) b->since = c.durable_epoch + 1;  // for backups_by_age()
-  b->state = BackupState::failed;
+  set_backup_state(b, BackupState::failed);
   b->error = error;
   b->detail = std::move(detail);
 }
@@ -113,7 +136,7 @@ void begin_again(Change& change, Backup& b) {
   NDB_PROBE("meta.backup_begins_again");
   b.attempt++;
   b.changed = change.index;
-  b.state = BackupState::recording;
+  set_backup_state(&b, BackupState::recording);
   b.since = b.epoch = 0;
   b.writers = writers_now(change.c);
   if (b.writers.empty()) fail(change.c, &b, Error::node_failure, "a node group has no running member");
@@ -198,7 +221,7 @@ CommandResult run(Change& change, const AdvanceBackup& x) {
     return nothing_to_do(fmt::format("backup {} is {} already", x.backup, name_of((*b)->state)));
   if (x.state == BackupState::closing && (*b)->state == BackupState::recording)
     return refuse(Error::version_moved, fmt::format("backup {} has no rows yet", x.backup));
-  (*b)->state = x.state;
+  set_backup_state(*b, x.state);
   (*b)->changed = change.index;
   (x.state == BackupState::copying ? (*b)->since : (*b)->epoch) = x.epoch;
   if (x.state == BackupState::closing && change.c.feature_level >= kLevelWithWholeBackups)
@@ -216,7 +239,7 @@ CommandResult run(Change& change, const EndBackup& x) {
   (*b)->rows = x.rows;
   (*b)->changes = x.changes;
   (*b)->bytes = x.bytes;
-  (*b)->state = BackupState::done;
+  if (x.error == Error::ok) set_backup_state(*b, BackupState::done);
   if (x.error != Error::ok) fail(change.c, *b, x.error, x.detail);
   return done({x.backup});
 }
@@ -229,7 +252,7 @@ CommandResult run(Change& change, const RemoveBackup& x) {
     return refuse(Error::backup_running, fmt::format("backup {} is running; abort it instead", x.backup));
   if (i->second.state != BackupState::done)
     return nothing_to_do(fmt::format("backup {} has no files any more", x.backup));
-  i->second.state = BackupState::removed;
+  set_backup_state(&i->second, BackupState::removed);
   i->second.changed = change.index;
   return done({x.backup});
 }

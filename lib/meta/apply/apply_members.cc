@@ -88,7 +88,7 @@ CommandResult add_member(Change& change, Group& g, Node& n, NodeId replaces) {
   }
   NDB_PROBE("meta.member_added");
   give_place(change, g, n, Passage::entering, replaces);
-  n.state = NodeState::joining;
+  set_state(n, NodeState::joining);
   return members_changed(change, g);
 }
 

@@ -97,7 +97,7 @@ CommandResult run(Change& change, const NodeJoins& x) {
                               x.node, n.group));
   }
   if (c.feature_level >= kLevelWithOutages) correct_outages(n, x);
-  const bool was_in_sync = std::exchange(n.state, NodeState::joining) == NodeState::in_sync;
+  const bool was_in_sync = set_state(n, NodeState::joining) == NodeState::in_sync;
   n.failed_s = 0;
   n.last_generation = 0;
   n.incarnation++;
@@ -150,7 +150,7 @@ CommandResult run(Change& change, const NodeInSync& x) {
   if (x.flushed != 0 && x.flushed < c.durable_epoch)
     return refuse(Error::version_moved, fmt::format("the files of node {} lack epoch {}", x.node, c.durable_epoch));
   if (is_newcomer(c, n)) c.groups.at(n.group).passages.erase(n.id);
-  n.state = NodeState::in_sync;
+  set_state(n, NodeState::in_sync);
   change.view();
   change.group(n.group);
   return done();
@@ -174,7 +174,7 @@ CommandResult run(Change& change, const NodeDown& x) {
                               "until it is in sync, or force it and lose the group",
                               x.node, n.group));
   }
-  const bool was_in_sync = std::exchange(n.state, NodeState::down) == NodeState::in_sync;
+  const bool was_in_sync = set_state(n, NodeState::down) == NodeState::in_sync;
   if (c.feature_level >= kLevelWithSpares) n.failed_s = x.failed_s;
   if (c.feature_level >= kLevelWithOutages) {
     const bool is_verdict = x.leader_number != 0;  // else the node leaves by itself
@@ -254,7 +254,7 @@ CommandResult run(Change& change, const RestartCluster& x) {
   }
   NDB_PROBE("meta.restart_cluster");
   if (x.epoch > c.durable_epoch) adopt_stored_epoch(c, x.epoch);
-  for (const auto& m : x.nodes) c.nodes[m.node].state = NodeState::in_sync;
+  for (const auto& m : x.nodes) set_state(c.nodes[m.node], NodeState::in_sync);
   restart_failure_times(c, x.now_s);
   give_up_lost_copies(change, true);
   repeat_alterations(change);
@@ -363,7 +363,7 @@ CommandResult run(Change& change, const StartCluster& x) {
     std::sort(members.begin(), members.end());
   }
   std::vector<std::uint64_t> ids;
-  for (const NodeId id : x.nodes) c.nodes[id].state = NodeState::in_sync;
+  for (const NodeId id : x.nodes) set_state(c.nodes[id], NodeState::in_sync);
   for (const auto& [g, members] : groups) {
     for (const NodeId id : members) c.nodes[id].group = g;
     c.groups[g] = Group{g, members, change.index, 0, c.durable_epoch};

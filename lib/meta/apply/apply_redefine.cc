@@ -247,7 +247,16 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const St
   return done({job.id});
 }
 
+// A restart of the cluster repeats the passes from `doubling` on.
+bool alteration_may_enter(Phase from, Phase to) {
+  if (to == Phase::none) return from == Phase::cleaning;
+  if (to == Phase::doubling) return !past_commit_point(from);
+  return to >= from;
+}
+
 void enter(Change& change, Job& job, Phase phase, bool rows_pending) {
+  NDB_CHECK(job.alters());
+  NDB_CHECK(alteration_may_enter(job.phase, phase));
   job.phase = phase;
   job.rows_pending = rows_pending;
   job.view = change.index;

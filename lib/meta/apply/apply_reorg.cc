@@ -48,6 +48,7 @@ bool leaves_copies(const Distribution& d) {
 
 // The new distribution becomes the only one. A fragment without a bucket is gone.
 void finish(Distribution* d) {
+  NDB_CHECK(d->phase == Phase::cleaning);
   d->map = std::move(d->next);
   d->next.clear();
   d->phase = Phase::none;
@@ -60,6 +61,7 @@ void finish(Distribution* d) {
 }
 
 void end(Catalog& c, Job* j) {
+  NDB_CHECK(j->active());
   for (const GroupId group : j->drain) {
     if (j->error != Error::ok && holds_fragments(c, group)) c.groups.at(group).leaving = false;
   }
@@ -139,6 +141,8 @@ Result<std::vector<Table>> next_lot(const Catalog& c, View now, Job* j) {
 }
 
 void begin(Change& change, Job* j, std::vector<Table> lot) {
+  NDB_CHECK(j->active());
+  NDB_CHECK(j->phase == Phase::none);
   j->state = JobState::running;
   j->leader_number = change.c.leader_number;
   j->tables.clear();
@@ -306,6 +310,7 @@ void erase_from_catalog(Change& change, TableId id) {
   c.tables.erase(id);
   const Job* moving = c.job_of(id);
   if (moving == nullptr) return;
+  NDB_CHECK(c.feature_level >= kLevelWithDropsFromLots);
   NDB_PROBE("meta.table_leaves_lot");
   Job& j = c.jobs.at(moving->id);
   std::erase(j.tables, id);

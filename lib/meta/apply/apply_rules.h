@@ -11,6 +11,12 @@
 
 namespace ndb::meta::rules {
 
+// A node can join from any state, and leaves `down` only that way. Returns the state before.
+inline NodeState set_state(Node& n, NodeState next) {
+  NDB_CHECK(next == NodeState::joining || n.state != NodeState::down);
+  return std::exchange(n.state, next);
+}
+
 struct Change {
   Catalog& c;
   Version index;

@@ -13,7 +13,9 @@ using DiskLists = DiskObjects::Lists;
 
 template <class List>
 auto& entry_named(List& list, std::string_view name) {  // REQUIRES: it is there
-  return *std::ranges::find_if(list, [&](const auto& x) { return same_name(x.name, name); });
+  const auto found = std::ranges::find_if(list, [&](const auto& x) { return same_name(x.name, name); });
+  NDB_CHECK(found != list.end());
+  return *found;
 }
 
 CommandResult store_lists(Change& change, DiskLists lists, std::vector<std::uint64_t> ids = {}) {
