@@ -42,7 +42,7 @@ Trial best_trial(const Store::State& state, const meta::Catalog& snapshot, const
   if (mirror.written_by_0_1) return try_rules(state, snapshot, Rules::of_0_1, mirror);
   Trial by_level = try_rules(state, snapshot, Rules::by_level, mirror);
   if (by_level.agrees == false) return try_rules(state, snapshot, Rules::of_0_4, mirror);
-  if (by_level.agrees == true || !mirror.store_of_0_1 || snapshot.feature_level > 1) return by_level;
+  if (by_level.agrees == true || !mirror.store_of_0_1 || !has_level_of_0_1(snapshot)) return by_level;
   // A later program that found no majority has replaced the mirror by the snapshot. Under the wrong rules the views
   // differ, and the entries that make epochs durable are refused.
   Trial first = try_rules(state, snapshot, Rules::of_0_1, mirror);

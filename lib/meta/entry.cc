@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "meta/codec/codec.h"
+#include "meta/old_levels.h"
 
 namespace ndb::meta {
 namespace {
@@ -60,6 +61,8 @@ bool decode_entry(Bytes bytes, Entry* entry) {
   }
   return !r.bad() && decode(r, &entry->command) && r.done();
 }
+
+bool has_level_of_0_1(const Catalog& c) { return c.feature_level < kLevelWithFeed; }
 
 std::string marked(Bytes unmarked, Rules rules) {
   NDB_CHECK(rules != Rules::by_level);

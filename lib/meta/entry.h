@@ -28,6 +28,7 @@ struct Entry {
 bool decode_entry(Bytes bytes, Entry* entry);     // false: malformed
 std::string marked(Bytes unmarked, Rules rules);  // REQUIRES: rules != Rules::by_level
 
+bool has_level_of_0_1(const Catalog& c);  // only then can Rules::of_0_1 apply
 CommandResult apply(Catalog* c, Version index, const Command& command, Rules which);
 
 // What one entry did: whether it was accepted, what it created, and the state of all that decides where rows are.

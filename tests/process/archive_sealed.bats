@@ -31,7 +31,7 @@ tables_at_the_end() { ndb-restore --print-data --to-epoch=latest "$TO" | cut -f1
   [[ $status -eq 1 && $output == *"position.sealed' is damaged"* ]]
 }
 
-@test "an archive of 1.0.1 continues, and keeps its form until the feature level is raised" {
+@test "an archive of 1.0.1 continues, and its definitions become encrypted" {
   DIR=$(mktemp -d) && TO=$DIR/backups
   cd "$DIR" && tar -xf "$BATS_TEST_DIRNAME/../fixtures/releases/1.0.1.tar.xz"
   mgmd_again --port-file=port
@@ -39,11 +39,8 @@ tables_at_the_end() { ndb-restore --print-data --to-epoch=latest "$TO" | cut -f1
   NDB_CONNECTSTRING=127.0.0.1:$(cat port) && export NDB_CONNECTSTRING
   for files in ndb_?_fs; do start_node "${files//[^0-9]/}"; done
   ndb-mgm wait --timeout=60
-  archive_once
   grep -q parent "$TO/ARCHIVE/position"
-  run ndb-config set AutoIncrementOffset=2
-  [[ $status -eq 1 && $output == *'ndb-mgm upgrade'* ]]
-  ndb-mgm upgrade
+  archive_once
   ndb-sql -e 'DROP TABLE child'
   archive_once
   run grep -q parent "$TO/ARCHIVE/position"

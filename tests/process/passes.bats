@@ -59,25 +59,3 @@ slowly() {
   [ "$(sql "SELECT count(*), sum(n) FROM t; SELECT id FROM t WHERE word = 'new700'")" = '19800,198019800 id 700' ]
   ndb-reorg verify --all
 }
-
-@test "below feature level 9 the management server makes them, until the level is raised" {
-  DIR=$(mktemp -d)
-  cd "$DIR" && tar -xf "$BATS_TEST_DIRNAME/../fixtures/releases/1.0.1.tar.xz"
-  mgmd_again --port-file=port
-  until_true test -s port
-  NDB_CONNECTSTRING=127.0.0.1:$(cat port) && export NDB_CONNECTSTRING
-  for files in ndb_?_fs; do start_node "${files//[^0-9]/}"; done
-  ndb-mgm wait --timeout=60
-  sql 'CREATE TABLE t (id INT PRIMARY KEY, n INT NOT NULL, word VARCHAR(20)); CREATE TABLE bank (id INT PRIMARY KEY, n INT)'
-  load_rows 3000
-  sql "ALTER TABLE t MODIFY n BIGINT NOT NULL, ADD UNIQUE (n); UPDATE t SET word = 'word5' WHERE id = 2900"
-  run ndb-sql -e 'CREATE UNIQUE INDEX by_word ON t (word)'
-  [[ $status -eq 1 && $output == *'(2900)'* && $output == *'(5)'* ]]
-  sql 'DELETE FROM t WHERE id = 2900'
-  slowly 'ALTER TABLE t NOWAIT ADD UNIQUE (word)' 100
-  until_true job '.phase == "copying" and .rows_moved > 0'
-  ndb-mgm upgrade
-  ndb-reorg set --rate=0
-  ndb-reorg wait --timeout=120
-  [ "$(sql "SELECT count(*) FROM t; SELECT n FROM t WHERE word = 'word77'")" = '2999 n 77' ]
-}

@@ -82,45 +82,56 @@ uses_shared_objects() {
     SELECT issue FROM articles FORCE INDEX (by_author) WHERE author = 'NEW' ORDER BY id;
     DROP USER editor@localhost; DROP DATABASE press" | xargs)" = 'scoop 1 3 report7 scoop 2 9' ]
 }
-# Before the level is raised there is no copy, so only the changes that need none work.
-alters_before_upgrade() {
-  start_sql_server "$DIR/early"
-  through_mariadb -e "CREATE DATABASE early; USE early; CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2);
-    CREATE TABLE t (id INT PRIMARY KEY, n INT, word VARCHAR(9), x DOUBLE); INSERT INTO t VALUES (1, 1, '12', 1.5), (2, 2, '7', 2.25);
-    CREATE TABLE r (id INT PRIMARY KEY) PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN (9));
-    INSERT INTO r VALUES (1), (6); CREATE TABLE e (n INT)"
-  for change in 't ADD CHECK (n > 0)' 't MODIFY x DOUBLE(5,1)' 't MODIFY word INT' 'r DROP PARTITION a' \
-    'e ADD twice INT AS (2 * n) STORED'; do
-    [[ $(through_mariadb early -e "ALTER TABLE $change" 2>&1) == *'ERROR 1235 '*'ndb-mgm upgrade'* ]]
-  done
-  through_mariadb early -e 'ALTER TABLE t MODIFY word VARCHAR(20); ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p (id);
-    ALTER TABLE r TRUNCATE PARTITION a'
-  refused_with 1452 'INSERT INTO early.t (id, n) VALUES (3, 9)'
-  [ "$(through_mariadb early -e 'SELECT count(*), sum(word), sum(x) FROM t; SELECT * FROM r' | xargs)" = '2 19 3.75 6' ]
-  through_mariadb -e "DROP DATABASE early; CREATE DATABASE unicode;
-    CREATE TABLE unicode.t (name VARCHAR(9) COLLATE utf8mb4_uca1400_ai_ci); INSERT INTO unicode.t VALUES ('Col·legi')"
-  refused_with 1235 'ALTER TABLE unicode.t ADD UNIQUE (name)'
-  end_and_wait "$DIR/early.started"
+unpack() {
+  DIR=$(mktemp -d)
+  cd "$DIR" && tar -xf "$1"
+  nodes=$(echo ndb_?_fs | tr -dc '0-9 ')
 }
-# The cluster lacked the collation when it got the column.
-indexes_after_upgrade() {
-  ndb-mgm upgrade
-  through_mariadb unicode -e 'ALTER TABLE t ADD UNIQUE (name)'
-  refused_with 1062 "INSERT INTO unicode.t VALUES ('COLLEGI')"
+# start_servers [OPTION..]: the management server, and $nodes with these options
+start_servers() {
+  rm -f port
+  mgmd_again --port-file=port
+  until_true test -s port
+  NDB_CONNECTSTRING=127.0.0.1:$(cat port) && export NDB_CONNECTSTRING
+  for node in $nodes; do start_node "$node" "$@"; done
+}
+has_its_rows() {
+  if [ -e history.sql ]; then ndb-sql --format=csv history.sql | cmp - history.csv; fi
+  if [ -e late.csv ]; then has late; fi
+}
+is_below_level_12() { [[ ${1##*/} == 0.* || ${1##*/} == 1.[0-3].* ]]; }
+has_level_12() { ndb-mgm show --format=json | jq -e '.feature_level == 12'; }
+one_has_ended() {
+  local started
+  for started in "$DIR"/*.started; do ended "$started" && return 0; done
+  return 1
+}
+# killed_at POINT: a start in which one server dies at this fault point, and then all others
+killed_at() {
+  local started
+  NDB_FAULT=$1 start_servers
+  PATIENCE=60 until_true one_has_ended
+  end_ours KILL "$DIR"/*.started
+  for started in "$DIR"/*.started; do until_true ended "$started"; done
+}
+# killed_in_first_start RELEASE: before the raise is stored, after it, and when the rows are back
+killed_in_first_start() {
+  if is_below_level_12 "$1"; then
+    killed_at 'append raise feature level'
+    killed_at 'apply raise feature level'
+    grep 'feature level.*cannot be undone' ./*.log
+  fi
+  killed_at 'apply restart cluster'
 }
 releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
 
 @test "a cluster starts from their files" {
   for release in "${releases[@]}"; do
-    DIR=$(mktemp -d)
-    cd "$DIR" && tar -xf "$release"
-    mgmd_again --port-file=port
-    until_true test -s port
-    NDB_CONNECTSTRING=127.0.0.1:$(cat port) && export NDB_CONNECTSTRING
-    for files in ndb_?_fs; do start_node "${files//[^0-9]/}"; done
+    unpack "$release"
+    start_servers
     ndb-mgm wait --timeout=60
+    has_level_12
     grep -E 'recovered epoch [0-9]+: [1-9][0-9]* rows of checkpoint [0-9]+, [1-9]' node?.log
-    if [[ $release == */1.1.* ]]; then alters_before_upgrade; fi
     if [ -e history.sql ]; then has_its_history; fi
     if [ -e late.csv ]; then
       has late
@@ -128,7 +139,58 @@ releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
       [[ $status -eq 1 && $output == *unique* ]]
     fi
     if [ -e mariadb.sql ]; then serves_mariadb; fi
-    if [[ $release == */1.1.* ]]; then indexes_after_upgrade; fi
+    cd / && stop_cluster
+  done
+}
+
+@test "a kill in the first start on their files loses nothing" {
+  for release in "${releases[@]}"; do
+    unpack "$release"
+    killed_in_first_start "$release"
+    start_servers
+    ndb-mgm wait --timeout=60
+    has_level_12
+    has_its_rows
+    ndb-reorg verify --all
+    cd / && stop_cluster
+  done
+}
+
+@test "a member that misses the first start joins with its old files" {
+  for release in "${releases[@]}"; do
+    unpack "$release"
+    [[ $nodes == *2* ]] || { cd / && stop_cluster && continue; }
+    nodes=${nodes/2/} start_servers --nowait-nodes=2
+    # shellcheck disable=SC2086
+    ndb-mgm wait ${nodes/2/} --timeout=60
+    has_level_12
+    has_its_rows
+    start_node 2
+    ndb-mgm wait --timeout=60
+    has_its_rows
+    ndb-reorg verify --all
+    cd / && stop_cluster
+  done
+}
+
+@test "a job that they have left in flight completes, also after a kill in the first start" {
+  in_flight=("$BATS_TEST_DIRNAME"/../fixtures/releases/jobs/*.tar.xz)
+  [ -e "${in_flight[0]}" ] || skip 'scripts/keep-jobs makes these files'
+  for release in "${in_flight[@]}"; do
+    unpack "$release"
+    killed_in_first_start "$release"
+    start_servers
+    ndb-mgm wait --timeout=60
+    has_its_rows
+    ndb-reorg set --rate=0
+    ndb-reorg wait --timeout=120
+    ndb-reorg status --format=json | jq -e '.state == "done"'
+    has_its_rows
+    ndb-reorg verify --all
+    if [[ $release == *alteration* ]]; then
+      run ndb-sql -e "INSERT INTO t VALUES (0, 'code 77', 0)"
+      [[ $status -eq 1 && $output == *unique* ]]
+    fi
     cd / && stop_cluster
   done
 }

@@ -8,7 +8,6 @@ old() { PATH=${NDB_OLD_BIN:?}:$PATH "$@"; }
 first() { DIR=$FIRST_DIR NDB_CONNECTSTRING=$FIRST "$@"; }
 second() { DIR=$SECOND_DIR NDB_CONNECTSTRING=$SECOND "$@"; }
 setup() {
-  [[ $(old ndb-node --version) != *" 0."* ]] || skip 'that release is too old'
   for cluster in FIRST SECOND; do
     REPLICAS=1 MEMORY=64M old start_mgmd 1
     old start_node 1 --initial
@@ -37,7 +36,7 @@ both_ways() { for _ in 1 2; do pipe first second --conflicts=last-epoch-wins && 
 table() { ndb-sql --format=csv -e "SELECT * FROM $1 ORDER BY id" | tr -d '\r' | paste -s -d ' '; }
 identities() { ndb-changes --definitions --from=now | jq -c '.definition // empty | [.name, .identity, .columns[].identity]' | sort; }
 
-@test "a pipeline and an archive go on, and get events once the level is raised" {
+@test "a pipeline and an archive go on after the upgrade" {
   first old ndb-mgm backup archive start --to="$FIRST_DIR/shared" 3>&-
   first old ndb-mgm backup start --wait --to="$FIRST_DIR/shared"
   old pipe first second

@@ -49,7 +49,6 @@ teardown() {
 }
 
 @test "both SQL servers obey each other's objects and locks, before and after the feature level is raised" {
-  [ -n "$(on 2 "SHOW VARIABLES LIKE 'ndb_share_locks'")" ] || skip 'the old plugin shares only tables'
   open_bank
   replace new mgmd 1 2
   close_bank
@@ -84,47 +83,6 @@ teardown() {
   [ "$(say 'DO sleep(2); SELECT count(*) FROM u; UNLOCK TABLES')" = 0 ]
   wait $!
   gives 2 'SELECT * FROM u' 1
-}
-
-# walks_all SERVER: HANDLER and a locking read go on from a row's sort key, and must meet each row once.
-walks_all() {
-  local steps
-  steps=$(for _ in $(seq 40); do echo 'HANDLER post READ topic NEXT;'; done)
-  diff <(on "$1" "HANDLER post OPEN; $steps" | cut -f 1 | sort -n) <(seq 40)
-  diff <(on "$1" 'SELECT id FROM post FORCE INDEX (topic) WHERE topic < 9 AND crc32(id) ORDER BY topic DESC LIMIT 40 FOR UPDATE' |
-    sort -n) <(seq 40)
-}
-
-@test "indexes are converted online, and the old plugin goes on reading them" {
-  post='CREATE OR REPLACE TABLE post (id INT PRIMARY KEY, topic INT, KEY (topic)); INSERT INTO post SELECT seq, seq % 3 FROM seq_1_to_40'
-  children='SELECT id FROM post FORCE INDEX (topic) WHERE topic = 1'
-  on 2 "$post"
-  open_bank
-  replace new mgmd 1 2
-  [[ $(ndb-mgm upgrade) == *convert-indexes* ]] || skip 'the old release has these indexes'
-  gives 1 "$children AND id > 5 ORDER BY id LIMIT 3" '7;10;13'
-  open_session 1
-  say 'START TRANSACTION WITH CONSISTENT SNAPSHOT'
-  say 'SELECT count(*) FROM post' # its metadata lock does not hold the conversion up
-  on 2 'UPDATE post SET topic = 2 WHERE id = 4'
-  ndb-mgm convert-indexes
-  [ "$(say "$children LIMIT 4; COMMIT; $children LIMIT 3")" = '1;4;7;10;1;7;10' ]
-  [[ $(say "EXPLAIN $children ORDER BY id") != *filesort* ]]
-  close_session
-  traffic_goes_on
-  walks_all 2
-
-  # A new table has no tree for the old plugin yet. The plugin does not see the second table.
-  on 1 "$post; CREATE TABLE exact (name VARCHAR(9) COLLATE utf8mb4_uca1400_as_cs PRIMARY KEY)"
-  open_session 2
-  say 'START TRANSACTION WITH CONSISTENT SNAPSHOT'
-  on 1 'UPDATE post SET topic = 2 WHERE id = 4'
-  [ "$(say "$children ORDER BY id LIMIT 3; COMMIT")" = '1;4;7' ]
-  on 2 'ALTER TABLE post ADD n INT'
-  walks_all 2
-  walks_all 1
-  fails 2 'SELECT * FROM exact' 1146
-  close_bank
 }
 
 @test "MariaDB 10.11 says which definitions and values need 11.8" {

@@ -24,10 +24,6 @@ teardown() { finish; }
   replace old 4 3 2 1 mgmd
   replace new mgmd 1 2 3 4
 
-  if [[ $(old ndb-node --version) == *" 0.1."* ]]; then # it has no feed
-    run ndb-changes --from=now
-    [[ $status -eq 1 && $output == *"ndb-mgm upgrade"* ]]
-  fi
   [ "$(ndb-mgm upgrade --format=json | jq .changed)" = $raises ]
   traffic_goes_on
   [ "$(ndb-changes --table=bank | grep -c '"update"')" -gt 0 ]
