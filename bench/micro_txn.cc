@@ -31,6 +31,7 @@ class World {
     image.nodes = {d, m};
     meta::ChangeConfig config;
     config.cluster_id = 1;
+    config.feature_level = meta::kNewestLevel;
     config.generation.image = std::make_shared<meta::StoredConfig>(image);
     must(config);
     meta::NodeJoins join;

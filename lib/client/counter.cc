@@ -111,7 +111,7 @@ Result<std::string> Counter::call_once(Bytes body) {
 
 // ---- the row
 
-// It must not wait for the lock (txn::Counters::watch). The holder sees to it that the grant becomes durable.
+// It does not wait for the lock. The holder sees to it that the grant becomes durable.
 Failure Counter::grant(const CounterReply& request) {
   Transaction x = cluster_.begin();
   CounterRow row;

@@ -21,7 +21,7 @@ inline constexpr std::uint32_t kColumnsMax = 512;
 inline constexpr std::uint32_t kKeyColumnsMax = 32;
 inline constexpr std::uint32_t kUniqueIndexesMax = 64;   // of one table
 inline constexpr std::uint32_t kOrderedIndexesMax = 96;  // the same: MariaDB's 64, and one for each foreign key
-inline constexpr std::uint32_t kFewUniqueIndexes = 16, kFewOrderedIndexes = 32;  // below meta::kLevelWithManyIndexes
+inline constexpr std::uint32_t kFewUniqueIndexes = 16, kFewOrderedIndexes = 32;  // at old feature levels
 inline constexpr std::uint32_t kConstraintsMax = 32;     // foreign keys of one table, and checks
 inline constexpr std::uint32_t kFormerVersionsKept = 4;  // definitions of a rebuilt table, for readers of the feed
 inline constexpr std::uint64_t kLongValueBytesMax = std::uint64_t{1} << 30;
@@ -32,9 +32,9 @@ inline constexpr std::uint32_t kBuckets =
 inline constexpr std::uint32_t kFragmentsMax = 1536;
 inline constexpr std::uint32_t kRowBytesMax = 30000;
 inline constexpr std::uint32_t kScaleMax = 38;            // of a DECIMAL, as in MariaDB
-inline constexpr std::uint32_t kShortScaleMax = 30;       // the same below feature level 12
+inline constexpr std::uint32_t kShortScaleMax = 30;       // the same at old feature levels
 inline constexpr std::uint32_t kIndexBytesMax = 3072;     // of the columns of any key or index, as MySQL counts them
-inline constexpr std::uint32_t kShortKeyBytesMax = 1024;  // of a stored key below meta::kLevelWithLongKeys
+inline constexpr std::uint32_t kShortKeyBytesMax = 1024;  // of a stored key at old feature levels
 // Of a stored key: a character of latin1 takes up to three bytes, and a column two for its length.
 inline constexpr std::uint32_t kKeyBytesMax = 3 * kIndexBytesMax + 2 * kKeyColumnsMax;
 // What orders a row in an index (store/sort_order.h): its columns and its key. A character of three bytes may have
@@ -82,8 +82,8 @@ inline constexpr std::size_t kHandshakeBytesMax = std::size_t{16} << 10;  // fro
 // transactions, per worker
 inline constexpr std::uint32_t kOpenTransactionsMax = 16384;
 inline constexpr std::uint32_t kBranchesMax = 65536;
-// So many row locks, and kRedoUnderWayMax of a transaction's changes in each fragment, are beside DataMemory. From
-// meta::kLevelWithIsolation on there may be more, which are charged to it.
+// So many row locks, and kRedoUnderWayMax of a transaction's changes in each fragment, are beside DataMemory. More
+// are charged to it.
 inline constexpr std::uint32_t kRowLocksMax = 524288;
 inline constexpr std::uint32_t kChargedLocksMax = 1u << 26;
 inline constexpr std::size_t kChargedChangesMax = std::size_t{3} << 30;  // offsets have 32 bits
@@ -97,10 +97,7 @@ inline constexpr std::uint32_t kScanBatchRows = 1024;
 inline constexpr std::uint32_t kScanBatchBytes = 256u << 10;
 inline constexpr std::size_t kScanCursorsMax = 16384;   // open between two batches; then the longest idle one goes
 inline constexpr Time kScanCursorIdle = 300 * kSecond;  // then its node drops it
-inline constexpr std::size_t kSnapshotsMax = 1024;      // open at once; more are refused
-inline constexpr int kClientSnapshotsMax = 256;         // the same of one client
-inline constexpr Time kSnapshotOpening = 5 * kSecond;   // between the two calls that open one
-// Snapshots from a keeper (txn/reads/keeper.h) count by their epochs.
+// Snapshots (txn/reads/keeper.h) count by their epochs.
 inline constexpr std::size_t kHeldEpochsMax = 16384;
 inline constexpr std::size_t kClientEpochsMax = 4096;
 inline constexpr Time kHoldLasts = 10 * kSecond;  // without its keeper, or without its client's link
@@ -153,7 +150,6 @@ inline constexpr std::uint32_t kClientWideScansMax = 8191;
 inline constexpr std::uint32_t kSessionsPerClient = 128;
 static_assert(4 * kSessionsPerClient <= kClientWritesMax, "counters, sequences and named locks need transactions too");
 static_assert(61 * kSessionsPerClient <= kClientWideScansMax, "each session can be in MariaDB's largest join");
-static_assert(2 * kSessionsPerClient <= kClientSnapshotsMax);
 // steps of a machine (base/work.h)
 inline constexpr Time kStepMax = 5 * kMillisecond;    // none takes longer
 inline constexpr std::uint64_t kStepWorkMax = 20000;  // nor does more: cold rows, some 0.1 us each, and a reserve

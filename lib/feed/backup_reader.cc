@@ -217,7 +217,7 @@ Failure BackupReader::replay_event(Bytes encoded) {
   if (e.rebuilds()) first_columns_[e.after->id] = e.after->columns;
   if (!e.storage) return {};
   meta::Catalog c;
-  c.feature_level = meta::kLevelWithDiskData;
+  c.feature_level = meta::kNewestLevel;
   c.disk = disk_objects_;
   apply(&c, 1, {{}, 0, *e.storage});
   disk_objects_ = c.disk;

@@ -12,9 +12,9 @@ namespace ndb::reorg {
 #pragma pack(push, 1)
 // What follows a move_rows.
 enum MoveContent : std::uint8_t {
-  kMoveRows = 0,  // while copying: changes (txn/record.h) of rows that stay share-locked at the sender until move_ack
-  kMoveOutcomes = 1,     // while cleaning: outcomes of transactions (txn/outcomes.h)
-  kMoveViewAndRows = 2,  // the sender's view, then rows; from meta::kLevelWithFencedCopies on
+  kMoveOutcomes = 1,  // while cleaning: outcomes of transactions (txn/outcomes.h)
+  // While copying: the sender's view, then changes (txn/record.h). Their rows stay share-locked until move_ack.
+  kMoveViewAndRows = 2,
 };
 // move_rows: old primary -> new primary. move_ack: every replica of the new fragment holds the content, or the error.
 struct MoveMessage {

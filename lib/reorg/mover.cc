@@ -259,9 +259,7 @@ bool Mover::send(const Task& t, std::uint64_t number, Batch& b, Bytes changes) {
   WorkerId worker = 0;
   if (!find_primary({t.from.table, b.to}, &node, &worker) || !sender_.reachable(node)) return false;
   b.node = node;
-  const MoveContent content = phase_ == meta::Phase::cleaning                           ? kMoveOutcomes
-                              : catalog_->feature_level >= meta::kLevelWithFencedCopies ? kMoveViewAndRows
-                                                                                        : kMoveRows;
+  const MoveContent content = phase_ == meta::Phase::cleaning ? kMoveOutcomes : kMoveViewAndRows;
   Writer& w = sender_.to(node);
   const std::size_t at = wire::begin_message(w, wire::Type::move_rows, worker, worker_);
   w.put(MoveMessage{job_, number, t.from.table, t.from.fragment, b.to, Error::ok, content, 0});
@@ -405,8 +403,8 @@ void Mover::on_move_rows(const wire::Message& m, NodeId from) {
   auto w = load<MoveMessage>(m.body.data());
   Bytes changes = m.body.substr(sizeof w);
   View sent_in = UINT64_MAX;
-  if (w.content == kMoveViewAndRows) {
-    if (changes.size() < sizeof sent_in) return;
+  if (w.content != kMoveOutcomes) {
+    if (w.content != kMoveViewAndRows || changes.size() < sizeof sent_in) return;
     sent_in = load<View>(changes.data());
     changes.remove_prefix(sizeof sent_in);
   }

@@ -1,4 +1,4 @@
-// Exact arithmetic on the columns of a row, for filters, aggregates and patches (from kLevelWithExpressions on).
+// Exact arithmetic on the columns of a row, for filters, aggregates and patches.
 //
 // Every value is a signed 64-bit integer or null. A decimal column gives its digits without the point, so whoever
 // writes the expression keeps track of the scale. Dates and times give their stored numbers (value.h).
@@ -14,8 +14,6 @@
 #include "store/row.h"
 
 namespace ndb::store {
-
-inline constexpr std::uint8_t kLevelWithExpressions = 10;
 
 enum class Operator : std::uint8_t {
   // No operand

@@ -16,15 +16,15 @@ enum BranchFlags : std::uint8_t {
   kBranchPrepare = 2,     // no more operations follow: log "prepared" when these have succeeded
   kBranchWantImages = 4,  // results of writes carry the new image: it goes to a second fragment too
   // Double writes: a view follows the operations. A participant that has not reached it may still accept copies of
-  // these rows from a former primary, so it refuses the writes. From meta::kLevelWithFencedCopies on.
+  // these rows from a former primary, so it refuses the writes.
   kBranchNeedsView = 8,
   kBranchWithSteps = 16,  // wire::Steps precede the operations
   kBranchPatient = 32,    // wire::kPatient
-  // These two keep the order of locks (coordinator_order.cc), from meta::kLevelWithLockOrder on.
+  // These two keep the order of locks (coordinator_order.cc).
   kBranchAttempt = 64,   // stop before the first operation that would wait for a lock, or fail; it gets no result
   kBranchRetract = 128,  // no operations, but a u16: keep so many of the last attempt, and retract the others
 };
-// In BranchExecute::anchor.reserved, from wire::kLevelWithReplays on.
+// In BranchExecute::anchor.reserved.
 enum ReplayFlags : std::uint16_t {
   kBranchReplayable = 1,   // wire::kReplayable
   kBranchWithLineage = 2,  // wire::Lineage follows the head; otherwise the transaction is its own origin
@@ -93,7 +93,7 @@ inline constexpr std::uint16_t kBranchUnheard = 8;
 inline constexpr std::uint16_t kBranchKept = 16;
 // branch_give_up: all fragments have answered a range with wire::RangeLock::kOnlyRows.
 inline constexpr std::uint16_t kBranchOnlyRows = 32;
-// branch_abort: the participant answers with branch_done. It needs meta::kLevelWithAwaitedAborts.
+// branch_abort: the participant answers with branch_done.
 inline constexpr std::uint16_t kBranchAwaited = 64;
 // In place of the participant's number for such a branch, which the coordinator does not know yet.
 inline constexpr std::uint32_t kUnnumberedBranch = UINT32_MAX;
@@ -138,7 +138,7 @@ struct FillMessage {
   // above kFillRequestShift the request's number
   std::uint64_t batch;
 };
-// Batches have the number of their request in the same bits. The previous release sets none.
+// Batches have the number of their request in the same bits.
 inline constexpr unsigned kFillRequestShift = 32;
 // The joining replica has restarted its copy and cannot take rows now: writers must not wait for it.
 inline constexpr std::uint64_t kFillBeginsAnew = UINT64_MAX;

@@ -9,7 +9,7 @@ namespace ndb::wire {
 struct Introduction {
   static constexpr Type kType = ClientName::kType;
   ClientName name;
-  std::int64_t certificate_expires_s = 0;   // 0: it has none, or is of release 1.3 or earlier
+  std::int64_t certificate_expires_s = 0;   // 0: it has none
   std::int64_t certificate_lifetime_s = 0;  // 0: not known
   NDB_FIELDS(name.program, name.host, name.process, name.sql_server, name.sql_port, certificate_expires_s,
              certificate_lifetime_s)

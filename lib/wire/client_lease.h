@@ -8,7 +8,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithClientLeases = 10;  // of the node's program; earlier ones may close the link
 inline constexpr int kIntervalsInLease = 4;
 // The lowest value of HeartbeatIntervalDbApi, and the one that both ends assume until they know the real one.
 inline constexpr Time kClientIntervalMin = 100 * kMillisecond;

@@ -4,8 +4,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithActivity = 10;
-
 // To a data node, after its hello.
 struct ClientName {
   static constexpr Type kType = Type::client_name;

@@ -12,8 +12,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint64_t kLevelWithClientRights = 11;  // in the client's hello
-
 // `identity` is null without TLS.
 inline void write_client_rights(Writer& w, const env::Identity* identity) {
   env::Identity unrestricted;

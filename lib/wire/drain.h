@@ -5,7 +5,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithDrains = 11;
 inline constexpr Time kDrainBeat = 200 * kMillisecond;         // orders and notes are repeated so often,
 inline constexpr Time kDrainOrderLasts = 3 * kSecond;          // and end by themselves after this time
 inline constexpr Time kBriefTransaction = 300 * kMillisecond;  // a gate first closes for so long

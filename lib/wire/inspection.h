@@ -1,33 +1,28 @@
 // The call kInspect (docs/internals/PROTOCOL.md, "Inspection"): what a worker tells for ndbinfo, and its maintenance.
-// The request is u32 request, then InspectionCall. Nodes before kLevelWithInspection drop it.
+// The request is u32 request, then InspectionCall.
 #pragma once
 #include "wire/messages.h"
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithInspection = 9;
 inline constexpr ClientMessage kInspect{Type{43}, "inspect", env::Right::observe,
                                         "read on a table to list its locks; write to compact or index"};
 
 enum class Inspection : std::uint8_t {
   figures = 1,  // WorkerFigures
   memory,       // u8: 1 = more follow, then ReplicaMemory from the replica (`table`, `argument`) on
-  locks,        // u8: 1 = some are left out, then RowLock
-  compact,      // u64: the ticket of a pass that begins after this call. The client must be able to write `table`
+  compact = 4,  // u64: the ticket of a pass that begins after this call. The client must be able to write `table`
   compacted,    // u8: 1 = the pass with the ticket `argument` has ended
-  // From kLevelWithActivity on:
-  all_locks,  // u64: the `argument` of the next call, or 0 at the end; then RowLock
-  counters,   // as `memory`, with ReplicaCounters
-  // From meta::kLevelWithSizes on:
-  sizes,  // as `memory`, with a FragmentSize for each primary replica
-  // At any level; nodes of release 1.3 and earlier answer bad_message:
-  waits,  // u8: 1 = some are left out, then ListedWait
+  all_locks,    // u64: the `argument` of the next call, or 0 at the end; then RowLock
+  counters,     // as `memory`, with ReplicaCounters
+  sizes,        // as `memory`, with a FragmentSize for each primary replica
+  waits,        // u8: 1 = some are left out, then ListedWait
   // From meta::kLevelWithBulkMoves on. The client must be able to write `table`:
   postpone_indexes,  // empty. Many rows are coming, so its small replicas build their ordered indexes afterwards
   build_indexes,     // u8: 1 = no replica of it has postponed indexes that are still to be built
 };
 
-inline constexpr std::size_t kLocksListedMax = 4096;    // by one worker
+inline constexpr std::size_t kWaitsListedMax = 4096;    // by one worker
 inline constexpr std::size_t kReplicasListedMax = 512;  // in one answer
 inline constexpr std::size_t kSizesListedMax = 2048;    // replicas that one answer covers
 inline constexpr std::size_t kLocksInPage = 2048;
@@ -71,7 +66,7 @@ struct WorkerFigures {
   std::uint64_t redo_bytes = 0, redo_used_bytes = 0;  // of the ring; 0 = it has none
   std::uint64_t reads = 0, writes = 0, commits = 0, aborts = 0, lock_waits = 0;
   std::uint64_t scans = 0, scanned_rows = 0, copied_rows = 0, moved_rows = 0;
-  std::uint64_t lookup_calls = 0, lookup_keys = 0, lookup_rows = 0;  // from kLevelWithActivity on
+  std::uint64_t lookup_calls = 0, lookup_keys = 0, lookup_rows = 0;
 };
 
 // The rows of a replica, or one of its ordered indexes.

@@ -1,5 +1,5 @@
 // The call `lookup` (docs/internals/PROTOCOL.md, "Look-ups"): the rows of one fragment for many values of an ordered
-// index. Nodes before kLevelWithLookups drop it.
+// index.
 //
 //   request   u32 request, LookupRequest, the filter, the keys, the columns (columns.h), the u64 of a snapshot
 //   a key     u16 bytes, and the beginning that the sort keys of its rows share (store/sort_order.h)
@@ -9,7 +9,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithLookups = 9;
 inline constexpr std::uint32_t kLookupKeysMax = 4096;  // in a request
 inline constexpr std::uint32_t kLookupRowsMax = 256;   // of one key in one fragment; fewer if they are wide
 inline constexpr std::uint32_t kTooManyRows = UINT32_MAX;

@@ -178,8 +178,8 @@ bool decode(Reader& r, EpochOrder* o) {
   o->round = r.u64();
   o->epoch = r.u64();
   o->step = static_cast<EpochStep>(r.u8());
-  o->time_ms = r.left() > 0 ? r.u64() : 0;  // version 0.1 sends neither
-  o->view = r.left() > 0 ? r.u64() : 0;
+  o->time_ms = r.u64();
+  o->view = r.u64();
   o->must_be_new = r.left() > 0;
   o->has_joiner = o->must_be_new && r.u8() != 0;
   return !r.bad() && o->step >= EpochStep::enter && o->step <= EpochStep::flush;

@@ -54,7 +54,7 @@ enum class Type : std::uint16_t {
   scan_batch = 34,     // ScanBatch, rows: u32 bytes, image
   range_batch = 35,    // RangeBatch, a place, rows as in scan_batch
   outcome = 36,        // u32 request, u64 session, u64 number, u32 table, u16 fragment, u64 hash of the first key: what
-                       // became of it? u8 1 = is it durable? u64 epoch of the last answer 3, or 0
+                       // became of it? u8 1 = is it durable? u64 epoch of the last answer 3, or 0; u32 its age in s
   outcome_reply =
       37,  // u32 request, u8: 0 ask again · 1 committed · 2 aborted for good · 3 committed, and durable when
            // the epoch is: ask again; u16 error: why 0; u64 view; u64 epoch of 3
@@ -64,7 +64,7 @@ enum class Type : std::uint16_t {
   backup_read = 40,   // u64 offset, u32 bytes at most, u64 backup, u8 worker, [u16 node]: u64 size of the part, bytes
   call_reply = 41,    // u32 request, u16 error, then the result or a sentence
   snapshot = 42,      // wire/snapshot.h
-  journal_read = 44,  // u64 event, u32 table, [u8 level]: a JournalPage, then events or identities (meta/journal.h)
+  journal_read = 44,  // u64 event, u32 table, u8 level: a JournalPage, then events or identities (meta/journal.h)
   lookup = 45,        // wire/lookup.h
   backup_write = 46,  // u64 offset, u64 backup, u8 worker, u16 node, u8 last, bytes of a copy of that part: empty
   counter = 48,       // wire/counter.h
@@ -277,7 +277,7 @@ struct Heartbeat {
   DiskReport disk;                   // omitted while its version is 0
   std::optional<Handover> handover;  // only while some member is leaving its group, and with `reach`
   // Joining, once it has looked through its redo logs: 1 + the latest epoch that they restore. 0 = they cannot vouch
-  // for the last acknowledged commit. From meta::kLevelWithPeerRounds on.
+  // for the last acknowledged commit.
   std::optional<Epoch> reach;
 };
 void encode(Writer& w, const Heartbeat& h);
@@ -315,7 +315,7 @@ struct EpochOrder {
   EpochStep step = EpochStep::enter;
   std::uint64_t time_ms = 0;  // flush: since 1970, by the leader's clock; no decision of the epoch is later
   View view = 0;              // in which the round began
-  // From meta::kLevelWithPeerRounds on, and only with the step `enter`:
+  // Only with the step `enter`:
   bool must_be_new = false;  // no round of an earlier view may have entered this epoch or a later one
   bool has_joiner = false;   // a joining node takes part, so there are no more peer rounds in this view
 };
@@ -366,17 +366,16 @@ enum ExecuteFlags : std::uint8_t {
   kBrief = 64,       // the next request follows at once, unless the client hangs: the transaction may not idle for long
   kWithSteps = 128,  // wire/steps.h
 };
-// How a request waits for locks, from meta::kLevelWithIsolation on.
+// How a request waits for locks.
 enum WaitFlags : std::uint8_t {
   kPatient = 1,      // until it is a deadlock's victim, or its client gives up
   kGiveUp = 2,       // no request, and no answer: the waits of the one under way end with lock_wait_timeout
   kPrepareLate = 4,  // no branch is prepared while another one may wait
   kResends = 8,      // if it follows outdated rules, it is refused without effect, and its transaction stays open
   kRetried = 16,     // the library runs the whole transaction, perhaps for another one that waits (wire/drain.h)
-  // From meta::kLevelWithFewerHops on:
-  kLocked = 32,   // of a commit: its writes have their locks already, so all branches may prepare at once
-  kDirect = 64,   // wire/direct.h
-  kReport = 128,  // the same; no request, and no answer
+  kLocked = 32,      // of a commit: its writes have their locks already, so all branches may prepare at once
+  kDirect = 64,      // wire/direct.h
+  kReport = 128,     // the same; no request, and no answer
 };
 inline bool is_about_catalog(Error e) {  // the refusals for kResends
   return e == Error::stale_view || e == Error::not_ready || e == Error::no_such_table;
@@ -406,15 +405,15 @@ enum OperationFlags : std::uint8_t {
   kNoWait = 2,    // a row that others have locked gives lock_timeout at once; an insert then fails, a read does not
   kIfExists = 4,  // removing a row that is not there is no error
   kFollows = 8,   // a write that begins when the other operations of its request have their locks
-  // Of reads, from meta::kLevelWithIsolation on:
+  // Of reads:
   kAbsent = 16,      // if there is no such row, its key is locked
   kRange = 32,       // it has no key, and its payload names the rows to lock (wire/range_lock.h)
   kFailsAlone = 64,  // lock_wait_timeout is its result, and the other operations go on
   kSettled = 128,    // without a lock, as the only operation: it waits while a commit is visible in part
-  // Of locking reads, from meta::kLevelWithUnlock on. Instead of reading, it cancels one earlier locking read of its
+  // Of locking reads. Instead of reading, it cancels one earlier locking read of its
   // key and kind. The lock keeps the mode that the others need, unless the transaction has written the row.
   kUnlock = 4,
-  // Of read_exclusive, from meta::kLevelWithFewerHops on: it fails with verify_failed unless the row is its payload.
+  // Of read_exclusive: it fails with verify_failed unless the row is its payload.
   kExpected = 8,
 };
 struct Operation {
@@ -439,7 +438,7 @@ struct ExecuteReply {
   std::uint32_t request;
   Error error;  // why it was aborted, or of the first failed operation
   TxnState state;
-  std::uint8_t stalled;   // 1: redo_full stands for disk_stalled, which older clients would not take as temporary
+  std::uint8_t stalled;   // 1: redo_full stands for disk_stalled
   std::uint16_t results;  // one for each operation of the request that was executed, in order
   std::uint16_t reserved2;
   std::uint64_t view;  // the node's: with stale_view or not_ready the client compares and refreshes
@@ -470,7 +469,7 @@ struct ScanRequest {
   std::uint64_t cursor;        // opaque; 0 at the beginning, then that of the last batch
   std::uint32_t filter_bytes;  // store/filter.h, after this
   std::uint8_t flags;          // kScanCountOnly
-  std::uint8_t cursor_use;     // CursorUse; nodes before 1.1.0 ignore it
+  std::uint8_t cursor_use;     // CursorUse
   std::uint8_t scan_number;
   std::uint8_t reserved;  // the high byte of the scan's number (wire/scan_number.h)
 };

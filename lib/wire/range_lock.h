@@ -22,9 +22,9 @@ struct RangeLock {
     kMayYield = 8,  // it ends with range_yielded if that breaks a deadlock
     kRelease = 16,  // instead of locking, it releases what the range with this serial number has locked
     // On all operations of a request, with kNoWait: the first range that meets a conflict locks nothing, and neither
-    // do those behind it. Ignored below meta::kLevelWithLockOrder.
+    // do those behind it.
     kUntilConflict = 32,
-    // These two need meta::kLevelWithLockedReads, and kUntilConflict on the only operation of a request.
+    // These two need kUntilConflict on the only operation of a request.
     kWithRows = 64,  // the result has the rows, if they are few, in memory and not moving
     // With kWithRows. Only the rows stay locked, each as by a read of its key. It counts as a conflict if the result
     // would lack them, or if the transaction has changed one of them.

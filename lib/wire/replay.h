@@ -5,8 +5,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithReplays = 12;
-
 // In Execute::request: if the transaction is lost during or after this request, its client will repeat it.
 inline constexpr std::uint32_t kReplayable = std::uint32_t{1} << 31;
 

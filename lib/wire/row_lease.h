@@ -7,8 +7,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint64_t kLevelWithRowLeases = 12;
-
 // A client counts the term from before its request, and a data node from its arrival. The node's is longer, because
 // the rates of two clocks may differ by a tenth.
 inline constexpr Time kRowLeaseTerm = 10 * kMillisecond;

@@ -4,9 +4,6 @@
 
 namespace ndb::wire {
 
-// Below this feature level, a node may read only the low byte.
-inline constexpr std::uint64_t kLevelWithWideScanNumbers = 11;
-
 template <class Request>
 std::uint16_t scan_number_of(const Request& request) {
   return static_cast<std::uint16_t>(request.reserved << 8 | request.scan_number);

@@ -9,7 +9,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint8_t kLevelWithShortRows = 11;
 inline constexpr std::uint8_t kShortRow = kSettled;  // in Operation::flags; only Op::read can be settled
 inline constexpr std::size_t kShortRowBytes = 4096;
 inline constexpr std::size_t kLongRowsTogether = 16;  // so many rows of any length fit into one portion

@@ -1,5 +1,5 @@
 // With kSkipsLocked, a range leaves out the rows that a transaction could not lock without waiting. SkipLocked follows
-// its columns or aggregates, before the name of a snapshot. It needs meta::kLevelWithSkipping.
+// its columns or aggregates, before the name of a snapshot.
 #pragma once
 #include "base/ids.h"
 

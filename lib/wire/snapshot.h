@@ -7,12 +7,9 @@
 namespace ndb::wire {
 
 enum class SnapshotStep : std::uint8_t {
-  begin = 1,  // `argument`: the client's view. The worker keeps old versions from now on. Answer: u64, its epoch
-  fix = 2,    // `argument`: the snapshot's epoch. Answered when the worker's decisions up to it show everywhere
-  // `argument`: a table; keys follow, each u16 bytes and the key. Answer: for the first keys, at least one, u32 bytes
-  // and the image; 0 bytes = there was no such row
+  // `snapshot`: its name; `argument`: a table. Keys follow, each u16 bytes and the key. Answer: for the first keys, at
+  // least one, u32 bytes and the image; 0 bytes = there was no such row
   read = 3,
-  end = 4,
   // To the worker 0 of a keeper (txn/reads/keeper.h). `snapshot`: KeepFlags; `argument`: the client's view. With kList,
   // the epochs that it uses follow, a u64 each. Answer: with kOpen, a u64 epoch and a u64 view
   keep = 5,
@@ -29,14 +26,14 @@ enum KeepFlags : std::uint8_t {
   kKeepLeave = 4,  // the client has turned to another keeper
 };
 
-// Requests name a snapshot by a u64. One from a keeper is its epoch with this bit, and comes with its view, a u64: in a
-// call behind the head, in other requests before the number.
+// Requests name a snapshot by a u64: its epoch with this bit. The name comes with its view, a u64: in a call behind the
+// head, in other requests before the name.
 inline constexpr std::uint64_t kKeptSnapshot = std::uint64_t{1} << 63;
 
 #pragma pack(push, 1)
 struct SnapshotCall {
   SnapshotStep step;
-  std::uint64_t snapshot;  // the client's number for it; a worker knows it by that and by its link
+  std::uint64_t snapshot;
   std::uint64_t argument;
 };
 static_assert(sizeof(SnapshotCall) == 17);

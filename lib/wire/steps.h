@@ -1,4 +1,4 @@
-// Undoing a part of a transaction, from meta::kLevelWithMarks on.
+// Undoing a part of a transaction.
 //
 // A client numbers the requests of a transaction: its *steps*. A mark is the number of the next one, so only the client
 // knows of it. While there is a mark, requests carry their step, and branches remember how to undo their changes. The

@@ -9,8 +9,6 @@
 
 namespace ndb::wire {
 
-inline constexpr std::uint64_t kLevelWithReadsInDrain = 11;  // that last field
-
 #pragma pack(push, 1)
 struct TableUsers {
   std::uint64_t version = 0, view = 0;  // of the worker's catalog

@@ -10,7 +10,7 @@ using namespace ndb;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   meta::Catalog catalog;
-  catalog.feature_level = meta::kLevelWithProtection;
+  catalog.feature_level = meta::kOldestServedLevel;
   for (const Bytes line : split_words(Bytes(reinterpret_cast<const char*>(data), size), "\n")) {
     const auto told = view::parse_record<view::ClusterNote>(line);
     if (!told) continue;

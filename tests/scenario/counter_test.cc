@@ -1,14 +1,12 @@
 // One AUTO_INCREMENT counter for all clients, through failovers, reorganisations and losses of power.
 #include "blocking_client.h"
 #include "client/numbers.h"
-#include "store/counter_row.h"
 
 using namespace ndb;
 using namespace ndb::simtest;
 
 namespace counter {
 
-using store::CounterRow;
 using store::Value;
 
 struct Numbered {
@@ -25,24 +23,6 @@ struct Numbered {
     return *first;
   }
 
-  // As release 1.1 does it. Returns the old ceiling; with a count of 0, it may use any lower number as a given one.
-  Result<std::uint64_t> take_from_row(std::uint64_t count) const {
-    std::uint64_t first = 0;
-    const client::Table& side = table.side();
-    const Failure f = b.cluster->run([&](client::Transaction& x) {
-      std::string image;
-      const auto found = x.read_key(side, CounterRow::key(), &image, client::Lock::exclusive);
-      if (!found) return found.failure();
-      REQUIRE(*found);
-      first = CounterRow::of(side.shape(), image).ceiling;
-      const Failure added =
-          count == 0 ? Failure{}
-                     : x.add(wire::Op::replace, side, CounterRow::key(), CounterRow{first + count}.image(side.shape()));
-      return added ? added : x.commit(true);
-    });
-    return f ? Result<std::uint64_t>(f) : first;
-  }
-
   // Any client takes or gives numbers. False: it has failed.
   bool step() {
     client::Numbers some = numbers(run.prng.chance(0.5) ? a : b);
@@ -52,7 +32,7 @@ struct Numbered {
       next += count;
       return true;
     }
-    const auto first = run.prng.chance(0.03) ? take_from_row(count) : some.take({.count = count}, 1);
+    const auto first = some.take({.count = count}, 1);
     if (!first) return false;
     REQUIRE(*first >= next);
     next = *first + count;
@@ -74,13 +54,6 @@ TEST_CASE_METHOD(Numbered, "a counter has no gaps, and soon takes one request an
   CHECK(take(a) == 312);
   CHECK(!numbers(a).raise(200, INT64_MAX));
   CHECK(a.cluster->counts().sent == sent + 1);
-}
-
-TEST_CASE_METHOD(Numbered, "a counter skips the numbers that an older client may have given to rows") {
-  REQUIRE(take(a) == 1);
-  const std::uint64_t ceiling = *take_from_row(0);
-  REQUIRE(ceiling > 2);
-  CHECK(take(a) == ceiling);
 }
 
 TEST_CASE_METHOD(Numbered, "a counter gives no number twice when the power fails right after a draw") {

@@ -63,8 +63,6 @@ class SteppedServer final : objects::Member {
   meta::LeaseId lease() const override { return 1; }
   bool is_current() const override { return true; }
   Failure await_current() override { return {}; }
-  bool polls() const override { return false; }
-  void announce_change() override {}
 
   Application& app_;
   Prng prng_{app_.process};

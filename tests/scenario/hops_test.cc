@@ -41,7 +41,7 @@ class HopCounter {
       operation(key);
       hops += (run_.world.now() - began_) / kHop;
       front.roll_back();
-      front.x.end_snapshot();
+      front.x.read_view().end_snapshot();
     }
     return hops;
   }

@@ -175,11 +175,4 @@ TEST_CASE("peer rounds: a member whose last sync is damaged does not take the cl
   CHECK(hits_of("txn.log_ends_too_early") > noticed);
 }
 
-TEST_CASE("peer rounds: a cluster below their feature level waits for the leader") {
-  const std::uint64_t stored = hits_of("node.peers_store_epoch");
-  PeerTraffic t(1, {.first_level = meta::kLevelWithPeerRounds - 1});
-  t.finish();
-  CHECK(hits_of("node.peers_store_epoch") == stored);
-}
-
 }  // namespace

@@ -310,8 +310,8 @@ bool BackupWriter::write_definitions() {
   }
   work::add(w.size() / 64);
   flush(BlockKind::tables, &w);
-  if (c.feature_level >= meta::kLevelWithJournal) flush(BlockKind::identities, &identities);
-  if (c.feature_level >= meta::kLevelWithMarkedRewrites) flush(BlockKind::rewrites, &rewrites);
+  flush(BlockKind::identities, &identities);
+  flush(BlockKind::rewrites, &rewrites);
   return next_definition_ >= c.next_table;
 }
 

@@ -25,11 +25,6 @@ void FileServer::reply(const Call& call, const Head& head, Bytes bytes, Error er
 
 void FileServer::refuse(const Call& call, const Failure& failure) { reply(call, 0, failure.text, failure.error); }
 
-void FileServer::refuse_old(const Call& call) {
-  refuse(call, {Error::no_feed, fmt::format("this program is too old for feature level {}; upgrade it",
-                                            context_.catalog->feature_level)});
-}
-
 void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   const Clients::Client* client = clients_.find(link);
   if (client == nullptr) return;
@@ -54,16 +49,15 @@ void FileServer::on_call(const wire::Message& m, env::LinkId link) {
   call.bytes = std::min(r.u32(), limits::kFileReadBytes);
   if (!call.redo) {
     call.part.backup = r.u64();
-    call.part.worker = r.left() > 0 ? r.u8() : context_.worker;
+    call.part.worker = r.u8();
     call.part.node = r.left() > 0 ? r.u16() : context_.node;
   }
+  const std::uint8_t reader_level = call.redo ? r.u8() : meta::kNewestLevel;
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
   // An older reader would pass over the records that it does not know.
-  const std::uint8_t level = context_.catalog->feature_level, known = r.left() > 0 ? r.u8() : meta::kLevelWithSpills;
-  if (call.redo && known < level) {
-    too_old_.insert(link);
-    return refuse_old(call);
-  }
+  if (const std::uint8_t level = context_.catalog->feature_level; reader_level < level)
+    return refuse(call,
+                  {Error::no_feed, fmt::format("this program is too old for feature level {}; upgrade it", level)});
   enqueue(std::move(call));
 }
 
@@ -109,13 +103,9 @@ void FileServer::tell_state(const Call& call, Reader& r) {
   const Epoch wanted = r.u64();
   if (const auto known = feeds_.find(call.link); known != feeds_.end())
     known->second.heard = std::min(known->second.heard, context_.now - kSilentFeedCounts + kLeftFeedCounts);
-  if (too_old_.contains(call.link)) return refuse_old(call);  // only this refusal ends a reader of version 0.3
   const meta::Catalog& c = *context_.catalog;
   if (!context_.in_sync(context_.node) || !context_.serving()) return refuse(call, {Error::not_ready, {}});
   if (!persistence_.has_disk()) return refuse(call, {Error::no_feed, "a diskless cluster has no change feed"});
-  if (c.feature_level < meta::kLevelWithFeed) {
-    return refuse(call, {Error::no_feed, "the change feed needs feature level 2; 'ndb-mgm upgrade' raises it"});
-  }
   clients_.want_durable(std::min(wanted, std::max(context_.epoch, c.durable_epoch + 1)));
   if (const std::uint64_t time_ms = r.u64()) feeds_[call.link] = {context_.now, time_ms, r.u64()};
   Writer history;
@@ -129,7 +119,7 @@ void FileServer::tell_state(const Call& call, Reader& r) {
 void FileServer::tell_journal(const Call& call, Reader& r) {
   const std::uint64_t event = r.u64();
   const TableId table = r.u32();
-  const std::uint8_t reader_level = r.left() > 0 ? r.u8() : meta::kLevelWithJournal;
+  const std::uint8_t reader_level = r.u8();
   if (r.bad()) return refuse(call, {Error::bad_message, {}});
   if (context_.step_overfull() || context_.out->backlog(call.link) > limits::kFrameBytesFull)
     return refuse(call, {Error::not_ready, {}});
@@ -244,7 +234,6 @@ Epoch FileServer::feed_position() const {
 
 void FileServer::client_down(env::LinkId link) {
   feeds_.erase(link);
-  too_old_.erase(link);
   for (Call& call : reads_) {
     if (call.link == link) call.link = 0;
   }

@@ -4,7 +4,6 @@
 #pragma once
 #include <deque>
 #include <map>
-#include <set>
 
 #include "txn/backup/backup_writer.h"
 #include "txn/backup/password_tables.h"
@@ -45,7 +44,6 @@ class FileServer {
     std::string piece{};     // of a copy; empty: the call reads
     bool is_last = false;
   };
-  void refuse_old(const Call& call);
   void tell_state(const Call& call, Reader& r);
   void tell_journal(const Call& call, Reader& r);
   void enqueue(Call call);
@@ -67,10 +65,9 @@ class FileServer {
   struct Feed {
     Time heard;
     std::uint64_t time_ms;  // of its last epoch
-    Epoch position;         // that epoch; 0 from a reader before release 1.1
+    Epoch position;         // that epoch
   };
   std::map<env::LinkId, Feed> feeds_;
-  std::set<env::LinkId> too_old_;  // to read the redo log
   PasswordTables password_tables_;
 };
 

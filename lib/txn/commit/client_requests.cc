@@ -62,8 +62,7 @@ void ClientRequests::on_replay(wire::Message m, env::LinkId link) {
   if (!is_ordered || lineage.origin == 0 || lineage.held_in == 0 || head.reserved != 0 ||
       (head.flags & (wire::kCommit | wire::kBrief)) != 0)
     return clients_.refuse(link, m.from, head.request, Error::bad_message);
-  if (context_.catalog->view < replay.view || context_.catalog->feature_level < wire::kLevelWithReplays)
-    return clients_.refuse(link, m.from, head.request, Error::not_ready);
+  if (context_.catalog->view < replay.view) return clients_.refuse(link, m.from, head.request, Error::not_ready);
   on_execute(m, link, &replay);
 }
 
@@ -105,10 +104,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link, const 
     const bool writer = !client->restricted || client->restricted->has(env::Right::write);
     if (writer && view > context_.catalog->view) context_.writer_is_ahead(view);
   }
-  if (!whole) {
-    if ((head.flags & wire::kBegin) != 0) counters_.watch(operations);
-    return coordinator_.on_request(head, operations, link, client->session, replay);
-  }
+  if (!whole) return coordinator_.on_request(head, operations, link, client->session, replay);
   if (head.operations == 0) {
     clients_.refuse(link, m.from, head.request, Error::ok, TxnState::committed);
     return;
@@ -177,7 +173,7 @@ void ClientRequests::on_execute(const wire::Message& m, env::LinkId link, const 
 bool ClientRequests::allows_direct(const wire::DirectTarget& target, env::LinkId link) const {
   const meta::Catalog& catalog = *context_.catalog;
   const Clients::Client& client = *clients_.find(link);
-  if (catalog.feature_level < meta::kLevelWithFewerHops || catalog.view != target.view) return false;
+  if (catalog.view != target.view) return false;
   for (const auto& [id, lock] : catalog.locks) {
     if (!lock.is_named()) return false;
   }
@@ -385,7 +381,7 @@ void ClientRequests::on_outcome(const wire::Message& m, env::LinkId link) {
   const std::uint64_t hash = in.u64();
   const bool durable = in.u8() != 0;
   Epoch epoch = in.u64();
-  const Time age = in.left() > 0 ? Time{in.u32()} * kSecond : 0;  // of the transaction; version 0.1 sends none
+  const Time age = Time{in.u32()} * kSecond;  // of the transaction
   const Clients::Client* client = clients_.find(link);
   if (in.bad() || client == nullptr) return;
   // A reader's transactions have no effect, so nothing has to be logged to rule one out.

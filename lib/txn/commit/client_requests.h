@@ -5,7 +5,6 @@
 #include "txn/commit/clients.h"
 #include "txn/context.h"
 #include "txn/commit/coordinator.h"
-#include "txn/commit/counters.h"
 #include "txn/commit/dropped_indexes.h"
 #include "txn/commit/participant.h"
 #include "txn/replicas.h"
@@ -15,13 +14,12 @@ namespace ndb::txn {
 class ClientRequests {
  public:
   ClientRequests(Context& context, const Replicas& replicas, Clients& clients, Participant& participant,
-                 Coordinator& coordinator, Counters& counters, const DroppedIndexes& dropped)
+                 Coordinator& coordinator, const DroppedIndexes& dropped)
       : context_(context),
         replicas_(replicas),
         clients_(clients),
         participant_(participant),
         coordinator_(coordinator),
-        counters_(counters),
         dropped_(dropped) {}
 
   void on_execute(const wire::Message& m, env::LinkId link, const wire::ReplayHead* replay = nullptr);
@@ -52,7 +50,6 @@ class ClientRequests {
   Clients& clients_;
   Participant& participant_;
   Coordinator& coordinator_;
-  Counters& counters_;
   const DroppedIndexes& dropped_;
 };
 

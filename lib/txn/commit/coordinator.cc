@@ -85,8 +85,7 @@ void note_request(Coordination& c, const wire::Execute& head, Bytes operations, 
   c.results.clear();
   c.body.clear();
   c.body.raw(operations);
-  c.is_replayable = (head.request & wire::kReplayable) != 0 && c.kind != Coordination::Kind::whole &&
-                    context.catalog->feature_level >= wire::kLevelWithReplays;
+  c.is_replayable = (head.request & wire::kReplayable) != 0 && c.kind != Coordination::Kind::whole;
   c.lineage = {(head.flags & wire::kBegin) != 0 ? head.number : c.lineage.origin};
 }
 
@@ -173,7 +172,6 @@ Error Coordinator::read_operations(Coordination& c, std::uint16_t count) const {
 Error Coordinator::read_steps(Coordination& c) const {
   wire::Steps asked;
   if ((c.flags & wire::kWithSteps) != 0) {
-    if (context_.catalog->feature_level < meta::kLevelWithMarks) return Error::not_ready;
     const std::size_t tail = sizeof asked + ((c.flags & wire::kWithView) != 0 ? sizeof(View) : 0);
     if (c.body.size() < tail) return Error::bad_message;
     asked = load<wire::Steps>(c.body.view().end() - tail);
@@ -314,7 +312,6 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
   const bool doubled = has_double_writes(c);
   const bool wants_images = doubled && !second && !std::ranges::all_of(c.operations, &RequestedOperation::range);
   const std::uint8_t weight = weight_of(c.writes);
-  const bool fenced = second && context_.catalog->feature_level >= meta::kLevelWithFencedCopies;
   const FragmentRef anchor = c.branches_used == 0 ? FragmentRef{} : c.branches[0].ref;
   const wire::Steps steps{c.steps.step, std::exchange(c.steps.undo_from, 0)};
   const bool with_steps = steps.step != 0 || steps.undo_from != 0;
@@ -338,7 +335,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
     h.fragment = b.ref.fragment;
     h.slot = static_cast<std::uint16_t>(i);
     h.flags = static_cast<std::uint8_t>(((c.flags & wire::kKeepGoing) && !second ? kBranchKeepGoing : 0) |
-                                        (wants_images ? kBranchWantImages : 0) | (fenced ? kBranchNeedsView : 0) |
+                                        (wants_images ? kBranchWantImages : 0) | (second ? kBranchNeedsView : 0) |
                                         (whole && doubled == second && i != 0 ? kBranchPrepare : 0));
     if (with_steps) h.flags |= kBranchWithSteps;
     if ((c.wait_flags & wire::kPatient) != 0) h.flags |= kBranchPatient;
@@ -362,7 +359,7 @@ void Coordinator::send_round(std::uint32_t n, bool second) {
       w.raw(key);
       w.raw(payload);
     }
-    if (fenced) w.u64(view_of_primaries(*context_.catalog));
+    if (second) w.u64(view_of_primaries(*context_.catalog));
     wire::end_message(w, at);
     b.busy = true;
     c.outstanding++;

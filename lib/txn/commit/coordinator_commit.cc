@@ -93,7 +93,6 @@ void Coordinator::release_gaps(std::uint32_t n) {
 
 // No branch may be prepared while another one waits for a lock, because readers wait for prepared rows.
 [[gnu::noinline]] void Coordinator::plan_finale(Coordination& c) const {
-  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return;
   if (c.operations.empty() || c.steps.undo_from != 0 || (c.flags & wire::kKeepGoing) != 0) return;
   if (std::ranges::any_of(c.operations, &RequestedOperation::doubled)) return;
   const auto branches = std::span(c.branches).first(c.branches_used);
@@ -353,8 +352,7 @@ void Coordinator::abort_branch(std::uint32_t n, std::uint32_t slot, bool keeps_l
 // A client with a level of isolation may ask for the same locks next, without waiting, and on a shorter path.
 void Coordinator::roll_back(std::uint32_t n) {
   Coordination& c = coordinations_[n];
-  const bool awaits_branches = c.state == CoordinationState::open && (c.wait_flags & wire::kPatient) != 0 &&
-                               context_.catalog->feature_level >= meta::kLevelWithAwaitedAborts;
+  const bool awaits_branches = c.state == CoordinationState::open && (c.wait_flags & wire::kPatient) != 0;
   if (!awaits_branches) return abort(n, Error::ok, true);
   c.state = CoordinationState::releasing;
   c.since = context_.now;

@@ -87,7 +87,6 @@ void skip_remaining_locks(Coordination& c) {
 
 // After plan_first_round(): decides whether that round is an attempt.
 [[gnu::noinline]] Error Coordinator::plan_lock_order(Coordination& c) {
-  if (context_.catalog->feature_level < meta::kLevelWithLockOrder) return Error::ok;
   if (c.prepares_early()) return Error::ok;  // a prepared branch cannot retract anything
   if (c.operations.empty() || (c.flags & wire::kKeepGoing) != 0) return Error::ok;
   if (has_only_ranges_until_conflict(c)) {

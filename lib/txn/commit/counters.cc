@@ -1,8 +1,6 @@
 #include "txn/commit/counters.h"
 
-#include "meta/features.h"
 #include "txn/reads/deferred_reads.h"
-#include "txn/commit/operation_input.h"
 
 namespace ndb::txn {
 
@@ -65,8 +63,7 @@ Error Counters::find_primary(const Clients::Client& client, TableId table, env::
   const meta::Catalog& catalog = *context_.catalog;
   if (!clients_.allows(client, right, table))
     return right == env::Right::read ? Error::no_read_right : Error::no_write_right;
-  if (!context_.serving() || !context_.roles_settled || catalog.feature_level < meta::kLevelWithCounters)
-    return Error::not_ready;
+  if (!context_.serving() || !context_.roles_settled) return Error::not_ready;
   if (catalog.single_user != 0 && client.api_node != catalog.single_user) return Error::single_user;
   const TableState* t = replicas_.table(table);
   if (t == nullptr) return Error::stale_view;
@@ -125,15 +122,6 @@ void Counters::reply(env::LinkId link, std::uint32_t request, Error error, const
   if (error == Error::ok) message_.put(result);
   wire::end_message(message_, at);
   clients_.reply_when_durable(link, durable, message_.view());
-}
-
-[[gnu::noinline]] void Counters::watch(Bytes operations) {
-  if (counters_.empty()) return;
-  wire::Operation op{};
-  Bytes key, payload;
-  if (next_operation(operations, &op, &key, &payload) && op.kind == wire::Op::read_exclusive &&
-      (op.flags & wire::kNoWait) == 0 && key == key_)
-    counters_.erase(+op.table);
 }
 
 void Counters::view_changed() {

@@ -19,9 +19,6 @@ class Counters {
       : context_(context), replicas_(replicas), clients_(clients) {}
 
   void on_call(const wire::Message& m, env::LinkId link);
-  // Gets the first request of a transaction. A client below meta::kLevelWithCounters begins by waiting for the lock of
-  // the row, and then stores given numbers below the ceiling without a word. Its request therefore ends the grant.
-  void watch(Bytes operations);
   void view_changed();
   std::uint64_t peek(const Replica& side) const;  // as wire::FragmentSize::next_number
 

@@ -38,7 +38,6 @@ void DroppedIndexes::each_other_worker(Visit visit) const {
 
 bool DroppedIndexes::holds_back(const wire::Execute& head, Bytes operations, View rules) const {
   const meta::Catalog& c = *context_.catalog;
-  if (c.feature_level < meta::kLevelWithViewNotes) return false;
   wire::Operation op;
   Bytes key, payload;
   for (std::uint16_t i = 0; i < head.operations && next_operation(operations, &op, &key, &payload); i++) {
@@ -55,7 +54,7 @@ bool DroppedIndexes::holds_back(const wire::Execute& head, Bytes operations, Vie
 
 void DroppedIndexes::view_changed(const meta::Catalog& before) {
   const meta::Catalog& c = *context_.catalog;
-  if (c.feature_level >= meta::kLevelWithViewNotes && before.view != 0) {
+  if (before.view != 0) {
     before.tables.map().differences(c.tables.map(), [&](TableId id, const auto* old, const auto* now) {
       if (now != nullptr && (*now)->owner == 0 && has_lost_index(old == nullptr ? nullptr : old->get(), **now))
         waiting_[id] = (*now)->rules_view;

@@ -204,9 +204,6 @@ Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, B
 [[gnu::noinline]] Error Operations::charge(Branch& branch) {
   constexpr std::size_t kLockBytes = 96;
   const std::size_t bytes = branch.changes.size(), rows = branch.touched.size();
-  const bool is_large = bytes > limits::kRedoUnderWayMax;
-  if (context_.catalog->feature_level < meta::kLevelWithIsolation)
-    return is_large ? Error::txn_too_large : Error::too_many_open;
   if (bytes > limits::kChargedChangesMax) return Error::txn_too_large;
   const std::size_t changed =
       bytes - std::clamp(branch.charged_changes, std::min(bytes, limits::kRedoUnderWayMax), bytes);

@@ -116,10 +116,9 @@ class Participant {
   View oldest_orphan() const;  // the view of its transaction; at its maximum if there is none
 
   // ---- reads without locks (participant_visibility.cc). True: the read has to wait.
-  // A commit of this epoch or an earlier one may still change the fragment, or this row of it. Without `prepared`, all
-  // decisions up to the epoch are known to be visible.
-  bool will_show(const Replica& r, Epoch epoch, bool prepared);
-  bool will_show(const Replica& r, Epoch epoch, Bytes key, std::uint64_t hash, bool prepared);
+  // A commit of this epoch or an earlier one may still change the fragment, or this row of it.
+  bool will_show(const Replica& r, Epoch epoch);
+  bool will_show(const Replica& r, Epoch epoch, Bytes key, std::uint64_t hash);
   // Other rows of the commit that changes this one may be visible already.
   bool shows_in_part(const Replica& r, Bytes key, std::uint64_t hash) const;
 

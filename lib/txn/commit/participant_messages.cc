@@ -165,7 +165,7 @@ void Participant::on_prepare(const BranchMessage& m, NodeId from, WorkerId from_
   if (branch.live > 0) {
     append(id, RecordKind::prepare);
   } else {
-    branch.confirmed = context_.catalog->feature_level >= meta::kLevelWithIsolation;
+    branch.confirmed = true;
     tell_coordinator(id, Type::branch_prepared);
   }
 }

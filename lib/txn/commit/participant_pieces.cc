@@ -10,14 +10,14 @@ namespace {
 constexpr std::size_t kPiecesAtLeast = 4;  // fewer are not worth it
 constexpr std::size_t kWindowPieces = 16;  // in the stream: the next piece waits
 constexpr Time kLookAgain = kMillisecond;
-constexpr Time kPatience = 2 * kSecond;             // for its turn, and for each piece
-constexpr Time kCheckpointPatience = 60 * kSecond;  // the same if the redo log may have to turn over
+constexpr Time kPatience = 2 * kSecond;             // for its turn, and for each piece, while the disk is stalled
+constexpr Time kCheckpointPatience = 60 * kSecond;  // otherwise, because the redo log may have to turn over
 }  // namespace
 
 // Where a redo log grants little, pieces are so small that no record takes more than half of that.
 std::size_t Participant::piece_bytes(const Branch& branch) const {
   const std::size_t usual = context_.piece_bytes();
-  if (branch.changes.size() <= limits::kPageBytes || !space_.takes_any_size()) return usual;
+  if (branch.changes.size() <= limits::kPageBytes) return usual;
   const std::uint64_t fitting = space_.smallest_share(*branch.replica) / (2 * kPiecesAtLeast);
   return fitting == 0 ? usual : std::min<std::uint64_t>(usual, fitting);
 }
@@ -25,7 +25,7 @@ std::size_t Participant::piece_bytes(const Branch& branch) const {
 bool Participant::needs_pieces(std::uint32_t id) const {
   const Branch& branch = branches_[id];
   return branch.changes.size() > kPiecesAtLeast * piece_bytes(branch) && branch.live > 0 &&
-         branch.replica->stager != id && context_.catalog->feature_level >= meta::kLevelWithPieces;
+         branch.replica->stager != id;
 }
 
 Error Participant::admit_record(std::uint32_t id) const {
@@ -45,7 +45,7 @@ Error Participant::admit_piece(std::uint32_t id) {
   const Branch& branch = branches_[id];
   Replica& r = *branch.replica;
   if (r.stager == 0) {
-    if (const Error e = space_.admit(r, space_.takes_any_size() ? 0 : branch.changes.size()); e != Error::ok) return e;
+    if (const Error e = space_.admit(r, 0); e != Error::ok) return e;
     r.stager = id;
     r.stager_bytes = branch.changes.size();
   }
@@ -57,9 +57,8 @@ void Participant::continue_pieces(std::uint32_t id) {
   Branch& branch = branches_[id];
   const Error e = admit_piece(id);
   if (e != Error::ok) {
-    // Too many prepared bytes do not pass by waiting: their transactions may be waiting for this one elsewhere.
     const bool passes = e == Error::redo_full || (e == Error::stream_full && branch.replica->stager != 0);
-    const Time patience = space_.takes_any_size() && !space_.stalled() ? kCheckpointPatience : kPatience;
+    const Time patience = space_.stalled() ? kPatience : kCheckpointPatience;
     if (!passes || context_.now - branch.since > patience) return fail(id, e);
     context_.continue_at = std::min(context_.continue_at, context_.now + kLookAgain);
     return sliced_.push_back(id);

@@ -42,9 +42,8 @@ bool Participant::may_commit_by(const Prepared& q, Epoch epoch) {
   return true;
 }
 
-bool Participant::will_show(const Replica& r, Epoch epoch, bool prepared) {
+bool Participant::will_show(const Replica& r, Epoch epoch) {
   bool waits = stream_will_show(r, epoch);
-  if (!prepared) return waits;
   work::add((r.prepared.size() + r.pending.size()) / 4);
   for (const Pending& p : r.pending) waits = waits || (p.branch != 0 && may_be_decided_by(p.branch, epoch));
   r.prepared.each([&](const TxnId&, const Prepared& q) { waits = may_commit_by(q, epoch) || waits; });
@@ -58,13 +57,13 @@ std::uint32_t Participant::writer_of(const Replica& r, Bytes key, std::uint64_t 
   return id != 0 && branches_[id].commit_under_way() ? id : 0;
 }
 
-bool Participant::will_show(const Replica& r, Epoch epoch, Bytes key, std::uint64_t hash, bool prepared) {
+bool Participant::will_show(const Replica& r, Epoch epoch, Bytes key, std::uint64_t hash) {
   if (r.appended == r.committed && r.prepared.empty()) return false;
   const std::uint32_t id = writer_of(r, key, hash);
   if (id == 0) return false;
-  if (prepared && may_be_decided_by(id, epoch)) return true;
+  if (may_be_decided_by(id, epoch)) return true;
   const Prepared* q = r.prepared.find(branches_[id].txn);
-  return q != nullptr ? prepared && may_commit_by(*q, epoch) : stream_will_show(r, epoch);
+  return q != nullptr ? may_commit_by(*q, epoch) : stream_will_show(r, epoch);
 }
 
 bool Participant::shows_in_part(const Replica& r, Bytes key, std::uint64_t hash) const {

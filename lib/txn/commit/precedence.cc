@@ -50,7 +50,6 @@ bool Precedence::mark_moving_tables(const meta::Catalog& before) {
 
 void Precedence::view_changed(const meta::Catalog& before) {
   const meta::Catalog& now = *context_.catalog;
-  if (now.feature_level < wire::kLevelWithReplays) return;
   const View new_primaries = view_of_new_primaries(before);
   if (new_primaries != 0) {
     const bool is_spent = are_all_done_ && context_.now >= history_began_ + kHistoryIsNeededAtLeast;

@@ -1,7 +1,4 @@
 // The locks of a worker, for ndbinfo.cluster_locks.
-#include <set>
-
-#include "base/hash.h"
 #include "txn/locks/lock_table.h"
 
 namespace ndb::txn {
@@ -13,18 +10,12 @@ constexpr std::size_t kPlaceOfWaiter = limits::kChargedLocksMax;
 
 std::uint64_t request_number(std::uint32_t branch, std::size_t place) { return branch * (kPlaceOfWaiter + 1) + place; }
 
-// All nodes must agree on it, also those of release 1.1.
-std::uint64_t listed_id(const Context& context, const TxnId& t) {
-  if (context.catalog->feature_level >= wire::kLevelWithActivity) return wire::id_of_transaction(t);
-  return block_hash(Bytes(reinterpret_cast<const char*>(&t), sizeof t)) >> 1 | 1;
-}
-
 wire::RowLock request_of(const Context& context, const Branch& branch, store::RowRef row, LockMode mode, Time since) {
   return {.table = branch.replica->ref.table,
           .fragment = branch.replica->ref.fragment,
           .flags = mode == LockMode::exclusive ? std::uint8_t{wire::RowLock::kExclusive} : std::uint8_t{0},
           .row = row,
-          .transaction = branch.moves_rows() ? 0 : listed_id(context, branch.txn),
+          .transaction = branch.moves_rows() ? 0 : wire::id_of_transaction(branch.txn),
           .duration_ms = static_cast<std::uint64_t>((context.now - since) / kMillisecond)};
 }
 
@@ -82,34 +73,6 @@ std::uint64_t LockTable::list_from(std::uint64_t number, const std::function<boo
     if (branch.wait_lock != 0) page->push_back(describe_wait(id));
   }
   return 0;
-}
-
-bool LockTable::list(const std::function<bool(TableId)>& visible, std::vector<wire::RowLock>* all) const {
-  std::vector<std::uint32_t> ids;
-  for (const std::uint32_t id : branches_) {
-    work::add(1);
-    const Branch& branch = branches_[id];
-    const bool locks = branch.wait_lock != 0 || !branch.touched.empty();
-    if (locks && branch.replica != nullptr && visible(branch.replica->ref.table)) ids.push_back(id);
-  }
-  std::set<Holder> awaited;
-  for (const std::uint32_t id : ids) {
-    const Branch& branch = branches_[id];
-    if (branch.wait_lock == 0) continue;
-    if (all->size() + 2 > wire::kLocksListedMax) return false;
-    const Holder holder = first_holder(branch.wait_lock, id);
-    if (holder.first != 0 && awaited.insert(holder).second) all->push_back(describe(holder));
-    all->push_back(describe_wait(id));
-  }
-  for (const std::uint32_t id : ids) {
-    const Branch& branch = branches_[id];
-    for (std::size_t place = branch.released; place < branch.touched.size(); place++) {
-      if (branch.touched[place].lock == 0 || awaited.contains({id, place})) continue;
-      if (all->size() == wire::kLocksListedMax) return false;
-      all->push_back(describe({id, place}));
-    }
-  }
-  return true;
 }
 
 }  // namespace ndb::txn

@@ -273,8 +273,7 @@ void LockTable::park_for_lock(std::uint32_t id) {
   context_.counters.lock_waits += branches_[id].refusal == Error::ok ? 1 : 0;
   if (const Branch& b = branches_[id]; b.refusal == Error::ok)
     context_.traffic.count_wait(*b.replica, b.pending_kind());
-  if (context_.catalog->feature_level >= meta::kLevelWithIsolation)
-    context_.report_waits_at = std::min(context_.report_waits_at, context_.now + limits::kWaitReportedAfter);
+  context_.report_waits_at = std::min(context_.report_waits_at, context_.now + limits::kWaitReportedAfter);
 }
 
 // A waiter needs no edge to those that the exclusive waiter before it has one to. Still, a few holders are named, so

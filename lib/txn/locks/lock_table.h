@@ -67,10 +67,7 @@ class LockTable {
   }
 
   // ---- for people (lock_listing.cc)
-  // The requests on visible tables: first those that wait, with what they wait for. False: wire::kLocksListedMax has
-  // cut the list short.
-  bool list(const std::function<bool(TableId)>& visible, std::vector<wire::RowLock>* all) const;
-  // A page of all requests, from this wire::RowLock::number on. Returns where the next page begins; 0 = nowhere.
+  // A page of the requests on visible tables, from this RowLock::number on. Returns where the next begins; 0 = nowhere.
   std::uint64_t list_from(std::uint64_t number, const std::function<bool(TableId)>& visible,
                           std::vector<wire::RowLock>* page) const;
   Holder first_holder(std::uint32_t lock, std::uint32_t but) const;

@@ -76,10 +76,9 @@ void DiskData::collect() {
   pass_.step();
 }
 
-// Below that level, a peer's worker might have no room for what this one accepts.
 void DiskData::share_tablespaces() {
   NodeMemory* node = replicas_.claim().shared();
-  if (node == nullptr || !knows_files_ || context_.catalog->feature_level < meta::kLevelWithPlacement) return;
+  if (node == nullptr || !knows_files_) return;
   const std::vector<meta::Tablespace>& spaces = objects_.spaces();
   shared_bytes_.resize(std::clamp(spaces.size(), shared_bytes_.size(), node->on_disk.size()));
   for (std::size_t i = 0; i < shared_bytes_.size(); i++) {
@@ -109,7 +108,7 @@ void DiskData::tell_pressure() {
   const meta::Catalog& c = *context_.catalog;
   const meta::Node* self = c.node(context_.node);
   const meta::Group* group = self == nullptr ? nullptr : c.group(self->group);
-  if (group == nullptr || !persistence_.recovered() || c.feature_level < meta::kLevelWithDiskData) return;
+  if (group == nullptr || !persistence_.recovered()) return;
   NDB_PROBE("disk.pressure");
   for (const NodeId id : group->members) {
     const meta::Node* peer = c.node(id);

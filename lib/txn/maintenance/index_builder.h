@@ -8,8 +8,8 @@
 // index waits while DataMemory has no room for new rows. The node's heartbeats name the tables that are not finished,
 // and the leader declares an index ready when no node names its table (control/index_watch.h).
 //
-// An index that ends with the key also gets a tree in the order of hashes, but only while clients ask for that
-// (meta/ties.h).
+// An index that ends with the key also gets a tree in the order of hashes, but only while clients ask for that. They
+// do as long as they keep a table open from before its conversion (meta/ties.h).
 #pragma once
 #include <algorithm>
 #include <map>

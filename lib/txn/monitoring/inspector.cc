@@ -38,7 +38,6 @@ Error Inspector::answer(const Clients::Client& client, const wire::InspectionCal
     case wire::Inspection::sizes:
       list_sizes(client, {call.table, static_cast<FragmentId>(call.argument)}, w);
       return Error::ok;
-    case wire::Inspection::locks:
     case wire::Inspection::all_locks:
       list_locks(client, call, w);
       return Error::ok;
@@ -155,19 +154,15 @@ void Inspector::list_locks(const Clients::Client& client, const wire::Inspection
     return context_.catalog->table(table) != nullptr && clients_.allows(client, env::Right::read, table);
   };
   std::vector<wire::RowLock> locks;
-  if (call.what == wire::Inspection::all_locks) {
-    w.u64(locks_.list_from(call.argument, visible, &locks));
-  } else {
-    w.u8(locks_.list(visible, &locks) ? 0 : 1);
-  }
+  w.u64(locks_.list_from(call.argument, visible, &locks));
   for (const wire::RowLock& lock : locks) w.put(lock);
 }
 
 void Inspector::list_waits(const Clients::Client& client, Writer& w) const {
   std::vector<WaitEdge> waits = deadlocks_.waits();
   std::erase_if(waits, [&](const WaitEdge& wait) { return !clients_.allows(client, env::Right::read, wait.table); });
-  w.u8(waits.size() > wire::kLocksListedMax ? 1 : 0);
-  waits.resize(std::min(waits.size(), wire::kLocksListedMax));
+  w.u8(waits.size() > wire::kWaitsListedMax ? 1 : 0);
+  waits.resize(std::min(waits.size(), wire::kWaitsListedMax));
   for (const WaitEdge& wait : waits)
     w.put(
         wire::ListedWait{wire::id_of_transaction(wait.waiter), wire::id_of_transaction(wait.blocker), wait.waited_us});

@@ -32,8 +32,7 @@ void Surveyor::on_time() {
   report_.meters = meters();
   report_.period_ms = ms_since(std::exchange(period_began_, context_.now));
   report_message_.clear();
-  if (context_.catalog->feature_level >= wire::kLevelWithActivity)
-    wire::write_record(report_message_, report_, kControl, context_.worker);
+  if (context_.catalog->version != 0) wire::write_record(report_message_, report_, kControl, context_.worker);
   report_ = {};
 }
 

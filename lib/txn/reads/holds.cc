@@ -86,7 +86,7 @@ void Holds::enter_round(OfKeeper& keeper, Epoch proposed) {
 Result<Epoch> Holds::on_round(env::LinkId link, wire::PublicId client, const wire::SnapshotCall& call) {
   const meta::Catalog& c = *context_.catalog;
   const Epoch epoch = call.snapshot;
-  if (call.argument != c.view || c.feature_level < meta::kLevelWithFewerHops) return Error::stale_view;
+  if (call.argument != c.view) return Error::stale_view;
   if (!can_vouch() || meta::has_lost_group(c) || context_.step_overfull()) return Error::not_ready;
   if (epoch == 0 || epoch >= context_.epoch + limits::kEpochLeapMax) return Error::bad_message;
   std::size_t held = 0;
@@ -214,8 +214,7 @@ void Holds::end_inheriting(const std::vector<Epoch>& complete) {
 Result<const meta::Catalog*> Holds::catalog_of(Epoch epoch, View view) const {
   const auto known = views_.find(view);
   if (view < member_since_ && (known == views_.end() || !has_inherited(epoch))) {
-    const bool inherits = member_since_ != UINT64_MAX && context_.catalog->feature_level >= wire::kLevelWithReplays;
-    if (!inherits) return Error::stale_view;  // its client does not know that this node has been away
+    if (member_since_ == UINT64_MAX) return Error::stale_view;  // its client does not know that this node has been away
     return epoch <= evicted_upto_ ? Error::snapshot_too_old : Error::snapshot_interrupted;
   }
   if (known != views_.end() && epoch >= known->second.first && epoch < context_.epoch && any_in(epoch, epoch))

@@ -40,7 +40,7 @@ void Inheritance::view_changed() {
   epochs_.clear();
   ask_at_ = kNever;
   const meta::Group* group = member_since_ != UINT64_MAX ? c.group(c.node(context_.node)->group) : nullptr;
-  if (group == nullptr || group->restarted == group->view || c.feature_level < wire::kLevelWithReplays) return;
+  if (group == nullptr || group->restarted == group->view) return;
   for (const NodeId id : group->members) {
     if (id != context_.node && context_.in_sync(id)) peers_.push_back(id);
   }

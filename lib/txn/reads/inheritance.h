@@ -9,7 +9,7 @@
 //     |<---------------------------------- a batch-|  for each fragment, as often as it takes
 //     | ====== the snapshots can be read here ======
 //
-// One request is under way at a time. It needs wire::kLevelWithReplays.
+// One request is under way at a time.
 #pragma once
 #include "txn/commit/clients.h"
 #include "txn/reads/complete_tables.h"

@@ -128,8 +128,7 @@ void Keeper::send_round() {
   const Round round{name(), view_, proposed_, 0};
   work::add(members_.size());
   const auto nodes = static_cast<std::size_t>(std::ranges::count(members_, 0, &Context::Member::worker));
-  const bool delegates = nodes > kNodesWithoutDelegates && asking_.size() > kClientsWithoutDelegates &&
-                         context_.catalog->feature_level >= meta::kLevelWithFewerHops;
+  const bool delegates = nodes > kNodesWithoutDelegates && asking_.size() > kClientsWithoutDelegates;
   std::vector<std::vector<RoundMember>> shares(delegates ? kDelegates : 0);
   std::size_t others = 0;
   for (const Context::Member& m : members_) {
@@ -190,8 +189,7 @@ void Keeper::tell_holds() {
   used.erase(std::unique(used.begin(), used.end()), used.end());
   HeldEpochs head{name(), pending_ != 0 ? pending_ : silent_.empty() ? 0 : proposed_};
   holds_any_ = !used.empty() || head.open_from != 0;
-  if (head.open_from == 0 && context_.catalog->feature_level >= meta::kLevelWithFewerHops)
-    head.open_from = kOnlyLaterRounds | (proposed_ + 1);
+  if (head.open_from == 0) head.open_from = kOnlyLaterRounds | (proposed_ + 1);
   for (const Context::Member& m : context_.members()) context_.send(m, wire::Type::holds, head, used);
   holds_changed_ = false;
   told_ = context_.now;

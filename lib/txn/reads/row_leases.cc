@@ -34,7 +34,7 @@ void RowLeases::on_call(const wire::Message& m, env::LinkId link) {
 Result<Replica*> RowLeases::admit(const wire::RowLeaseRequest& request, const Clients::Client& client) const {
   const meta::Catalog& catalog = *context_.catalog;
   if (!clients_.allows(client, right_for(wire::Type::row_lease), request.table)) return Error::no_read_right;
-  if (request.view != catalog.view || catalog.feature_level < wire::kLevelWithRowLeases) return Error::stale_view;
+  if (request.view != catalog.view) return Error::stale_view;
   if (!context_.serving() || context_.stopping || !context_.roles_settled) return Error::not_ready;
   if (catalog.single_user != 0) return Error::single_user;
   Replica* r = replicas_.find({request.table, request.fragment});

@@ -160,12 +160,12 @@ Error Scans::admit(const Wanted& wanted, env::LinkId link, Bytes* rest, Source* 
     rest->remove_suffix(sizeof *number);
     return *number = load<std::uint64_t>(rest->end()), true;
   };
-  if (Snapshots::Name name{link}; wanted.in_snapshot) {
-    if (!take_last(&name.number) || (name.is_kept() && !take_last(&name.view))) return Error::bad_message;
+  if (Snapshots::Name name; wanted.in_snapshot) {
+    if (!take_last(&name.number) || !take_last(&name.view)) return Error::bad_message;
     const Result<Source> found = snapshots_.source(name, f, wanted.index);
     if (!found) return found.error();
     *source = *found;
-    if (name.is_kept()) return admit_client(f.table, client);
+    return admit_client(f.table, client);
   }
   if (!context_.serving() || context_.stopping) return Error::not_ready;
   if (const Error e = admit_client(f.table, client); e != Error::ok) return e;

@@ -104,7 +104,7 @@ bool SettledEpochs::is_settled(Epoch epoch) {
   if (!context_.roles_settled) return false;
   bool is_open = false;
   replication_.each_unsettled([&](const Replica& r) {
-    const bool waits = r.role == Role::takeover || participant_.will_show(r, epoch, true);
+    const bool waits = r.role == Role::takeover || participant_.will_show(r, epoch);
     is_open = is_open || waits || has_uncommitted_record(r, epoch);
   });
   return !is_open;

@@ -7,7 +7,7 @@
 //     |<------- settled(e, what is committed)|  as far as the backup has not acknowledged that
 //     |  applies it, and serves the read     |
 //
-// A notice names all that it relies on, so it stays true whichever messages are lost. It needs kLevelWithBackupReads.
+// A notice names all that it relies on, so it stays true whichever messages are lost.
 #pragma once
 #include <map>
 

@@ -140,8 +140,7 @@ bool Checkpoints::owed() const { return std::ranges::count(finished_, kSkipped, 
 
 // The redo before a skipped checkpoint is of no use.
 bool Checkpoints::spilling(bool fetching) const {
-  return context_.catalog->feature_level >= meta::kLevelWithSpills && !full_ && !(fetching && owed()) &&
-         spills_.suffice(replicas_.memory_used());
+  return !full_ && !(fetching && owed()) && spills_.suffice(replicas_.memory_used());
 }
 
 // Each worker may need room for two checkpoints, which can be larger than the last one.

@@ -45,12 +45,8 @@ void Persistence::on_disk(std::uint64_t tag, int status) {
 
 // ---- redo
 
-void Persistence::log(const Replica& r, const Run& run, Bytes records) {
-  if (!logs()) return;
-  if (context_.catalog->feature_level >= meta::kLevelWithPackedRedo)
-    return redo_->writes(r.ref, run.first, run.epoch, run.writes);
-  Sequence sequence = run.first;
-  store::each_record(records, [&](const RecordHead&, Bytes, Bytes record) { log(r, sequence++, run.epoch, record); });
+void Persistence::log(const Replica& r, const Run& run) {
+  if (logs()) redo_->writes(r.ref, run.first, run.epoch, run.writes);
 }
 
 void Persistence::log_copies(const Replica& r, RecordHead head, Bytes record) {
@@ -116,7 +112,7 @@ void Persistence::flush_epoch(Epoch e, std::uint64_t time_ms, Round round) {
   if (filled_ != 0) redo_->filled(std::exchange(filled_, 0));
   const meta::Catalog& c = *context_.catalog;
   const store::EpochMark mark{c.version, covers_after_, time_ms};
-  const Epoch durable = c.feature_level >= meta::kLevelWithDurableNotes ? c.durable_epoch : 0;
+  const Epoch durable = c.durable_epoch;
   round == Round::of_peers ? redo_->complete_among_peers(e, mark, durable) : redo_->complete(e, mark, durable);
   end_step();
   flush(e, round);

@@ -43,7 +43,7 @@ class Persistence {
   void log(const Replica& r, Sequence sequence, Epoch epoch, Bytes record) {
     if (redo_) redo_->record(r.ref, sequence, epoch, record);
   }
-  void log(const Replica& r, const Run& run, Bytes records);         // the same writes in both forms
+  void log(const Replica& r, const Run& run);
   void log_copies(const Replica& r, RecordHead head, Bytes record);  // or only its head (unlogged_copies.h)
   void log_created(Replica& r);
   void log_dropped(const Replica& r);

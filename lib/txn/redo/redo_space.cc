@@ -12,13 +12,6 @@ constexpr Time kWarnAgain = 60 * kSecond;
 constexpr std::uint16_t kAnyShare = 0xffff;  // on the wire; else an even number of KiB
 constexpr std::uint16_t kPausesPlanned = 1;  // added to that
 constexpr std::size_t kBacklogMax = limits::kRedoBufferBytesMax / 8;
-
-// The prepared transactions of a fragment must fit one chunk of a checkpoint, and one frame. Small ones always do.
-bool too_much_prepared(const Replica& r, std::size_t bytes) {
-  constexpr std::size_t kSmall = limits::kStreamBytesMax / limits::kOpenTransactionsMax;
-  const std::size_t held = bytes <= kSmall ? 0 : r.prepared_bytes();
-  return held != 0 && held + r.buffer.size() + bytes > limits::kRedoUnderWayMax;
-}
 }  // namespace
 
 RedoSpace::RedoSpace(Context& context, const Persistence& persistence)
@@ -45,8 +38,7 @@ bool RedoSpace::fits(std::uint64_t bytes) const {
 }
 
 Error RedoSpace::admit(const Replica& r, std::size_t bytes) const {
-  if (r.buffer.size() > limits::kStreamBytesMax || (too_much_prepared(r, bytes) && !takes_any_size()))
-    return Error::stream_full;
+  if (r.buffer.size() > limits::kStreamBytesMax) return Error::stream_full;
   return admit_piece(r, bytes);
 }
 

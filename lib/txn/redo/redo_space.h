@@ -33,8 +33,6 @@ class RedoSpace {
   bool has_room_for_planned() const;  // the same for work whose streams are not known yet
   // The least that the replicas of this stream grant to this worker; 0 while one of them is low.
   std::uint64_t smallest_share(const Replica& r) const;
-  // A transaction is admitted piece by piece, and checkpoints make room for the next ones.
-  bool takes_any_size() const { return context_.catalog->feature_level >= meta::kLevelWithIsolation; }
   // For data that no writer waits for: it must not use reserved space.
   bool fits(std::uint64_t bytes) const;
   bool stalled() const { return persistence_.stalled(); }  // nothing is admitted, whatever the room

@@ -37,8 +37,7 @@ void encode_decided(const Replica& r, Writer& w) {
 }  // namespace
 
 StateRest encode_state(const Replica& r, const Context& context, Writer& w) {
-  const std::size_t most =
-      context.catalog->feature_level < meta::kLevelWithStateRests ? SIZE_MAX : context.state_bytes();
+  const std::size_t most = context.state_bytes();
   const std::size_t before = w.size();
   StateRest rest(r.ref);
   if (r.prepared_bytes() > most) {

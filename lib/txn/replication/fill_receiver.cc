@@ -159,7 +159,7 @@ void FillReceiver::on_rows(const wire::Message& m, NodeId from) {
 // that the first one has changed. The primary has given up the first one for it, so the replica begins again.
 bool FillReceiver::outrun(Replica& r, const FillRows& h) {
   const std::uint64_t request = h.batch >> kFillRequestShift;
-  if (request == 0 || request >= r.fill_since) return false;
+  if (request >= r.fill_since) return false;
   if (r.resumed) {
     NDB_PROBE("txn.fill_outrun");
     r.fill_outrun = std::min(r.fill_outrun + 1, kOutrunMax);

@@ -267,8 +267,7 @@ std::uint32_t FillSender::add_ranges(Replica& r, Fill& fill, Writer& w) {
 
 bool FillSender::sends_sums(const Fill& fill) const {
   constexpr std::uint64_t kDifferingAnyway = 8;
-  return fill.some && context_.catalog->feature_level >= meta::kLevelWithRangeSums &&
-         fill.differing_ranges <= kDifferingAnyway + fill.summed_ranges / 2;
+  return fill.some && fill.differing_ranges <= kDifferingAnyway + fill.summed_ranges / 2;
 }
 
 std::uint32_t FillSender::add_range(Replica& r, Fill& fill, Writer& w) {

@@ -196,8 +196,7 @@ void Replication::on_resume(const StreamAck& a, NodeId from) {
     return;
   }
   // After an interrupted takeover, even earlier numbers may stand for other records there. So it compares them all.
-  if (a.followed < r->group_view && context_.catalog->feature_level >= meta::kLevelWithComparedTails)
-    held = std::clamp(Sequence{a.committed}, r->committed, held);
+  if (a.followed < r->group_view) held = std::clamp(Sequence{a.committed}, r->committed, held);
   p->resumed_on = context_.link_number(from);
   p->acked = held;
   p->sent = position_after(*r, held);
@@ -256,7 +255,7 @@ bool Replication::commit_run(Replica& r, Sequence upto) {
   r.committed += n;
   r.pending.erase(r.pending.begin(), r.pending.begin() + std::ssize(run.branches));
   listener_->commit(r, run);
-  persistence_.log(r, run, records.substr(0, bytes));
+  persistence_.log(r, run);
   work::add_bytes(2 * bytes);
   r.buffer.release(r.buffer.begin() + bytes);
   return true;

@@ -14,7 +14,6 @@ bool Replication::can_relay(const Replica& r, NodeId to, bool is_awaited) const 
   constexpr std::uint32_t kOpenWhenQuiet = 16;  // beyond that, batches are more important than the time of one commit
   if (!is_awaited && context_.open > kOpenWhenQuiet) return false;
   if (to == context_.node || r.remotes.size() != 1) return false;
-  if (context_.catalog->feature_level < meta::kLevelWithFewerHops) return false;
   const RemoteReplica& backup = r.remotes.front();
   return backup.counts && streams_to(backup) && context_.can_reach(backup.node) && context_.in_sync(backup.node);
 }

@@ -78,6 +78,7 @@ struct Moving {
   Time now = kSecond;
 
   explicit Moving(std::vector<std::vector<NodeId>> groups = {{3, 4}}) {
+    s.apply(meta::RaiseLevel{meta::kOldestServedLevel});
     s.ok(s.create("t"));
     s.ok(meta::CreateGroups{std::move(groups)});
     s.ok(s.reorganise("t"));
@@ -281,7 +282,8 @@ TEST_CASE("rows that have come are acknowledged when they are held, unless their
   m.enter({meta::Phase::doubling, meta::Phase::copying});
   for (const NodeId from : {NodeId{1}, NodeId{2}}) {
     Writer w;
-    w.put(MoveMessage{1, from, 1, static_cast<std::uint16_t>(from - 1), 2, Error::ok, 0, 0});
+    w.put(MoveMessage{1, from, 1, static_cast<std::uint16_t>(from - 1), 2, Error::ok, kMoveViewAndRows, 0});
+    w.u64(m.s.c.view);
     wire::Message rows;
     rows.type = static_cast<std::uint16_t>(wire::Type::move_rows);
     rows.body = w.view();
@@ -299,7 +301,8 @@ TEST_CASE("rows that a former primary sent arrive too late, and are refused") {
   m.enter({meta::Phase::doubling, meta::Phase::copying});
   for (const NodeId from : {NodeId{2}, NodeId{1}}) {
     Writer w;
-    w.put(MoveMessage{1, from, 1, 0, 2, Error::ok, 0, 0});
+    w.put(MoveMessage{1, from, 1, 0, 2, Error::ok, kMoveViewAndRows, 0});
+    w.u64(m.s.c.view);
     wire::Message rows;
     rows.type = static_cast<std::uint16_t>(wire::Type::move_rows);
     rows.body = w.view();
@@ -310,7 +313,6 @@ TEST_CASE("rows that a former primary sent arrive too late, and are refused") {
 
 TEST_CASE("rows are refused if their sender has lost its office and regained it since") {
   Moving m;
-  m.s.ok(meta::RaiseLevel{meta::kLevelWithFencedCopies});
   m.enter({meta::Phase::doubling, meta::Phase::copying});
   const auto arrive = [&](View sent_in) {
     Writer w;

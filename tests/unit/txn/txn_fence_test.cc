@@ -8,17 +8,21 @@ using namespace ndb::txn_test;
 
 TEST_CASE("a new fragment takes no remove while it would still take copies from a former primary") {
   World w({1, 2}, {3, 4});
-  w.must(meta::RaiseLevel{meta::kLevelWithFencedCopies});
   w.make_table();
   for (const NodeId n : {NodeId{3}, NodeId{4}}) {
     w.join(n);
     w.must(meta::NodeInSync{n, w.catalog().node(n)->incarnation, 0});
   }
-  int key = 0;
-  while (meta::bucket_of(w.shape.hash(w.key(key))) % 4 != 2) key++;  // it moves from node 1 to node 3
-  REQUIRE(w.exec({{wire::Op::insert, key, 0}}).head.state == wire::TxnState::committed);
   w.must(meta::CreateGroups{{{3, 4}}});
   w.must(meta::StartReorg{{"t"}, false, {}, 0, 0, {}});
+  const auto new_primary_of = [&](int k) {
+    const meta::Distribution& d = w.catalog().table(w.table_id)->distribution;
+    return w.catalog().primary({w.table_id, d.next[meta::bucket_of(w.shape.hash(w.key(k)))]});
+  };
+  int key = 0;
+  while (key < 1000 && (w.primary_of(key, true) != 1 || new_primary_of(key) < 3)) key++;
+  REQUIRE(key < 1000);  // it moves from node 1 to the new group
+  REQUIRE(w.exec({{wire::Op::insert, key, 0}}).head.state == wire::TxnState::committed);
   for (const meta::Phase p : {meta::Phase::doubling, meta::Phase::copying}) w.must(meta::AdvanceReorg{1, p, 0});
 
   w.kill(1);

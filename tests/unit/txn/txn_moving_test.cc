@@ -71,14 +71,14 @@ TEST_CASE("a client waits for a row's second place as soon as that is compared, 
     waits = true;
   }
   w.hold(backup, p);  // the decision is not known to be held yet
+  w.hold(backup, q);  // and q will not hear of it
   const std::uint32_t r = w.send(last, flags, t, p);
   REQUIRE(w.replies.count(r) == 0);
-  w.hold(p, q);  // it will not hear of it
   w.release(backup, p);
   CHECK(w.replies.count(r) == (waits ? 0 : 1));
   if (w.distribution().phase < Phase::switched) CHECK(w.read(k) == 1);
   CHECK_FALSE(w.worker(p).quiet());
-  w.release(p, q);
+  w.release(backup, q);
   REQUIRE(w.replies.count(r) == 1);
   CHECK(w.replies[r].head.state == TxnState::committed);
   CHECK(w.worker(p).quiet());

@@ -19,10 +19,12 @@ struct Disks {
   World w;
   std::map<NodeId, std::unique_ptr<sim::MemoryDisk>> disks;
   Epoch epoch = 1;
+  bool has_room_to_spill = false;
 
   explicit Disks(std::vector<NodeId> nodes) : w(std::move(nodes)) { w.make_table(); }
   void give(NodeId n, store::RedoLayout layout) {
     disks[n] = std::make_unique<sim::MemoryDisk>(layout);
+    if (!has_room_to_spill) disks[n]->refuse_spills();
     start(n);
   }
   void start(NodeId n) {  // from what its disk holds
@@ -168,34 +170,21 @@ TEST_CASE("what was begun before the ring ran low is still decided") {
   CHECK(d.w.read(two) == -1);
 }
 
-TEST_CASE("a transaction that a redo ring can never take is refused for good") {
+TEST_CASE("a transaction that exceeds its share of a redo ring goes in pieces") {
   Disks d({1, 2});
   d.give(1, kLarge);
   d.give(2, kSmall);
-  std::vector<World::Ask> asks;
-  for (std::int32_t row = d.row_at(1, 0); asks.size() < 2000; row = d.row_at(1, row)) {
-    if (asks.empty() || d.w.fragment_of(row) == d.w.fragment_of(asks[0].a)) asks.push_back({wire::Op::write, row, row});
-  }
-  REQUIRE(d.w.exec({asks[0]}).head.error == Error::ok);  // the backup's acknowledgement says what it takes
-  CHECK(d.w.exec(asks).head.error == Error::txn_too_large);
-  CHECK_FALSE(d.w.worker(2).persistence().disk_failed());
-  CHECK(d.w.exec({asks[0]}).head.error == Error::ok);
-}
-
-TEST_CASE("so is one that another participant's ring can never take") {
-  Disks d({1, 2});
-  d.give(1, kLarge);
-  d.give(2, kSmall);
+  const NodeId primary = GENERATE(NodeId{1}, NodeId{2});  // at node 2 it is a participant
   std::vector<World::Ask> asks{{wire::Op::write, d.row_at(1, 0), 1}};
-  for (std::int32_t row = d.row_at(2, 0); asks.size() < 2000; row = d.row_at(2, row)) {
-    if (asks.size() == 1 || d.w.fragment_of(row) == d.w.fragment_of(asks[1].a)) {
-      asks.push_back({wire::Op::write, row, row});
-    }
-  }
-  CHECK(d.w.exec(asks).head.error == Error::txn_too_large);
+  REQUIRE(d.w.exec(asks).head.error == Error::ok);  // the backup's acknowledgement says what it takes
+  for (std::int32_t row = asks[0].a; asks.size() < 2000;)
+    asks.push_back({wire::Op::write, row = d.row_at(primary, row), 2});
+  const std::uint32_t request = d.w.send(asks);
+  for (int i = 0; i < 500 && !d.w.replies.contains(request); i++) d.w.pass_time(10 * kMillisecond);
+  REQUIRE(d.w.replies.contains(request));
+  CHECK(d.w.replies.at(request).head.error == Error::ok);
+  CHECK(d.w.read(asks.back().a) == 2);
   CHECK_FALSE(d.w.worker(2).persistence().disk_failed());
-  asks.resize(2);
-  CHECK(d.w.exec(asks).head.error == Error::ok);
 }
 
 TEST_CASE("a joining node asks for no more replicas at a time than its redo ring takes") {
@@ -346,14 +335,13 @@ TEST_CASE("a joining replica that begins anew while its ring is tight is not wai
 
 TEST_CASE("a large state comes back from a checkpoint") {
   Disks d({1, 2});
-  d.w.must(meta::RaiseLevel{meta::kLevelWithStateRests});
   d.give(1, kLarge);
   d.give(2, kSmall);
   const FragmentRef ref{d.w.table_id, 0};
   constexpr std::uint64_t kSessions = 100;
   for (std::uint64_t n = 0; n < kSessions * txn::Outcomes::kWindow; n++)
     d.w.worker(2).replica(ref)->outcomes.put({1000 + n % kSessions, 1 + n / kSessions}, txn::Outcome::committed);
-  for (std::int32_t row = 0; row < 1000; row++) d.w.exec({{wire::Op::write, row, row}});
+  for (std::int32_t row = 0; row < 1500; row++) d.w.exec({{wire::Op::write, row, row}});
   for (int i = 0; i < 2; i++) d.checkpoint(2);
   d.close_epoch({1, 2});
   lose(d.w, 2);
@@ -367,7 +355,7 @@ TEST_CASE("a large state comes back from a checkpoint") {
 
 TEST_CASE("rows that outgrow the ring take few checkpoints, and come back from its spills") {
   Disks d({1, 2});
-  d.w.must(meta::RaiseLevel{meta::kLevelWithSpills});
+  d.has_room_to_spill = true;
   d.give(1, kLarge);
   d.give(2, kSmall);
   sim::MemoryDisk& disk = *d.disks[2];

@@ -238,7 +238,6 @@ struct PiecesWorld : LargeWorld {
   std::uint32_t commit = 0;
 
   explicit PiecesWorld(bool anchor_elsewhere) {
-    must(meta::RaiseLevel{meta::kLevelWithPieces});
     auto first = all(Op::insert, 1);
     first.insert(anchor_elsewhere ? first.begin() : first.end(), {Op::insert, key_of_node_2(), 1});
     const NodeId coordinator = anchor_elsewhere ? 2 : 1;
@@ -312,7 +311,6 @@ bool remembers_the_crowd(const txn::Replica& r) {
 // Node 1 has a large state: the pieces of a transaction, or the same as a prepared one, and many outcomes.
 struct StateWorld : PiecesWorld {
   explicit StateWorld(bool prepared) : PiecesWorld(prepared) {
-    must(meta::RaiseLevel{meta::kLevelWithStateRests});
     hold(1, 2);
     hold(2, 1);
     for (int i = 0; i < 100 && (prepared ? replica(1).prepared.empty() : replica(1).pieces.view().empty()); i++) {
@@ -362,7 +360,6 @@ TEST_CASE("a large state is taken at once, and written in many steps as it was t
 
 TEST_CASE("a node that joins gets a large state in many steps, while its transaction commits") {
   LargeWorld w;
-  w.must(meta::RaiseLevel{meta::kLevelWithStateRests});
   lose(w, 2);
   remember_a_crowd(*w.worker(1).replica(w.replica(1).ref));
   const std::uint64_t number = w.new_number();

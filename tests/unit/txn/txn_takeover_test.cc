@@ -26,6 +26,7 @@ TEST_CASE("a client that asks for an outcome hears 'committed' only when readers
     q.u64(w.shape.hash(w.key(0)));
     q.u8(0);
     q.u64(0);
+    q.u32(0);
     wire::Message m;
     m.type = static_cast<std::uint16_t>(wire::Type::outcome);
     m.body = q.view();

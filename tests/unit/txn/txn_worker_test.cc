@@ -312,10 +312,10 @@ TEST_CASE("a transaction whose coordinator dies after the decision is committed 
     CHECK(w.replies.count(r) == 1);
   }
   SECTION("before the decision") {
-    w.hold(q, p);
+    for (const NodeId n : {q, peer_of(q)}) w.hold(n, p);
     std::uint32_t r = w.send({{Op::update, a, 1}, {Op::update, b, 1}});
     CHECK(w.replies.count(r) == 0);
-    w.drop_held(q, p);
+    for (const NodeId n : {q, peer_of(q)}) w.drop_held(n, p);
     w.kill(p);
     w.must(meta::NodeDown{p, w.catalog().node(p)->incarnation, "killed", false});
     w.pass_time(500 * kMillisecond);
@@ -328,9 +328,10 @@ TEST_CASE("a transaction whose coordinator dies after the decision is committed 
     REQUIRE(w.exec({{Op::update, a, 1}, {Op::update, b, 1}}, wire::kBegin, t, p).head.state == TxnState::open);
     NodeId backup = p == 1 ? 2 : p == 2 ? 1 : p == 3 ? 4 : 3;
     w.hold(backup, p);  // the decide record arrives, its acknowledgement does not
+    w.hold(backup, q);  // nor does its relay
     std::uint32_t r = w.send({}, wire::kCommit, t, p);
     CHECK(w.replies.count(r) == 0);
-    w.drop_held(backup, p);
+    for (const NodeId n : {p, q}) w.drop_held(backup, n);
     w.kill(p);
     w.must(meta::NodeDown{p, w.catalog().node(p)->incarnation, "killed", false});
     w.pass_time(500 * kMillisecond);
@@ -388,10 +389,10 @@ TEST_CASE("a commit that was cut from a stream is appended again by who leads ne
   REQUIRE(w.primary_of(b, true) == q);
   const std::uint64_t t = w.new_number();
   REQUIRE(w.exec({{Op::update, a, 1}, {Op::update, b, 1}}, wire::kBegin, t, p).head.state == TxnState::open);
-  w.hold(p_backup, p);
+  w.hold(p_backup, q);
   const std::uint32_t r = w.send({}, wire::kCommit, t, p);  // prepared at q, held by n, too
   w.hold(q, n);
-  w.release(p_backup, p);  // decided; it shows at q, whose commit record does not reach n
+  w.release(p_backup, q);  // decided; it shows at q, whose commit record does not reach n
   REQUIRE(w.replies.count(r) == 1);
   for (const NodeId other : {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}}) {
     if (other == n || other == q) continue;

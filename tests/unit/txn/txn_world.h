@@ -40,6 +40,7 @@ class World {
     std::sort(image.nodes.begin(), image.nodes.end(), [](auto& a, auto& b) { return a.id < b.id; });
     meta::ChangeConfig c;
     c.cluster_id = 1;
+    c.feature_level = meta::kOldestServedLevel;
     c.generation.image = std::make_shared<meta::StoredConfig>(image);
     must(c);
     for (NodeId n : with_group) join(n);
@@ -362,6 +363,9 @@ class World {
   std::uint32_t request_ = 0;
   NodeId last_node_ = 0;
 };
+
+// The other member of its group of two. As a backup, it relays what a primary says to other workers.
+inline NodeId peer_of(NodeId n) { return static_cast<NodeId>(((n - 1) ^ 1) + 1); }
 
 inline void lose(World& w, NodeId n) {
   w.kill(n);
