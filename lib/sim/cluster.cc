@@ -497,6 +497,31 @@ bool Cluster::await_health(Time limit) {
   return false;
 }
 
+bool Cluster::give_old_indexes(const std::string& table, Time limit) {
+  NDB_CHECK(!settings_.diskless);
+  std::vector<ProcessId> servers = management_;
+  servers.insert(servers.end(), data_.begin(), data_.end());
+  const auto has_stored_all = [this](ProcessId p) { return processes_[p].disk->store().pending() == 0; };
+  if (!world_.run_until([&] { return healthy() && all_applied() && std::ranges::all_of(servers, has_stored_all); },
+                        limit))
+    world_.fail("the metadata log does not come to rest: " + describe());
+  if (world_.failed()) return false;
+  meta::Catalog catalog = *newest();
+  meta::Table old = *catalog.table(table);
+  old.ties = meta::Ties::by_hash;
+  catalog.tables.put(std::move(old));
+  Writer encoded;
+  encode(encoded, catalog);
+  for (const ProcessId p : servers) world_.kill(p, false);
+  for (const ProcessId p : servers) processes_[p].disk->store().rewrite(std::string(encoded.view()));
+  checks_.rewritten(catalog.version);
+  const std::uint64_t restarts = restarts_;
+  for (const ProcessId p : servers) world_.start(p);
+  if (!world_.run_until([&] { return restarts_ > restarts; }, limit))
+    world_.fail("the cluster does not come back with old indexes: " + describe());
+  return !world_.failed() && await_health(limit);
+}
+
 // --- the rows
 
 bool Cluster::check_fragment(const meta::Catalog& c, const meta::Table& t, FragmentId f, std::uint64_t* rows) {

@@ -51,7 +51,7 @@ struct ClusterSettings {
   std::uint32_t client_interval_ms = 0;  // HeartbeatIntervalDbApi; 0 = the default
   const char* parameters = "";           // further lines of [ndbd default]
   std::vector<std::uint32_t> zones{};    // LocationDomainId by process: the management servers, then the data nodes
-  std::uint8_t first_level = 0;          // the feature level; 0 = the newest
+  std::uint8_t first_level = 0;          // the feature level; 0 = the newest. An old one rises before any node joins
   bool default_leases = false;           // else those of data nodes are the shortest, unless `parameters` sets them
   std::uint8_t workers_of(NodeId id) const { return uneven && id % 2 == 0 && workers > 2 ? std::uint8_t{2} : workers; }
   bool worker_links_of(NodeId id) const { return worker_links && !(uneven && id % 3 == 0); }
@@ -104,6 +104,9 @@ class Cluster {
   // metadata log: --initial has set it aside, or it is lost.
   enum class Forgets : std::uint8_t { by_initial, by_loss };
   void make_server_forget(std::uint32_t i, Forgets how, const char* parameters);
+  // Stops a quiet cluster, and starts it from metadata logs in which the indexes of the table do not end with its
+  // primary key, as if an early release had made it. False: the world has failed. REQUIRES: the data nodes have disks.
+  bool give_old_indexes(const std::string& table, Time limit);
   // Lets these disks of a process hang, and the others answer. Bit w stands for that of worker w.
   static constexpr std::uint32_t kLogDisk = 1u << 31, kAllDisks = UINT32_MAX;
   void hang_disks(ProcessId p, std::uint32_t disks);

@@ -203,8 +203,9 @@ class MemoryDisk : public store::Disk {
     started_ = false;
     broken_ = false;
   }
-  void break_disk() { broken_ = true; }       // nothing is durable from here on
-  void set_full(bool full) { full_ = full; }  // no checkpoint or spill finds room
+  void break_disk() { broken_ = true; }             // nothing is durable from here on
+  void set_full(bool full) { full_ = full; }        // no checkpoint or spill finds room
+  void refuse_spills() { refuses_spills_ = true; }  // only checkpoints find room
   void damage_redo(std::uint64_t position, char bits = 0x40) { flip(&ring_[position % layout_.capacity()], bits); }
   void damage_checkpoint(std::uint64_t id, std::uint64_t offset, char bits = 0x40) {
     flip(&checkpoints_.at(id).at(static_cast<std::size_t>(offset)), bits);
@@ -242,7 +243,9 @@ class MemoryDisk : public store::Disk {
   Bytes ring_file(std::uint64_t first) const {
     return {ring_.data() + first % layout_.capacity(), layout_.data_bytes()};
   }
-  bool lacks_room(const Order& o) const { return full_ && (o.kind == Kind::finish || o.kind == Kind::spill); }
+  bool lacks_room(const Order& o) const {
+    return o.kind == Kind::spill ? full_ || refuses_spills_ : full_ && o.kind == Kind::finish;
+  }
   void order(Order o) {
     NDB_CHECK(started_);
     orders_.push_back(std::move(o));
@@ -324,7 +327,7 @@ class MemoryDisk : public store::Disk {
   std::uint64_t writing_id_ = 0;
   std::string writing_;
   bool broken_ = false;
-  bool full_ = false;
+  bool full_ = false, refuses_spills_ = false;
 };
 
 }  // namespace ndb::sim

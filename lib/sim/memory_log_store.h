@@ -80,6 +80,22 @@ class MemoryLogStore : public log::Store {
     for (std::size_t i = 0; i < keep && i < orders_.size(); ++i) carry_out(orders_[i]);
     orders_.clear();
   }
+  // Replaces all entries by a snapshot with this catalog. REQUIRES: they are committed, and the process does not run.
+  void rewrite(const log::Blob& catalog) {
+    constexpr std::uint16_t kMembershipChange = 3;
+    NDB_CHECK(orders_.empty());
+    log::Snapshot& snapshot = durable_.snapshot;
+    for (const log::Entry& e : std::exchange(durable_.entries, {})) {
+      if (e.index <= snapshot.index) continue;
+      snapshot.index = e.index;
+      snapshot.term = e.term;
+      if (e.type != kMembershipChange) continue;
+      snapshot.membership_index = e.index;
+      snapshot.membership = e.data;
+    }
+    snapshot.data = catalog;
+    durable_.digests.clear();
+  }
   void break_disk() { broken_ = true; }  // nothing is durable from here on
   const State& durable() const { return durable_; }
   const std::shared_ptr<const meta::Catalog>& mirror() const { return mirror_; }

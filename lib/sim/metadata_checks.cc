@@ -11,9 +11,7 @@ namespace {
 std::string broken_nodes(const meta::Catalog& c) {
   for (const auto& [id, g] : c.groups) {
     if (g.id != id) return fmt::format("group {} is called {}", id, g.id);
-    const bool fixed = c.feature_level < meta::kLevelWithMemberChanges;
-    if (fixed ? g.members.size() != c.replicas
-              : g.members.size() > meta::kMembersMax || g.passages.size() >= g.members.size())
+    if (g.members.size() > meta::kMembersMax || g.passages.size() >= g.members.size())
       return fmt::format("group {} has {} members", id, g.members.size());
     if (!std::is_sorted(g.members.begin(), g.members.end()))
       return fmt::format("members of group {} are not sorted", id);
@@ -115,7 +113,7 @@ void MetadataChecks::first_seen(const control::Member::Applied& a) {
   if (a.outcome.changed) changes_++;
   Request& r = requests_[a.command.request];
   const bool is_epoch = std::holds_alternative<meta::EpochDurable>(a.command.body);
-  const bool is_remembered = !is_epoch || a.catalog->feature_level < meta::kLevelWithQuickEpochs;
+  const bool is_remembered = !is_epoch || a.catalog->outcome_of(a.command.request) != nullptr;
   if (!is_remembered && r.index != 0 && r.index < a.index && r.outcome.changed && a.outcome.changed)
     world_.fail(fmt::format("I4: a repeated epoch took effect again, index {}", a.index));
   if (is_remembered && r.index != 0 && r.index < a.index) {

@@ -24,6 +24,7 @@ class MetadataChecks {
   void applied(ProcessId p, const control::Member::Applied& a);
   // A catalog that arrived whole, as a snapshot.
   void replaced(ProcessId p, const meta::Catalog& c);
+  void rewritten(Version version) { entries_[version].fingerprint = 0; }  // all members get another catalog of it
   void proposed(const meta::RequestId& id);
   void finished(ProcessId p, const control::Member::Finished& f);
 

@@ -186,10 +186,8 @@ text::Answer ClusterRun::ask(std::string command, std::vector<std::pair<std::str
 
 bool ClusterRun::create_table(const std::string& name, bool unique) {
   Prng names(world.seed() ^ 0x6e616d6573u);
-  const bool has_collations = cluster.newest()->feature_level >= meta::kLevelWithDetails;
-  std::string definition = draws_names && has_collations && names.chance(0.3)
-                               ? TestTable::definition_with_names(name, unique, names)
-                               : TestTable::definition(name, unique);
+  std::string definition = draws_names && names.chance(0.3) ? TestTable::definition_with_names(name, unique, names)
+                                                            : TestTable::definition(name, unique);
   if (cluster.settings().disk_tables) definition.insert(1, "\"on_disk\":true, ");
   if (cluster.settings().disk_tables && indexes_value) {
     meta::Table t = text::parse_table(definition)->table;

@@ -19,7 +19,7 @@ class Detours {
 
   // In place of ClientMachine::send().
   void send(client::ClientMachine& m, client::Handle h, std::uint8_t flags) {
-    if (share_ == 0 || m.catalog()->feature_level < meta::kLevelWithMarks) return m.send(h, flags);
+    if (share_ == 0) return m.send(h, flags);
     Trip trip{.real = operations_of(m.collected(h)), .flags = flags};
     const auto writes = [](const Operation& o) { return o.head.kind >= wire::Op::insert; };
     if (trip.real.empty() || !std::ranges::all_of(trip.real, writes)) return m.send(h, flags);

@@ -133,7 +133,8 @@ class StatementRun {
     keys.reserve(rows_.size());
     store::KeyBuffer buffer;
     for (const handler::NewRow& row : rows_) keys.emplace_back(table_.shape().key_of(row.image, buffer));
-    return front_.x.lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking(), [](std::size_t, Bytes) {});
+    return front_.x.locks().lock(table_, std::vector<Bytes>(keys.begin(), keys.end()), locking(),
+                                 [](std::size_t, Bytes) {});
   }
 
   handler::Locking locking() const { return {.lock = client::Lock::exclusive, .recalls = writer_.policy().batches}; }

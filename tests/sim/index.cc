@@ -142,7 +142,8 @@ class SlowReader : public RangeReader {
       for (const meta::OrderedIndex& i : m.catalog()->table(run_.table.id())->ordered) {
         if (!i.ready) continue;
         ready.push_back(i);
-        if (ranges % 3 == 2) ready.back().id &= ~meta::OrderedIndex::kByKey;  // as a client of release 1.2 asks
+        if (ranges % 3 == 2)
+          ready.back().id &= ~meta::OrderedIndex::kByKey;  // as a client from before a conversion asks
       }
       if (!ready.empty() && begin(m, ready[prng_.below(ready.size())], all_.next_value + 1)) before_ = steady_;
     } else if (read(m)) {
@@ -276,7 +277,8 @@ void check_ranges(ClusterRun& run, const Rows& rows) {
 
 Verdict run_index(std::uint64_t seed) {
   sim::ClusterSettings settings = growing_cluster(seed);
-  if (seed % 3 == 0) settings.first_level = meta::kLevelWithKeyOrder - 1;  // it is upgraded and converted under faults
+  const bool is_old = seed % 3 == 0;  // it is upgraded and converted under faults
+  if (is_old) settings.first_level = meta::kOldestServedLevel;
   ClusterRun run(seed, settings);
   Rows rows(run);
   rows.detours = true;
@@ -290,7 +292,8 @@ Verdict run_index(std::uint64_t seed) {
     return std::all_of(indexes.begin(), indexes.end(), [](const meta::OrderedIndex& i) { return i.ready; });
   };
   std::unique_ptr<SnapshotReader> snapshots;
-  if (run.begin()) {
+  const bool has_old_indexes = is_old && !run.cluster.settings().diskless;
+  if (run.begin() && (!has_old_indexes || run.cluster.give_old_indexes("t", kRecoveryLimit))) {
     if (seed % 2 == 0) add_global_index(run);
     const std::uint64_t n = run.prng.between(1, 4), ids = run.prng.between(5, 600);
     const Time pause = static_cast<Time>(run.prng.between(2, 40)) * kMillisecond;

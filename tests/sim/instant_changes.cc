@@ -13,7 +13,7 @@ constexpr std::uint16_t kWriteNumberColumn = 1;
 
 }  // namespace
 
-follow::Order draw_instant_change(Prng& prng, const meta::Table& t, meta::Column fresh, std::uint8_t level) {
+follow::Order draw_instant_change(Prng& prng, const meta::Table& t, meta::Column fresh) {
   std::vector<std::uint16_t> origins = declared_columns(t);
   const auto place = [&](std::size_t places) {
     return origins.begin() + static_cast<std::ptrdiff_t>(prng.below(places));
@@ -38,7 +38,7 @@ follow::Order draw_instant_change(Prng& prng, const meta::Table& t, meta::Column
   }
   renumber_columns(places, &next);
   const auto change = schema::change_by_origins(t, next, origins);
-  const auto kept = change ? schema::keeping_places(t, *change, level) : std::nullopt;
+  const auto kept = change ? schema::keeping_places(t, *change) : std::nullopt;
   if (!kept) return {};
   follow::Order order{schema::change_request(t.name, *kept)};
   order.keys.emplace_back("based_on", hex(fingerprint(t)));
@@ -59,7 +59,7 @@ follow::Order InstantChanges::draw(const meta::Catalog& c) {
   if (const meta::Table* t = c.table(kInstantTable)) {
     if (id_ != 0 && id_ != t->id) run_.world.fail("an instant change has rebuilt its table");
     id_ = t->id;
-    return draw_instant_change(prng_, *t, new_column(), c.feature_level);
+    return draw_instant_change(prng_, *t, new_column());
   }
   meta::Table t;
   t.name = kInstantTable;

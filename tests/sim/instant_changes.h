@@ -13,7 +13,7 @@
 namespace ndb::simtest {
 
 // One such change. It drops only columns that have a default. None: it would need a rebuild.
-follow::Order draw_instant_change(Prng& prng, const meta::Table& t, meta::Column fresh, std::uint8_t level);
+follow::Order draw_instant_change(Prng& prng, const meta::Table& t, meta::Column fresh);
 
 class InstantChanges : public sim::Actor {
  public:

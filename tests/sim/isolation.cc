@@ -173,7 +173,7 @@ class IsolatedSession : public sim::Actor {
       return (s.writes || model_.in_order) && s.read.key && !keys.insert(*s.read.key).second;
     });
     if (model_.in_order) std::ranges::sort(steps_, {}, [](const Step& s) { return s.read.key; });
-    if (m.catalog()->feature_level >= meta::kLevelWithUnlock && prng_.chance(0.25)) add_batch();
+    if (prng_.chance(0.25)) add_batch();
     handle_ = m.open();
     m.set_lock_wait(handle_, prng_.chance(0.3) ? static_cast<Time>(prng_.below(50)) * kMillisecond : kEndless);
     locking_ = model_.begin();
@@ -206,7 +206,7 @@ class IsolatedSession : public sim::Actor {
     state_ = State::requesting;
     if (steps_.empty()) return m.send(handle_, prng_.chance(0.05) ? wire::kAbort : wire::kCommit);
     const Step& step = steps_.front();
-    const bool may_await = !model_.in_order && m.catalog()->feature_level >= meta::kLevelWithLockedReads;
+    const bool may_await = !model_.in_order;
     if (may_await && prng_.chance(0.1)) {
       await_writers(m);
     } else if (!step.batch.empty()) {
@@ -229,8 +229,7 @@ class IsolatedSession : public sim::Actor {
     } else {
       range_ = {};
       yields_ = 0;
-      if (m.catalog()->feature_level >= meta::kLevelWithLockedReads && step.read.high != UINT64_MAX)
-        with_rows_ = kWaysToLock[prng_.below(std::size(kWaysToLock))];
+      if (step.read.high != UINT64_MAX) with_rows_ = kWaysToLock[prng_.below(std::size(kWaysToLock))];
       lock_range(m, with_rows_);
     }
   }

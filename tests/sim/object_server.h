@@ -65,8 +65,6 @@ class ObjectServer final : public sim::Actor, objects::Member {
   meta::LeaseId lease() const override { return agent_->lease(); }
   bool is_current() const override { return agent_ && now() < agent_->serves_until(); }
   Failure await_current() override;
-  bool polls() const override { return false; }
-  void announce_change() override {}
 
   void share();  // the body of the thread
   void push(objects::ObjectSharer& sharer);

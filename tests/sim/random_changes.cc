@@ -61,7 +61,7 @@ follow::Order RandomChanges::draw() {
   if (!t->name.ends_with(suffix_) && !prng_.chance(rivalry_)) return {};
   if (prng_.chance(0.06)) return follow::drop_order(*t, prng_.chance(0.5));
   if (statements_ && (suffix_.empty() || rivalry_ == 0) && prng_.chance(0.25)) {
-    if (prng_.chance(0.8)) return draw_instant_change(prng_, *t, some_column(), catalog->feature_level);
+    if (prng_.chance(0.8)) return draw_instant_change(prng_, *t, some_column());
     follow::Order optimise{schema::change_request(t->name, *schema::change_to_declared(*t))};
     optimise.keys.emplace_back("based_on", hex(fingerprint(*t)));
     return optimise;

@@ -3,6 +3,9 @@
 #if __has_include("meta/databases.h")
 #include "meta/names.h"
 #endif
+#if __has_include("meta/old_levels.h")
+#include "meta/old_levels.h"
+#endif
 #if __has_include("meta/rebuild.h")
 #include "meta/rebuild.h"
 #endif

@@ -418,10 +418,9 @@ struct Restarts {
 Verdict run_restart(std::uint64_t seed) {
   Prng drawn(seed ^ 0x72657374);
   sim::ClusterSettings settings = sim::ClusterSettings::draw(drawn);
-  // Some clusters start at the level of a release from 1.0 on, and are upgraded under faults.
-  if (seed % 5 == 0) settings.first_level = meta::kNewestLevel - 1;
-  if (seed % 5 == 1) settings.first_level = static_cast<std::uint8_t>(meta::kLevelWithSeals + seed / 5 % 3);
-  if (settings.first_level != 0 && settings.first_level < meta::kLevelWithDiskData) settings.disk_tables = false;
+  // Some clusters are upgraded under faults. Half of them begin at a level that their first leader has to raise.
+  if (seed % 5 == 0) settings.first_level = meta::kOldestServedLevel;
+  if (seed % 5 == 1) settings.first_level = static_cast<std::uint8_t>(meta::kOldestServedLevel - 1 - seed / 5 % 3);
   ClusterRun run(seed, settings);
   Restarts all(run);
   if (run.begin()) {

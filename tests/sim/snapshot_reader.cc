@@ -124,7 +124,7 @@ void SnapshotReader::plan(const client::ClientMachine& m) {
                          return below == UINT64_MAX || (!v.is_null() && v.u < below);
                        }});
   for (meta::OrderedIndex index : t.ordered) {
-    // As a client of release 1.2 asks. The snapshot may be older than that order's tree.
+    // As a client from before a conversion asks. The snapshot may be older than that order's tree.
     if (!run_.quiet && catalog_->version % 4 == 0) index.id &= ~meta::OrderedIndex::kByKey;
     if (index.ready) plan_range(index);
   }

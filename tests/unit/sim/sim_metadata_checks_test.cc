@@ -7,7 +7,7 @@ using namespace ndb;
 
 TEST_CASE("the end of a seal gives its request a second outcome, and there is no third") {
   meta::test::Story story = meta::test::small_cluster();
-  story.ok(meta::RaiseLevel{meta::kLevelWithDatabases});
+  story.apply(meta::RaiseLevel{meta::kOldestServedLevel});
   story.ok(meta::CreateDatabase{{"shop"}});
   meta::CreateTable create = story.create("t");
   meta::place(&create.table, "shop", "t");
