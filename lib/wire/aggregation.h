@@ -1,6 +1,6 @@
-// The aggregates that a scan or a range asks for. With its flag, a request ends
-// with their encoding (store/aggregation.h) and the number of these bytes, a u16; only the number of a snapshot
-// follows. Instead of rows, the answer has the groups of the rows that it has examined (store/groups.h).
+// The aggregates that a scan or a range asks for. With its flag, a request ends with their encoding
+// (store/aggregation.h) and the number of these bytes, a u16; only the number of a snapshot follows. Instead of rows,
+// the answer has the groups of the rows that it has examined (store/groups.h).
 #pragma once
 #include "base/bytes.h"
 

@@ -1,6 +1,5 @@
-// The columns that a scan or a range asks for. With its flag, a request ends with
-// their bits (store/projection.h) and the number of these bytes, a u8; only the number of a snapshot follows. The rows
-// of the answer are packed.
+// The columns that a scan or a range asks for. With its flag, a request ends with their bits (store/projection.h) and
+// the number of these bytes, a u8; only the number of a snapshot follows. The rows of the answer are packed.
 #pragma once
 #include "base/bytes.h"
 

@@ -410,8 +410,8 @@ enum OperationFlags : std::uint8_t {
   kRange = 32,       // it has no key, and its payload names the rows to lock (wire/range_lock.h)
   kFailsAlone = 64,  // lock_wait_timeout is its result, and the other operations go on
   kSettled = 128,    // without a lock, as the only operation: it waits while a commit is visible in part
-  // Of locking reads. Instead of reading, it cancels one earlier locking read of its
-  // key and kind. The lock keeps the mode that the others need, unless the transaction has written the row.
+  // Of locking reads. Instead of reading, it cancels one earlier locking read of its key and kind. The lock keeps the
+  // mode that the others need, unless the transaction has written the row.
   kUnlock = 4,
   // Of read_exclusive: it fails with verify_failed unless the row is its payload.
   kExpected = 8,
