@@ -208,8 +208,10 @@ void BatchBuilder::announce(Followed& f, Epoch epoch, Batch* batch) {
   f.known_as = t.name;
   if (f.rebuilt && t.former && tables_.contains(t.former->id)) repeat_recalled(tables_.at(t.former->id), epoch, batch);
   if (const auto first = with_defaults_of(std::exchange(f.rebuilt, nullptr), t)) {
-    retired_.push_back(std::make_shared<Table>(Table{first, *store::RowShape::make(*first), shadowed}));
-    batch->changes.push_back({.operation = Operation::define, .table = retired_.back().get(), .epoch = epoch});
+    if (auto shape = store::RowShape::make(*first)) {
+      retired_.push_back(std::make_shared<Table>(Table{first, std::move(*shape), shadowed}));
+      batch->changes.push_back({.operation = Operation::define, .table = retired_.back().get(), .epoch = epoch});
+    }
   }
   batch->changes.push_back({.operation = Operation::define, .table = f.table.get(), .epoch = epoch});
 }
