@@ -86,7 +86,9 @@ void Mover::set_catalog(Time now, std::shared_ptr<const meta::Catalog> catalog) 
 }
 
 void Mover::set_pace() {
-  const meta::Pace& pace = catalog_->running_job()->pace;
+  const meta::Job* job = catalog_->running_job();
+  NDB_CHECK(job != nullptr);
+  const meta::Pace& pace = job->pace;
   pace_.set(pace, pace.rows_per_s == 0 ? 1 : movers());
   wish(now_);
 }
@@ -239,6 +241,9 @@ void Mover::pump(Time now) {
 }
 
 void Mover::finish(Task& t) {
+  NDB_CHECK(!t.done);
+  NDB_CHECK(t.batches.empty());
+  NDB_CHECK(t.waiting == 0);
   t.done = true;
   t.epoch = rows_.epoch();
   changed_ = true;
@@ -255,6 +260,7 @@ void Mover::send_batch(Task& t, std::uint32_t hold, std::uint64_t start, Fragmen
 
 // False: the new fragment has no primary, or it is out of reach.
 bool Mover::send(const Task& t, std::uint64_t number, Batch& b, Bytes changes) {
+  NDB_CHECK(phase_ == meta::Phase::copying || phase_ == meta::Phase::cleaning);
   NodeId node = 0;
   WorkerId worker = 0;
   if (!find_primary({t.from.table, b.to}, &node, &worker) || !sender_.reachable(node)) return false;
@@ -310,6 +316,7 @@ void Mover::fail_batch(Task& t, std::uint64_t number, Time retry) {
 
 // Gives each of takers_ its rows of the range in scratch_.
 void Mover::send_range(Task& t, const Taken& taken, std::uint64_t start) {
+  NDB_CHECK(taken.hold != 0);
   if (takers_.size() == 1) return send_batch(t, taken.hold, start, takers_.front(), taken.rows, scratch_.view());
   const meta::BucketMap& next = catalog_->table(t.from.table)->distribution.next;
   parts_.resize(std::max(parts_.size(), takers_.size()));
@@ -333,6 +340,7 @@ void Mover::send_range(Task& t, const Taken& taken, std::uint64_t start) {
 }
 
 void Mover::pump_copy(Time now, Task& t) {
+  NDB_CHECK(!t.targets.empty());
   if (!settle_doubts(t)) return;
   const std::uint64_t begun = work::meter.units;
   std::uint64_t start = std::ranges::min(t.cursors);

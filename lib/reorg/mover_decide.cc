@@ -52,6 +52,7 @@ void Mover::pump_verify(Time now, Task& t) {
     return;
   }
   t.hi = range_end(t);
+  NDB_CHECK(t.lo < t.hi);
   if (!t.frozen) t.frozen_since = now;
   t.frozen = true;
   if (!rows_.freeze(t.from, t.lo, t.hi)) {
@@ -113,6 +114,7 @@ void Mover::on_sums_reply(Time now, const wire::Message& m) {
     verify_later(now, *t);
     return;
   }
+  NDB_CHECK(std::ssize(t->sums) == t->hi - t->lo);
   std::vector<store::BucketSum> theirs(t->sums.size());
   Reader in(m.body.substr(sizeof s));
   for (std::uint16_t i = 0; i < s.count && !in.bad(); i++) {
@@ -178,6 +180,7 @@ bool Mover::send_outcomes(Task& t) {
 
 void Mover::pump_clean(Time now, Task& t) {
   if (!t.told && !send_outcomes(t)) return;
+  NDB_CHECK(t.batches.empty());
   t.told = true;
   // Rows that are in the stream but not in the index yet would be missed (copies of a job that is rolled back).
   if (t.cursor == 0 && t.mark == 0) t.mark = rows_.appended(t.from);

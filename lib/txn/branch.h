@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/errors.h"
 #include "env/machine.h"
 #include "engine/slab.h"
@@ -97,6 +98,34 @@ enum class BranchState : std::uint8_t {
   undoing,    // its transaction is over, and later slices release the rest of its rows
 };
 
+// Branch::reset() leads from any state to `free`.
+constexpr bool may_follow(BranchState now, BranchState next) {
+  using enum BranchState;
+  switch (next) {
+    case free:
+      return false;
+    case running:
+      return now == free || now == idle || now == waiting;
+    case waiting:
+      return now == running;
+    case idle:
+      return now != logging && now != prepared && now != finishing && now != undoing;
+    case staging:
+      return now == running || now == idle;
+    case logging:
+      return now == free || now == running || now == idle;
+    case prepared:
+      return now == logging;
+    case finishing:
+      return now == prepared;
+    case orphaned:
+      return now == running || now == waiting || now == idle || now == staging || now == prepared;
+    case undoing:
+      return now == free;
+  }
+  return false;
+}
+
 // The straight path (participant_straight.cc) touches only the first two cache lines.
 struct Branch {
   alignas(64) BranchState state = BranchState::free;
@@ -177,9 +206,13 @@ struct Branch {
   bool commit_under_way() const {
     return state == BranchState::logging || state == BranchState::prepared || state == BranchState::finishing;
   }
+  void enter(BranchState next) {
+    NDB_CHECK(may_follow(state, next));
+    state = next;
+  }
   // New operations to execute.
   void request_operations(Bytes operations, std::uint16_t count) {
-    state = BranchState::running;
+    enter(BranchState::running);
     results.clear();
     results_count = 0;
     first_error = refusal = Error::ok;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "base/check.h"
 #include "base/histogram.h"
 #include "base/work.h"
 #include "env/machine.h"
@@ -154,8 +155,10 @@ struct Context {
     static_assert(env::kSelf == 0 && static_cast<std::int32_t>(kOwnLink) < 0);
     return static_cast<std::int32_t>(link) <= 0 ? *self : out->link(link);
   }
-  // REQUIRES: can_reach(n).
-  Writer& writer_to(NodeId n) { return n == node ? *self : out->link(links[n]); }
+  Writer& writer_to(NodeId n) {
+    NDB_CHECK(can_reach(n));
+    return n == node ? *self : out->link(links[n]);
+  }
   // Sends a message of fixed layout; one to a node that cannot be reached is dropped.
   template <class Body>
   void send(NodeId to, WorkerId to_worker, wire::Type type, const Body& body) {

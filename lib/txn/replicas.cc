@@ -135,6 +135,7 @@ void Replicas::place(Replica& r) {
 }
 
 void Replicas::remove_table(TableId id) {
+  for (const auto& r : tables_[id]->replicas) NDB_CHECK(r == nullptr);
   for (Departed& d : departed_) {
     if (d.replica->ref.table == id) dropped_replicas_.push_back(std::move(d.replica));
   }
@@ -143,6 +144,7 @@ void Replicas::remove_table(TableId id) {
 }
 
 Replica& Replicas::add(TableState& t, FragmentId fragment) {
+  NDB_CHECK(t.replicas[fragment] == nullptr);
   t.replicas[fragment] = std::make_unique<Replica>(FragmentRef{t.table->id, fragment}, t, slab_, memory_);
   t.replicas[fragment]->made = context_.catalog->view;
   size_++;

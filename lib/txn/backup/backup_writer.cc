@@ -74,6 +74,7 @@ void BackupWriter::remove_old_files() {
 }
 
 void BackupWriter::begin(const meta::Backup& b) {
+  NDB_CHECK(progress_.stage == BackupStage::none);
   progress_.backup = b.id;
   progress_.attempt = b.attempt;
   progress_.stage = BackupStage::recording;
@@ -204,6 +205,7 @@ void BackupWriter::count_rows() {
 }
 
 void BackupWriter::copy_rows() {
+  NDB_CHECK(progress_.stage == BackupStage::copying);
   const std::uint64_t until = progress_.bytes + rows_.size() + pace_.piece_bytes;
   while (progress_.bytes + rows_.size() < until && !context_.step_full()) {
     if (!open_ && !next_fragment()) {
@@ -316,6 +318,7 @@ bool BackupWriter::write_definitions() {
 }
 
 void BackupWriter::finish() {
+  NDB_CHECK(!finishing_);
   flush(BlockKind::changes, &changes_);
   flush(BlockKind::counts, &counts_);
   Writer w;

@@ -3,6 +3,7 @@
 #pragma once
 #include <vector>
 
+#include "base/check.h"
 #include "base/errors.h"
 #include "env/machine.h"
 #include "txn/branch.h"
@@ -20,6 +21,28 @@ enum class CoordinationState : std::uint8_t {
   deciding,    // the decide record is not committed yet
   committing,  // decided; waiting until every participant has committed
 };
+
+// A coordination may end in any state, and the next one begins as `open`.
+constexpr bool may_follow(CoordinationState now, CoordinationState next) {
+  using enum CoordinationState;
+  switch (next) {
+    case open:
+      return now == executing;
+    case executing:
+      return now == open;
+    case preparing:
+      return now == executing;
+    case releasing:
+      return now == open;
+    case lost:
+      return now == open || now == executing || now == preparing || now == releasing;
+    case deciding:
+      return now == preparing;
+    case committing:
+      return now == deciding || now == open;  // `open`: it adopts the decision of an earlier primary
+  }
+  return false;
+}
 
 // A branch of the transaction, as the coordinator sees it; the participant that runs it may be this worker.
 struct RemoteBranch {
@@ -114,6 +137,10 @@ struct Coordination {
     if (finale != Finale::none) return true;
     constexpr unsigned kWhole = wire::kBegin | wire::kCommit;
     return (flags & kWhole) == kWhole && (wait_flags & wire::kPrepareLate) == 0;
+  }
+  void enter(CoordinationState next) {
+    NDB_CHECK(may_follow(state, next));
+    state = next;
   }
   void reset() {
     state = CoordinationState::open;

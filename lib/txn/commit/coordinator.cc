@@ -147,7 +147,7 @@ void Coordinator::on_request(const wire::Execute& head, Bytes operations, env::L
   }
   if (e != Error::ok) return abort(n, e, true);
   c.round = 1;
-  c.state = CoordinationState::executing;
+  c.enter(CoordinationState::executing);
   send_round(n, false);
 }
 
@@ -420,6 +420,7 @@ void Coordinator::on_reply(const wire::Message& m) {
 
 void Coordinator::round_done(std::uint32_t n) {
   Coordination& c = coordinations_[n];
+  NDB_CHECK(c.outstanding == 0);
   const bool failed = c.error != Error::ok;
   if (failed && (c.steps.step == 0 || c.doomed)) return abort(n, c.error, true);
   if (c.round == 1 && !failed) {
@@ -431,7 +432,7 @@ void Coordinator::round_done(std::uint32_t n) {
   }
   if ((c.flags & wire::kCommit) != 0) return begin_commit(n);
   if (is_lone_range_with(c, wire::RangeLock::kOnlyRows | wire::RangeLock::kWithRows)) release_gaps(n);
-  c.state = CoordinationState::open;
+  c.enter(CoordinationState::open);
   c.since = context_.now;
   reply(c, failed ? TxnState::undone : TxnState::open);
   if (failed) c.steps.undo_from = c.steps.step;

@@ -108,7 +108,7 @@ void Coordinator::release_gaps(std::uint32_t n) {
 
 void Coordinator::begin_commit(std::uint32_t n) {
   Coordination& c = coordinations_[n];
-  c.state = CoordinationState::preparing;
+  c.enter(CoordinationState::preparing);
   c.outstanding = 0;
   for (std::uint32_t i = 1; i < c.branches_used; i++) {
     RemoteBranch& b = c.branches[i];
@@ -144,7 +144,9 @@ void Coordinator::decide(std::uint32_t n) {
   for (std::uint32_t i = 0; i < c.branches_used; i++) {
     if (!c.branches[i].wrote) continue;
     wrote = true;
-    if (i != 0) participants_.push_back(c.branches[i].ref);
+    if (i == 0) continue;
+    NDB_CHECK(c.branches[i].prepared);
+    participants_.push_back(c.branches[i].ref);
   }
   if (!wrote) {                                                           // nothing but reads
     if (!context_.serving()) return abort(n, Error::node_failure, true);  // our own locks may be lost, too
@@ -161,7 +163,7 @@ void Coordinator::decide(std::uint32_t n) {
     c.outstanding = 1;
     return participant_.begin_pieces(anchor);
   }
-  c.state = CoordinationState::deciding;
+  c.enter(CoordinationState::deciding);
   c.epoch = context_.epoch;
   participant_.decide(anchor, n, c.epoch, participants_);
   if (!participants_.empty()) relay_decision(n);
@@ -201,7 +203,7 @@ void Coordinator::decision_withdrawn(std::uint32_t n) {
 
 void Coordinator::decided(std::uint32_t n) {
   Coordination& c = coordinations_[n];
-  c.state = CoordinationState::committing;
+  c.enter(CoordinationState::committing);
   c.branches[0].done = true;
   c.branches[0].branch = 0;
   c.outstanding = 0;
@@ -354,7 +356,7 @@ void Coordinator::roll_back(std::uint32_t n) {
   Coordination& c = coordinations_[n];
   const bool awaits_branches = c.state == CoordinationState::open && (c.wait_flags & wire::kPatient) != 0;
   if (!awaits_branches) return abort(n, Error::ok, true);
-  c.state = CoordinationState::releasing;
+  c.enter(CoordinationState::releasing);
   c.since = context_.now;
   c.is_replayable = false;
   c.outstanding = 0;
@@ -404,7 +406,7 @@ void Coordinator::lose(std::uint32_t n, Error e, Slice& slice) {
     return abort(n, e, true);
   }
   NDB_PROBE("txn.aborts_go_on_later");
-  c.state = CoordinationState::lost;
+  c.enter(CoordinationState::lost);
   c.error = e;
   lost_.push_back(n);
 }
@@ -519,7 +521,7 @@ void Coordinator::adopt(const Replica& r) {
     adopted_[t] = n;
     Coordination& c = coordinations_[n];
     c.epoch = d.epoch;
-    c.state = CoordinationState::committing;
+    c.enter(CoordinationState::committing);
     branch_for(c, r.ref);
     c.branches[0].done = true;
     for (const FragmentRef& f : d.participants) {

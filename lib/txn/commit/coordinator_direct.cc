@@ -1,11 +1,14 @@
 // What a coordinator learns of its client's direct requests (wire/direct.h).
 #include "base/probe.h"
 #include "txn/commit/coordinator.h"
+#include "txn/commit/held_messages.h"
 
 namespace ndb::txn {
 
 // REQUIRES: neither a drain nor a table lock could stop a request.
 bool Coordinator::admit_branch(const TxnId& t, env::LinkId link, const wire::DirectTarget& target) {
+  NDB_CHECK(context_.held->is_calm());
+  NDB_CHECK(std::ranges::all_of(context_.catalog->locks, [](const auto& entry) { return entry.second.is_named(); }));
   const std::uint32_t n = find(t);
   if (n == 0) return false;
   Coordination& c = coordinations_[n];

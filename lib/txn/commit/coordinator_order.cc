@@ -113,6 +113,7 @@ void skip_remaining_locks(Coordination& c) {
   Coordination& c = coordinations_[n];
   LockOrder& order = c.order;
   NDB_CHECK(c.outstanding == 0);
+  NDB_CHECK(order.stage != Stage::none);
   std::size_t next = order.end;
   if (order.stage == Stage::attempting && order.stop < order.end) {
     order.stage = Stage::retracting;

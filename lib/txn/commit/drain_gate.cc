@@ -53,6 +53,7 @@ void DrainGate::obey(const std::vector<wire::DrainOrder>& orders) {
 // ---- requests
 
 bool DrainGate::stops(const TxnId& txn, const wire::Execute& head, Bytes operations) {
+  NDB_CHECK((head.flags & wire::kBegin) == 0 || (head.flags & wire::kCommit) == 0);
   if ((head.flags & wire::kBrief) != 0 || head.operations == 0) return false;
   return std::ranges::any_of(drains_, [&](auto& entry) { return stops(entry.second, txn, head, operations); });
 }

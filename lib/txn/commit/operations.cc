@@ -447,10 +447,17 @@ inline bool Operations::crowds_others(const Replica& r) {
   return replicas_.is_crowded_by(taken, 0) && !replicas_.is_freeing();
 }
 
+[[gnu::noinline]] static void check_key_is_free(const Replica& r, std::uint64_t hash, Bytes image) {
+  store::KeyBuffer buffer;
+  NDB_CHECK(r.rows.find(r.table.shape.key_of(image, buffer), hash) == 0);
+}
+
 // Adds an uncommitted row, and locks it. REQUIRES: no row has its key.
 inline Error Operations::create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched) {
   Branch& branch = branches_[id];
   store::Fragment& rows = branch.replica->rows;
+  if (context_.slice_rows < limits::kSliceRowsMin) [[unlikely]]  // only in tests: it would slow every insert down
+    check_key_is_free(*branch.replica, hash, image);
   if (!has_room(branch, image) || crowds_others(*branch.replica)) return Error::memory_full;
   if (rows.cold() != nullptr) [[unlikely]] {
     if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return e;

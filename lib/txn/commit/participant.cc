@@ -52,7 +52,7 @@ std::uint32_t Participant::open(Replica& r, const TxnId& t) {
   if (undo_some(id, slice)) return;
   NDB_PROBE("txn.undo_goes_on_later");
   branch.reset();
-  branch.state = BranchState::undoing;
+  branch.enter(BranchState::undoing);
   sliced_.push_back(id);
 }
 
@@ -67,6 +67,7 @@ bool Participant::undo_some(std::uint32_t id, Slice slice) {
 }
 
 void Participant::close(std::uint32_t id, Branch& branch) {
+  NDB_CHECK(branch.touched.empty());
   branch.replica->branches--;
   branch.replica = nullptr;
   branches_.give(id);
@@ -111,6 +112,13 @@ void Participant::fail(std::uint32_t id, Error e) {
     reply(id, e, false);
   }
   wire::is_loss(e) ? abandon(id) : end(id);
+}
+
+void Participant::kill(std::uint32_t id, Error why) {
+  const Branch& branch = branches_[id];
+  NDB_CHECK(branch.direct);
+  NDB_CHECK(branch.state == BranchState::running || branch.state == BranchState::waiting);
+  fail(id, why);
 }
 
 // A coordinator that is declared dead decides nothing more, but its link may last for most of a period of precedence.
@@ -247,7 +255,7 @@ void Participant::run(std::uint32_t id) {
     context_.step_results += branch.results.size() - results;
     if (progress == Progress::unfinished) return sliced_.push_back(id);
     if (progress == Progress::pending) {
-      branch.state = BranchState::waiting;
+      branch.enter(BranchState::waiting);
       return;
     }
     if (op.kind <= Op::remove) context_.traffic.count(*branch.replica, op.kind, op.hash, key);  // not a double write
@@ -284,14 +292,14 @@ void Participant::requests_done(std::uint32_t id) {
   if (branch.direct) return answer_client(id, branch.first_error, TxnState::committed);
   if ((branch.flags & kBranchPrepare) != 0 && branch.results_count == 0) branch.confirmed = true;  // as in on_prepare()
   if (!branch.moves_rows()) return await_request(id, Error::ok);
-  branch.state = BranchState::idle;
+  branch.enter(BranchState::idle);
   tell_row_locked(id, true);
 }
 
 // Answers the coordinator. After an error, the coordinator has the step undone or aborts the branch.
 void Participant::await_request(std::uint32_t id, Error e) {
   Branch& branch = branches_[id];
-  branch.state = BranchState::idle;
+  branch.enter(BranchState::idle);
   reply(id, e, true);
   clear_buffers({&branch.input, &branch.results}, kIdleBytesMax);
   branch.results_count = 0;
@@ -299,7 +307,7 @@ void Participant::await_request(std::uint32_t id, Error e) {
 
 void Participant::run_ready() {
   while (const std::uint32_t id = locks_.next_ready()) {
-    branches_[id].state = BranchState::running;
+    branches_[id].enter(BranchState::running);
     run(id);
   }
 }
@@ -359,7 +367,7 @@ Bytes Participant::changes_of_record(std::uint32_t id) {
 // The branch's changes, as `write` or `prepare`.
 void Participant::append(std::uint32_t id, RecordKind kind) {
   Branch& branch = branches_[id];
-  branch.state = BranchState::logging;
+  branch.enter(BranchState::logging);
   const Anchor* anchor = kind == RecordKind::prepare ? &branch.anchor : nullptr;
   replication_.append(*branch.replica,
                       {.kind = kind,
@@ -383,7 +391,7 @@ void Participant::decide(std::uint32_t id, std::uint32_t coordination, Epoch epo
                          const std::vector<FragmentRef>& participants) {
   Branch& branch = branches_[id];
   branch.coordinator = coordination;
-  branch.state = BranchState::logging;
+  branch.enter(BranchState::logging);
   const Bytes changes = changes_of_record(id);
   held_.clear();
   held_.u16(static_cast<std::uint16_t>(participants.size()));
@@ -414,7 +422,7 @@ void Participant::prepare_committed(std::uint32_t id) {
   // The coordinator needs an answer, because it may skip the views in which another node is the primary.
   if (branch.replica->role != Role::primary)
     return fail(id, why_branch_is_lost(*context_.catalog, branch.replica->ref));
-  branch.state = BranchState::prepared;
+  branch.enter(BranchState::prepared);
   branch.since = context_.now;
   Prepared& q = *branch.replica->prepared.find(branch.txn);
   q.branch = id;
@@ -492,7 +500,7 @@ bool Participant::resolve(Replica& r, const TxnId& t, bool commit, Epoch epoch) 
     abandon(id);
     return false;
   }
-  branches_[id].state = BranchState::finishing;
+  branches_[id].enter(BranchState::finishing);
   replicas_.before_changes(r, epoch);
   return show(id, sequence, Slice(context_));
 }
@@ -544,6 +552,7 @@ void Participant::end_confirmed() {
 }
 
 void Participant::demote(Replica& r, Role role) {
+  NDB_CHECK(role == Role::backup || role == Role::joining);
   r.role = role;  // first: those whose branches fail must not open new ones
   r.frozen_waiters.clear();
   r.frozen_from = r.frozen_to = 0;
@@ -570,7 +579,7 @@ void Participant::demote(Replica& r, Role role) {
 
 std::uint32_t Participant::hold_rows(Replica& r) {
   const std::uint32_t id = open(r, {});
-  if (id != 0) branches_[id].state = BranchState::idle;
+  if (id != 0) branches_[id].enter(BranchState::idle);
   return id;
 }
 

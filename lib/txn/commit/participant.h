@@ -60,7 +60,7 @@ class Participant {
   void give_up(const TxnId& t, env::LinkId link);  // wire::kGiveUp, for a transaction without a coordinator
   void break_wait(const BrokenWait& w);
   // REQUIRES: it is direct, and running or waiting.
-  void kill(std::uint32_t id, Error why = Error::killed) { fail(id, why); }
+  void kill(std::uint32_t id, Error why = Error::killed);
   void continue_slices();  // of branches that execute many operations, or are being undone
   Time next_deadline() const { return locks_.next_deadline(); }
 

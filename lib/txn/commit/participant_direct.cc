@@ -57,6 +57,7 @@ void Participant::close_direct(const TxnId& t, FragmentRef ref) {
 
 bool Participant::run_direct(const wire::Execute& head, Bytes operations, const wire::DirectTarget& target,
                              env::LinkId link, Replica& r) {
+  NDB_CHECK(r.rows.cold() == nullptr);
   const TxnId txn{clients_.find(link)->session, head.number};
   std::uint32_t id = idle_branch(txn, r.ref);
   const bool opens = id == 0 && (head.flags & wire::kBegin) != 0;
@@ -73,7 +74,9 @@ bool Participant::run_direct(const wire::Execute& head, Bytes operations, const 
   operations_.begin_attempt(id);
   wire::Operation op{};
   for (Bytes key, payload; branch.operations_left > 0; branch.operations_left--) {
-    next_operation(operations, &op, &key, &payload);
+    const bool is_valid = next_operation(operations, &op, &key, &payload);
+    NDB_CHECK(is_valid);
+    NDB_CHECK((op.flags & wire::kRange) == 0);
     const Progress progress = operations_.attempt(id, op, key, payload);
     if (progress == Progress::stopped) break;
     NDB_CHECK(progress == Progress::done);
@@ -100,7 +103,7 @@ bool Participant::run_direct(const wire::Execute& head, Bytes operations, const 
     operations_.retract(id, whole);
   }
   branch.attempt->savepoints.clear();
-  branch.state = BranchState::idle;
+  branch.enter(BranchState::idle);
   clear_buffers({&branch.input, &branch.results}, kIdleBytesMax);
   branch.results_count = 0;
   if (opens && !is_complete) end(id);

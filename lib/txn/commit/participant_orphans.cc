@@ -58,7 +58,7 @@ void Participant::abandon(std::uint32_t id, Slice slice) {
   if (q != nullptr) q->branch = 0;
   locks_.leave(id);
   ranges_.give_up(id);
-  branch.state = BranchState::orphaned;
+  branch.enter(BranchState::orphaned);
   branch.confirmed = branch.unheard = branch.abort_wanted = false;
   branch.since = context_.now;
   orphans_.insert(id);
@@ -103,7 +103,7 @@ bool Participant::awaits_predecessor(const BranchExecute& h, const wire::Lineage
   unlist(id);
   operations_.discard_changes(id);
   branch.txn = heir;
-  branch.state = BranchState::idle;
+  branch.enter(BranchState::idle);
   branch.confirmed = branch.unheard = branch.abort_wanted = false;
   branch.epoch = branch.relayed_in = 0;
   branch.asked = 0;

@@ -35,7 +35,7 @@ Error Participant::admit_record(std::uint32_t id) const {
 }
 
 void Participant::begin_pieces(std::uint32_t id) {
-  branches_[id].state = BranchState::staging;
+  branches_[id].enter(BranchState::staging);
   branches_[id].since = context_.now;
   continue_pieces(id);
 }
@@ -68,7 +68,7 @@ void Participant::continue_pieces(std::uint32_t id) {
     context_.continue_soon();
     return sliced_.push_back(id);
   }
-  branch.state = BranchState::idle;
+  branch.enter(BranchState::idle);
   if (branch.direct) return append(id, RecordKind::write);
   if (branch.anchor.ref() != branch.replica->ref) return append(id, RecordKind::prepare);
   tell_coordinator(id, wire::Type::branch_prepared);  // it decides next

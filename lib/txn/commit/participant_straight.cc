@@ -22,7 +22,7 @@ namespace ndb::txn {
   context_.traffic.count(r, write.op.kind, w.hash, write.key);
   answers_client(branch, head, link);
   branch.straight = true;
-  branch.state = BranchState::logging;
+  branch.enter(BranchState::logging);
   replication_.append(r, w, id);
   return true;
 }

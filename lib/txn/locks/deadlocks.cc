@@ -54,6 +54,7 @@ void WaitGraph::prune() {
 
 // It follows the first edge of each, which leads to a holder if any does.
 std::vector<WaitGraph::Edge> WaitGraph::cycle() const {
+  NDB_CHECK(!edges_.empty());
   std::map<TxnId, const Edge*> first;
   for (const Edge& e : edges_) first.try_emplace(waiter_of(e), &e);
   std::set<TxnId> seen;

@@ -20,6 +20,7 @@ std::size_t LockTable::touch(Branch& branch, store::RowRef row, std::uint32_t lo
 // Returns the row's place in Branch::touched.
 std::size_t LockTable::share(std::uint32_t id, std::uint32_t n) {
   Lock& l = locks_[n];
+  NDB_CHECK(l.owner == 0);
   const std::size_t touched = touch(branches_[id], l.row, n, LockMode::shared);
   l.shared++;
   if (l.sharer == 0) {
@@ -52,6 +53,7 @@ std::size_t LockTable::find_shared(std::uint32_t id, std::uint32_t n) const {
 void LockTable::upgrade(std::uint32_t id, std::uint32_t n, std::size_t touched) {
   unshare(id, n);
   Lock& l = locks_[n];
+  NDB_CHECK(l.shared == 0);
   l.owner = id;
   l.touched = static_cast<std::uint32_t>(touched);
   branches_[id].touched[touched].mode = LockMode::exclusive;
@@ -112,6 +114,7 @@ void LockTable::regrant(std::uint32_t id, std::size_t touched, LockMode mode) {
 }
 
 void LockTable::restore(std::uint32_t id, const Attempt::Regrant& before) {
+  NDB_CHECK(before.touched < branches_[id].touched.size());
   Touched& t = branches_[id].touched[before.touched];
   t.grants = before.grants;
   if (t.mode != before.mode) downgrade(id, t);

@@ -360,6 +360,7 @@ RangeLocks::Grant RangeLocks::lock(std::uint32_t id, const wire::LockedRange& wa
 
 // In the order of their arrival.
 void RangeLocks::wake_behind(std::uint32_t id) {
+  NDB_CHECK(branches_[id].replica->ranged != 0);
   std::map<std::uint64_t, std::uint32_t> waiters;
   for (const auto& [other, state] : fragments_.at(branches_[id].replica)) {
     work::add(1);

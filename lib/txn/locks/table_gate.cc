@@ -82,6 +82,7 @@ void TableGate::find_users(Lock* lock) const {
 }
 
 Error TableGate::admit(const TxnId& txn, std::uint16_t count, Bytes operations) {
+  NDB_CHECK(!context_.catalog->locks.empty());
   follow_catalog();
   wire::Operation op, last{};
   Bytes key, payload;
@@ -97,6 +98,7 @@ Error TableGate::admit(const TxnId& txn, std::uint16_t count, Bytes operations) 
 }
 
 Error TableGate::admit_scan(std::uint64_t session, TableId table) {
+  NDB_CHECK(!context_.catalog->locks.empty());
   follow_catalog();
   const auto excludes = [&](const auto& entry) {
     const Lock& lock = entry.second;
@@ -141,6 +143,7 @@ bool TableGate::global_lock_covers(TableId table) const {
 
 // An SQL server holds back its own commits, for as long as each session wants to wait.
 bool TableGate::holds_back_commit(const TxnId& txn, env::LinkId link, const wire::Execute& head, Bytes operations) {
+  NDB_CHECK(!context_.catalog->locks.empty());
   if ((head.flags & wire::kCommit) == 0) return false;
   follow_catalog();
   if (std::ranges::none_of(locks_, [](const auto& entry) { return entry.second.is_global; })) return false;

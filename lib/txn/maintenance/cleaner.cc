@@ -103,6 +103,7 @@ void Cleaner::scrub() {
 }
 
 void Cleaner::begin(std::uint32_t segment, Phase phase) {
+  NDB_CHECK(phase_ == Phase::idle);
   segment_ = segment;
   phase_ = phase;
   wake_ = kNever;  // the device wakes the worker

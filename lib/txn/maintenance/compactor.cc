@@ -89,6 +89,7 @@ void Compactor::catalog_changed() {
 }
 
 void Compactor::begin(bool drains) {
+  NDB_CHECK(phase_ == Phase::idle);
   drains_ = drains;
   phase_ = drains ? Phase::clearing : Phase::sweeping;
   surveyed_frees_ = slab_.frees();

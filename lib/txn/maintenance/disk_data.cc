@@ -59,6 +59,7 @@ void DiskData::on_message(const wire::Message& m, NodeId from) {
 // ---- steps
 
 void DiskData::collect() {
+  NDB_CHECK(in_use());
   share_tablespaces();
   log_.collect(context_.now);
   log_.set_peer_congested(context_.now < pressure_until_);
@@ -90,6 +91,7 @@ void DiskData::share_tablespaces() {
 }
 
 void DiskData::submit() {
+  NDB_CHECK(in_use());
   share_tablespaces();
   log_.submit(context_.now);
   if (log_.congested() && context_.now >= tell_pressure_at_) tell_pressure();
@@ -98,6 +100,7 @@ void DiskData::submit() {
 }
 
 Time DiskData::wake() const {
+  NDB_CHECK(in_use());
   const bool passes = log_.started() && persistence_.recovered() && context_.roles_settled;
   return std::min({log_.wake(), repair_.wake(), cleaner_.wake(), passes ? pass_.wake() : kNever,
                    log_.congested() ? tell_pressure_at_ : kNever});

@@ -157,6 +157,7 @@ void Keeper::end_round() {
   const Epoch earlier = std::exchange(pending_, 0);
   std::erase_if(asking_, [&](env::LinkId link) {
     Client& client = clients_.at(link);
+    NDB_CHECK(client.stage != Stage::none);
     if (client.stage == Stage::waiting) return false;
     if (client.stage == Stage::first_round && top_ > proposed_) {
       NDB_PROBE("txn.snapshot_needs_second_round");
@@ -165,6 +166,7 @@ void Keeper::end_round() {
       return false;
     }
     const std::uint64_t answer[] = {client.stage == Stage::first_round ? proposed_ : earlier, view_};
+    NDB_CHECK(answer[0] != 0);
     client.stage = Stage::none;
     client.used.push_back(answer[0]);
     epochs_++;

@@ -108,6 +108,9 @@ bool Checkpoints::due(bool allowed, bool fetching) const {
 }
 
 void Checkpoints::begin(Epoch flushed) {
+  NDB_CHECK(redo_.empty());
+  NDB_CHECK(!writer_);
+  NDB_CHECK(finish_tag_ == 0);
   store::CheckpointHead h;
   h.identity = identity_;
   h.id = ++id_;
@@ -128,6 +131,9 @@ void Checkpoints::begin(Epoch flushed) {
 }
 
 void Checkpoints::skip() {
+  NDB_CHECK(redo_.empty());
+  NDB_CHECK(!full_);
+  NDB_CHECK(finish_tag_ == 0);
   NDB_PROBE("txn.checkpoint_skipped");
   redo_at_last_ = redo_.position();
   finish_tag_ = tags_.take();
@@ -206,6 +212,7 @@ void Checkpoints::forget(const FragmentRef& ref) {
 }
 
 void Checkpoints::finish() {
+  NDB_CHECK(finish_tag_ == 0);
   finish_tag_ = tags_.take();
   disk_.finish_checkpoint(id_, finish_tag_);
   finished_.push_back({id_, writer_->head().from.position, context_.epoch, false, serial_});
@@ -238,6 +245,7 @@ bool Checkpoints::on_disk(std::uint64_t tag, bool no_room) {
 // The device is full. The previous checkpoint and the redo log after it stay as they are. Whatever called for this
 // checkpoint calls for the next one.
 void Checkpoints::give_up() {
+  NDB_CHECK(!finished_.empty());
   NDB_PROBE("txn.checkpoint_without_room");
   finished_.pop_back();
   redo_at_last_ = finished_.empty() ? kept_ : finished_.back().from;

@@ -89,6 +89,7 @@ void Persistence::end_step() {
 }
 
 std::uint64_t Persistence::redo_room() const {
+  NDB_CHECK(logs());
   const std::uint64_t room = disk_->room();
   return room > redo_->bytes() ? room - redo_->bytes() : 0;
 }
@@ -230,6 +231,7 @@ bool Persistence::value_log_keeps_up() {
 }
 
 store::RedoFile Persistence::file_with(std::uint64_t position) const {
+  NDB_CHECK(logs());
   if (position < oldest_redo()) return store::RedoFile::none;
   return position < oldest_in_ring() ? store::RedoFile::spill : store::RedoFile::ring;
 }

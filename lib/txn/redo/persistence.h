@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/check.h"
 #include "store/disk.h"
 #include "engine/recover.h"
 #include "store/redo.h"
@@ -53,13 +54,22 @@ class Persistence {
   const RedoMarks& marks() const { return marks_; }
   // REQUIRES: logs(). What can be appended now, and what could if the disk had written all that it has been given.
   std::uint64_t redo_room() const;
-  std::uint64_t ring_room() const { return checkpoints_->redo_room(); }
+  std::uint64_t ring_room() const {
+    NDB_CHECK(logs());
+    return checkpoints_->redo_room();
+  }
   // Whether a reorganisation may add rows: clients do not wait for its checkpoints.
   bool room_to_move() const { return !logs() || ring_room() >= marks_.moving; }
 
   // ---- reading it back. REQUIRES: logs()
-  store::Disk& disk() const { return *disk_; }
-  std::uint64_t oldest_redo() const { return std::min(oldest_in_ring(), checkpoints_->oldest_spilled()); }
+  store::Disk& disk() const {
+    NDB_CHECK(logs());
+    return *disk_;
+  }
+  std::uint64_t oldest_redo() const {
+    NDB_CHECK(logs());
+    return std::min(oldest_in_ring(), checkpoints_->oldest_spilled());
+  }
   store::RedoFile file_with(std::uint64_t position) const;
 
   // ---- epochs
@@ -78,7 +88,10 @@ class Persistence {
   void rows_arrive();  // from a peer that fills this worker
   bool fetching() const { return fill_ == Fill::under_way; }
   // From now on the node may be declared in sync at any moment, so it skips no checkpoint.
-  void all_rows_arrived() { fill_ = Fill::over; }
+  void all_rows_arrived() {
+    NDB_CHECK(fetching());
+    fill_ = Fill::over;
+  }
 
   // ---- recovery
   // Restores rows from the disk, a bounded piece per call; true when done. Called after joining, when the replicas
@@ -101,7 +114,10 @@ class Persistence {
   bool owes_checkpoint() const { return checkpoints_ && checkpoints_->owed(); }  // until then its files are useless
   // Tables whose jobs wait for a checkpoint of their copied rows.
   bool has_unsaved_tables() const { return checkpoints_ && checkpoints_->has_copies() && !unsaved_tables().empty(); }
-  std::vector<TableId> unsaved_tables() const { return checkpoints_->unsaved_tables(); }  // REQUIRES: logs()
+  std::vector<TableId> unsaved_tables() const {
+    NDB_CHECK(logs());
+    return checkpoints_->unsaved_tables();
+  }
   // The epoch that must be durable before a checkpoint frees redo; 0 = none.
   Epoch checkpoint_epoch() const { return checkpoints_ ? checkpoints_->wanted_epoch() : 0; }
   Time wake() const { return checkpoints_ ? checkpoints_->wake() : kNever; }

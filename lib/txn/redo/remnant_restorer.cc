@@ -65,6 +65,7 @@ Failure RemnantRestorer::remnant(Replica& r, Sequence sequence, Bytes remnant) {
 }
 
 void RemnantRestorer::reset() {
+  for (const Replica& r : replicas_) NDB_CHECK(r.rows.rows() == 0);
   log_.forget_restored();
   segments_.clear();
 }

@@ -36,6 +36,7 @@ bool StateRest::write_changes(Changes& c, std::size_t bytes, Writer& w) {
 }
 
 void StateRest::write_some(Replicas& replicas, std::size_t bytes, Writer& w) {
+  NDB_CHECK(!empty());
   const std::size_t before = w.size();
   if (!has_changes()) {
     const Replica* r = replicas.find(ref_);

@@ -83,6 +83,7 @@ Sequence Replication::append(Replica& r, const NewRecord& record, Bytes body) {
 }
 
 void Replication::append(Replica& r, const store::SingleWrite& w, std::uint32_t straight_branch) {
+  NDB_CHECK(r.is_primary());
   put_record(w, context_.top = context_.epoch, r.buffer.tail());
   appended(r);
   r.pending.push_back({r.appended, straight_branch, true, 0});
@@ -417,6 +418,7 @@ void Replication::on_message(const wire::Message& m, NodeId from) {
 // ---- roles
 
 void Replication::lead(Replica& r, const std::vector<NodeId>& backups) {
+  NDB_CHECK(r.is_primary());
   wake_resumes(r);
   r.remotes.clear();
   for (const NodeId n : backups) {
@@ -442,6 +444,7 @@ void Replication::count(Replica& r, RemoteReplica& p) {
 }
 
 void Replication::follow(Replica& r) {
+  NDB_CHECK(r.role == Role::backup);
   wake_resumes(r);
   r.remotes.clear();
   r.resumed = true;

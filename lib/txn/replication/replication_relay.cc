@@ -19,6 +19,8 @@ bool Replication::can_relay(const Replica& r, NodeId to, bool is_awaited) const 
 }
 
 void Replication::relay(Replica& r, Context::Member to, wire::Type type, Bytes body) {
+  NDB_CHECK(r.remotes.size() == 1);
+  NDB_CHECK(r.remotes.front().counts);
   RemoteReplica& backup = r.remotes.front();
   if (backup.sent_sequence < r.appended) send_stream(r, backup);
   Writer& w = context_.writer_to(backup.node);

@@ -106,6 +106,7 @@ std::uint64_t RowMoves::drop(FragmentRef from, std::uint64_t cursor, std::size_t
   Replica* r = primary(from);
   if (r == nullptr || r->buffer.size() > limits::kStreamBytesMax / 4) return cursor;
   const meta::Distribution& d = r->table.table->distribution;
+  NDB_CHECK(d.next.empty() || d.phase == meta::Phase::cleaning);
   // No barrier waits for a dead coordinator, whose prepared insert may still commit. The scan would not see it.
   const auto strays = [&](Bytes image) {
     return d.next[meta::bucket_of(r->table.shape.hash_of_image(image))] != from.fragment;

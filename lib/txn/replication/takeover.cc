@@ -176,6 +176,7 @@ void Takeover::become_backup(Replica& r) {
 }
 
 void Takeover::advance(Replica& r) {
+  NDB_CHECK(r.role == Role::takeover);
   if (r.committed < r.takeover_end) return;
   for (const RemoteReplica& p : r.remotes) {
     if (p.counts && !replication_.streams_to(p)) return;
