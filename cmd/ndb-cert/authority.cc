@@ -143,7 +143,7 @@ Failure Authority::open() {
 std::vector<Holder> Authority::holders() const {
   std::vector<Holder> all;
   const auto names = list_directory(directory_);
-  for (const std::string& name : *names) {
+  for (const std::string& name : names.value_or()) {
     for (const char* file : {kNodeFile, kClientFile}) {
       const auto chain = read_certificates(directory_ + "/" + name + file + kCertificateSuffix);
       X509* c = chain ? chain->front().get() : nullptr;
@@ -194,7 +194,7 @@ Result<bool> Authority::revoke(const std::string& name) {
   const std::shared_ptr<ASN1_TIME> now(X509_gmtime_adj(nullptr, 0), ASN1_TIME_free);
   bool known = false, changed = false;
   const auto serials = list_directory(directory_ + kIssued);
-  for (const std::string& serial : *serials) {
+  for (const std::string& serial : serials.value_or()) {
     if (serial.find('.') != std::string::npos) continue;  // left by an interrupted issue()
     const auto issued = read_certificates(directory_ + kIssued + "/" + serial);
     if (!issued) return issued.failure();

@@ -248,7 +248,7 @@ Comparison compare(Tool& tool, const StoredConfig& from, const config::Config& t
   if (stock) {
     if (std::ranges::any_of(to.nodes, [&](const config::Node& n) { return config::total_memory(to, n) != 0; }))
       tool.note("warning: TotalMemoryConfig is ignored: the server has to read it from its own file");
-    const std::uint64_t version = config::to_number(tool.ask("get version")->value("id"));
+    const std::uint64_t version = config::to_number(tool.ask("get version").value_or().value("id"));
     std::ranges::copy(config::check_stock_change(c.changes, version), std::back_inserter(c.problems));
   }
   for (config::Change& change : c.changes) {
@@ -362,8 +362,8 @@ int apply_text(Tool& tool, const ApplyOptions& options, const StoredConfig& pres
   if (options.accept_warnings || options.dry_run) keys.emplace_back("accept_warnings", "1");
   auto r = tool.change("ndb apply config", keys, admin::ChangeOptions{.dry_run = options.dry_run}, text);
   if (r) {
-    const auto report = JsonValue::parse(r->bulk);
-    for (const JsonValue& sentence : (*report)["undone"].items) tool.note("warning: " + sentence.text);
+    const auto report = JsonValue::parse(r->bulk).value_or();
+    for (const JsonValue& sentence : report["undone"].items) tool.note("warning: " + sentence.text);
     const std::uint64_t generation =
         options.dry_run ? present.generation : std::strtoull(r->value("generation").c_str(), nullptr, 10);
     return report_applied(tool, options, c, generation, r->value("changed") == "1");

@@ -34,7 +34,7 @@ Failure check_stays_in_reach(const Tool& tool, const converge::File& file, const
   std::vector<NodeId> servers = converge::leaving_nodes(file, state);
   std::erase_if(servers, [&](NodeId id) { return state.status.node(id)->data(); });
   if (std::ranges::count(servers, state.status.answering) == 0) return {};
-  if (find_connectstring(tool.connectstring)->servers.size() > servers.size()) return {};
+  if (find_connectstring(tool.connectstring).value_or().servers.size() > servers.size()) return {};
   return {Error::illegal_change, fmt::format("management server {} leaves; first add one that stays to the connect "
                                              "strings of this command and of all clients",
                                              state.status.answering)};
@@ -246,9 +246,9 @@ class Converge final : public Command {
 
   converge::NextStep next_of_run(const State& state) {
     converge::NextStep repair = next_repair(state);
-    if (path_.empty() || repair->has_value()) return repair;
+    if (path_.empty() || repair.value_or().has_value()) return repair;
     // A repair, also the timer's, changes what the file means.
-    if (!goal_ || converge::read_file_for(state, text_)->exchanged != goal_->file.exchanged) {
+    if (!goal_ || converge::read_file_for(state, text_).value_or().exchanged != goal_->file.exchanged) {
       auto plan = converge::make_plan(text_, wishes_, state);
       if (!plan) return plan.failure();
       goal_ = std::move(plan->goal);
@@ -307,7 +307,8 @@ class Converge final : public Command {
     }
     print("set -e\n");
     // The script may run in another shell, where these name another cluster.
-    print_line(converge::shell_line({"export", "NDB_CONNECTSTRING=" + find_connectstring(tool.connectstring)->text}));
+    print_line(converge::shell_line(
+        {"export", "NDB_CONNECTSTRING=" + find_connectstring(tool.connectstring).value_or().text}));
     if (const char* path = std::getenv(os::kSearchPathVariable))
       print_line(converge::shell_line({"export", fmt::format("{}={}", os::kSearchPathVariable, path)}));
     print("generation=$(ndb-config --system --query=ConfigGenerationNumber)\n");

@@ -51,8 +51,8 @@ Result<bool> is_stock_spread(Tool& tool, const converge::State& state) {
   if (!job) return job.failure();
   std::string layout;
   for (const ClusterStatus::Group& g : state.status.groups) layout += " " + join_ids(g.members);
-  const auto record = JsonValue::parse(job->json);
-  if ((*record)["layout"].text.ends_with(layout)) return job->state == "done";
+  const auto record = JsonValue::parse(job->json).value_or();
+  if (record["layout"].text.ends_with(layout)) return job->state == "done";
   constexpr std::uint64_t kOwnTables = std::uint64_t{4} << 20;  // NDB never spreads those
   std::uint64_t least = UINT64_MAX, most = 0;
   for (const auto& [group, bytes] : state.bytes) {
@@ -96,15 +96,15 @@ void add_restart_of_server(const JsonValue& node, converge::State* state) {
 
 // What nodes run with, although no generation says so.
 void add_overrides(converge::State* state) {
-  const auto json = JsonValue::parse(state->status.json);
-  for (const JsonValue& node : (*json)["nodes"].items) {
+  const auto json = JsonValue::parse(state->status.json).value_or();
+  for (const JsonValue& node : json["nodes"].items) {
     for (const JsonValue& setting : node["live"].items) {
       const std::size_t equal = setting.text.find('=');
       state->live[static_cast<NodeId>(node["id"].number())][setting.text.substr(0, equal)] =
           setting.text.substr(equal + 1);
     }
   }
-  for (const JsonValue& node : (*json)["nodes"].items) add_restart_of_server(node, state);
+  for (const JsonValue& node : json["nodes"].items) add_restart_of_server(node, state);
   for (const NodeStatus& n : state->status.nodes) {
     if (!n.serves() || n.memory_total.value_or(0) <= converge::data_memory(state->config, state->status, n.id))
       continue;
@@ -167,11 +167,11 @@ converge::Grain read_grain(Tool& tool, const ClusterStatus& status) {
   std::vector<GroupId> others;
   std::ranges::transform(status.groups, std::back_inserter(others), &ClusterStatus::Group::id);
   others.erase(others.begin());
-  const auto reply = tool.ask("ndb map", {{"plan", "1"}, {"drain", join_ids(others)}});
-  const auto forecast = view::parse_record<view::Forecast>(reply->bulk);
-  const auto json = JsonValue::parse(reply->bulk);
-  converge::Grain grain{0, (*json)["largest_bucket_bytes"].number(), (*json)["largest_lot_percent"].number()};
-  if (others.empty()) grain.common_bytes = (*json)["replicated_bytes"].number();
+  const auto reply = tool.ask("ndb map", {{"plan", "1"}, {"drain", join_ids(others)}}).value_or();
+  const auto forecast = view::parse_record<view::Forecast>(reply.bulk);
+  const auto json = JsonValue::parse(reply.bulk).value_or();
+  converge::Grain grain{0, json["largest_bucket_bytes"].number(), json["largest_lot_percent"].number()};
+  if (others.empty()) grain.common_bytes = json["replicated_bytes"].number();
   if (!forecast || others.empty()) return grain;
   // The common bytes are those that would not have to move if one group took all rows.
   std::map<GroupId, view::NodeForecast> groups;

@@ -112,7 +112,8 @@ Failure Run::read_again(const converge::Step& step, bool is_done) {
   converge::take_step(&foreseen, step);
   Result<converge::State> now = read_(tool_);
   // Another management server may answer, and may not know of the step yet.
-  for (int look = 0; look < 20 && is_done && now->status.generation < foreseen.status.generation; look++) {
+  const auto is_behind = [&] { return !now || now->status.generation < foreseen.status.generation; };
+  for (int look = 0; look < 20 && is_done && is_behind(); look++) {
     os::Waiting::sleep(os::Waiting::kLookEvery);
     now = read_(tool_);
   }

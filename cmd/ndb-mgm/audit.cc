@@ -35,7 +35,7 @@ struct Audit final : Command {
     text::Json j;
     j.object().member("format_version", 1).member("changed", false).name("changes").array();
     for (const auto& [when, line] : lines) {
-      const JsonValue record = *JsonValue::parse(line);
+      const JsonValue record = JsonValue::parse(line).value_or();
       table.row({show_when(static_cast<std::int64_t>(when)), record["who"].text, record["address"].text,
                  printable(record["what"].text), printable(record["result"].text)});
       j.raw(line);

@@ -529,7 +529,7 @@ struct BackupCommand final : Command {
       const Failure missing = b->kept() ? OwnBackups(tool, *notebook).note_complete(*b) : Failure{};
       if (is_unshared(missing) && verb == "start") tool.note("warning: " + missing.sentence());
       if (b->running() || b->kept()) return *b;
-      return {static_cast<Error>(b->error), who + " has no result: " + b->detail};
+      return {b->error == 0 ? Error::cancelled : static_cast<Error>(b->error), who + " has no result: " + b->detail};
     }
   }
 

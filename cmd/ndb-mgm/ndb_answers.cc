@@ -144,7 +144,7 @@ Outcome start_backup_as_asked(Tool& tool, const BackupRequest& r) {
   if (!r.id.empty()) words.push_back(r.id);
   if (r.encrypt) words.emplace_back("--encrypt");
   if (r.wait == BackupRequest::Wait::completed) words.emplace_back("--wait");
-  const std::string standing = *read_passphrase("");
+  const std::string standing = read_passphrase("").value_or();
   std::string password = r.password.empty() ? standing : r.password;
   if (r.encrypt && password.empty() && ::isatty(STDIN_FILENO) != 0) {
     if (const char* typed = ::getpass("Enter backup password: ")) password = typed;

@@ -294,6 +294,7 @@ class RollingRestart final : public Command {
   // Of the slowest change feed; 0: there is none.
   static Time feed_lag(Tool& tool) {
     const auto metrics = tool.ask("ndb metrics", {}, kPatience);
+    if (!metrics) return 0;
     double seconds = 0;
     for (const std::string_view line : split_words(metrics->bulk, "\n")) {
       if (line.starts_with("ndb_node_feed_lag_seconds{"))

@@ -52,7 +52,7 @@ class ChangeMember final : public Command {
         await_member_change(tool, member_, until, [&](const std::string& line) { progress.show(line); });
     progress.finish();
     if (!status) return tool.fail(status.failure());
-    const std::string awaits = *member_change_awaits(*status, member_);
+    const std::string awaits = member_change_awaits(*status, member_).value_or();
     if (wait_ && !awaits.empty())
       return tool.refuse(fmt::format("the change goes on after {} s: {}", timeout_s_, awaits), kExitStillRunning);
     tool.json() ? print_json(*status, *changed, awaits.empty()) : print_text(tool, *status, *changed, awaits.empty());

@@ -118,7 +118,7 @@ Failure StockReorg::prepare(Tool& tool, const TableOptions& which, bool other_op
   if (optimize_.empty() && !tables_.empty())
     tool.note("warning: without --optimize-with, the old nodes keep some memory of the moved rows");
   if (!last_.running()) return {};
-  const JsonValue running = *JsonValue::parse(last_.json);
+  const JsonValue running = JsonValue::parse(last_.json).value_or();
   const auto covered = [&](const std::string& t) {
     return std::ranges::count(running["names"].items, t, &JsonValue::text) != 0;
   };

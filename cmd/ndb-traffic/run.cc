@@ -198,7 +198,7 @@ struct Run final : cli::Command {
   void read_marks(Shared& s) {
     if (marks_file.empty()) return;
     constexpr std::size_t kMarksBytesMax = std::size_t{16} << 20;
-    std::istringstream in(*os::read_file(marks_file, kMarksBytesMax));
+    std::istringstream in(os::read_file(marks_file, kMarksBytesMax).value_or());
     std::string line;
     std::size_t n = 0;
     while (std::getline(in, line) && !in.eof()) {  // a last line without its end is still being written

@@ -155,7 +155,8 @@ Failure set_stock_config(Client& tool, const StoredConfig& present, const std::s
                  kChangePatience, base64_encode(binary));
   if (!r) {
     if (r.error() == Error::timed_out || r.error() == Error::unreachable) return r.failure();
-    const bool moved = read_stock(tool, 0)->generation > present.generation;
+    const auto now = read_stock(tool, 0);
+    const bool moved = now && now->generation > present.generation;
     return {moved ? Error::generation_moved : Error::illegal_change,
             "the management servers refuse the change: " + r.failure().text};
   }

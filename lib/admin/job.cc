@@ -27,7 +27,7 @@ Result<std::vector<Job>> stock_jobs(Client& tool) {
     const bool alive = jobs.empty() && (was_alive || os::lock_holder(ledger.pid_path()));
     if (const std::size_t at = json.find(kRunning); !alive && at != std::string::npos)
       json.replace(at, kRunning.size(), R"("state":"stopped")");
-    jobs.push_back(*parse_job(json));
+    jobs.push_back(parse_job(json).value_or());
   }
   return jobs;
 }
@@ -39,7 +39,7 @@ Result<Job> read_job(Client& tool, std::uint64_t id, Time patience) {
   if (r) return parse_job(r->bulk);
   if (Client::unknown_command(r.failure())) {
     const auto jobs = stock_jobs(tool);
-    for (const Job& job : *jobs) {
+    for (const Job& job : jobs.value_or()) {
       if (id == 0 || job.id == id) return job;
     }
     r = jobs ? Failure{Error::no_such_job, fmt::format("this account has no record of job {}", id)} : jobs.failure();

@@ -82,8 +82,9 @@ Result<Version> await_alteration(Client& tool, std::uint64_t id, const std::func
   });
   if (!job) return job.failure();
   if (has_given_up) return Failure{Error::cancelled, {}};
+  const Error why = job->error == 0 ? Error::cancelled : static_cast<Error>(job->error);
   if (job->state != "done" && job->state != "running")
-    return {static_cast<Error>(job->error), fmt::format("{} is as before (job {}): {}", job->what(), id, job->detail)};
+    return {why, fmt::format("{} is as before (job {}): {}", job->what(), id, job->detail)};
   return tool.wait_for_change(0, kMillisecond);
 }
 

@@ -56,6 +56,7 @@ class Result {
   }
   T* operator->() { return &**this; }
   const T* operator->() const { return &**this; }
+  T value_or(T fallback = T{}) const { return ok() ? value_ : std::move(fallback); }
   const Failure& failure() const noexcept { return failure_; }
   Error error() const noexcept { return failure_.error; }
 

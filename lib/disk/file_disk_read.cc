@@ -61,7 +61,7 @@ Result<Bytes> FileDisk::read_checkpoint(std::uint64_t id, std::uint64_t offset, 
   const std::string p = impl_->checkpoint_path(id);
   const auto fd = impl_->open_to_read(p);
   if (!fd) return fd.failure();
-  if (impl_->key) max = std::min(max, std::max(*checkpoint_bytes(id), offset) - offset);
+  if (impl_->key) max = std::min(max, std::max(checkpoint_bytes(id).value_or(0), offset) - offset);
   return read_piece(impl_->key.get(), *fd, p, offset, max, &impl_->buffer);
 }
 

@@ -54,10 +54,10 @@ std::uint64_t space_of_zeros(const std::string& path, bool release) {
 std::uint64_t unused_redo(const std::string& directory, bool release) {
   std::uint64_t bytes = 0;
   const auto workers = worker_directories(directory);
-  for (const std::string& worker : *workers) {
+  for (const std::string& worker : workers.value_or()) {
     const std::filesystem::path files = std::filesystem::path(directory) / worker;
     const auto names = list_directory(files);
-    for (const std::string& name : *names) {
+    for (const std::string& name : names.value_or()) {
       if (name.starts_with("redo.")) bytes += space_of_zeros(files / name, release);
     }
   }

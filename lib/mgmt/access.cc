@@ -20,8 +20,8 @@ std::vector<meta::Table> Access::tables_of(const Request& r) const {
     t != nullptr ? take_name(&tables.emplace_back(), *t) : place_by_name(c.databases, name, &tables.emplace_back());
   };
   if (r.command->name == "ndb rename tables") {
-    const auto renames = text::parse_renames(r.bulk);
-    for (const meta::RenameTables::Pair& pair : renames->pairs) {
+    const auto renames = text::parse_renames(r.bulk).value_or();
+    for (const meta::RenameTables::Pair& pair : renames.pairs) {
       // An earlier pair may have given the table this name, and has been checked for it.
       const auto gave_it = [&](const meta::Table& t) { return t.name == pair.table; };
       if (std::ranges::none_of(tables, gave_it)) add(pair.table);
@@ -38,8 +38,8 @@ std::vector<meta::Table> Access::tables_of(const Request& r) const {
     tables.back().database = change->database;
     return tables;
   }
-  const auto parsed = text::parse_table(r.bulk);
-  const meta::Table& t = parsed->table;
+  const auto parsed = text::parse_table(r.bulk).value_or();
+  const meta::Table& t = parsed.table;
   const meta::Table* now = c.table(r.has("from") ? r.text("from") : t.name);
   if (r.has("from")) add(r.text("from"));
   if (now != nullptr && (!r.has("from") || same_place(*now, t))) {

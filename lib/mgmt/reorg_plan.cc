@@ -254,8 +254,8 @@ Demand ReorgPlan::demand() {
   }
   double rows = 0;
   std::size_t tables = 0;
-  const auto moving = meta::rules::tables_of_job(c, command_);
-  for (const TableId id : *moving) {
+  const auto moving = meta::rules::tables_of_job(c, command_).value_or();
+  for (const TableId id : moving) {
     const meta::Table& t = *c.table(id);
     if (t.distribution.phase != meta::Phase::none || routes_[family_numbers_.at(id)].ways.empty()) continue;
     if (tables++ % limits::kLotTables == 0) end_lot();
@@ -296,8 +296,8 @@ bool ReorgPlan::can_save_memory(const LastReports& reports) const {
   constexpr std::uint64_t kLargeShare = 8;
   const meta::Catalog& c = *catalog_;
   if (!command_.drain.empty()) return false;
-  const auto moving = meta::tables_to_move(c, command_.tables, {}, meta::Spread::only_groups);
-  if (std::ranges::any_of(*moving, [&](TableId id) { return c.table(id)->distribution.next.empty(); })) return true;
+  const auto moving = meta::tables_to_move(c, command_.tables, {}, meta::Spread::only_groups).value_or();
+  if (std::ranges::any_of(moving, [&](TableId id) { return c.table(id)->distribution.next.empty(); })) return true;
   std::uint64_t at_home = 0;
   for (const TableId id : replicated_) {
     if (meta::rules::uncopied_home(c, *c.table(id)) != kNoGroup) at_home += whole_number(size_of(id).total().bytes);

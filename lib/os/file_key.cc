@@ -84,9 +84,9 @@ bool FileKey::inherit() {
   const char* number = std::getenv(kHeritage);
   if (number == nullptr) return false;
   const Fd fd(std::atoi(number));
-  const auto all = read_file(std::string("/proc/self/fd/") + number);
+  const auto all = read_file(std::string("/proc/self/fd/") + number).value_or();
   ::unsetenv(kHeritage);
-  Reader r(*all);
+  Reader r(all);
   g_secrets = {r.text(), r.text(), r.text(), true};
   return has_password();
 }
@@ -132,8 +132,8 @@ Result<bool> FileKey::change_password(const std::string& directory, Bytes old_on
 }
 
 Result<std::string> FileKey::recipient(const std::string& directory) {
-  const auto file = read_file(key_path(directory), kBlock);
-  Reader r(*file);
+  const auto file = read_file(key_path(directory), kBlock).value_or();
+  Reader r(file);
   r.raw(kKeyMagic.size());
   if (const Bytes found = r.bytes16(); found.size() == feed::kRecipientBytes) return std::string(found);
   return {Error::os_failed, "'" + key_path(directory) + "' cannot be read"};

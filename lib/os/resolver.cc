@@ -131,7 +131,7 @@ std::vector<SocketAddress> last_found(const std::string& host, std::uint16_t por
 
 bool is_loopback_alias(const std::string& host) {
   constexpr std::string_view kAlias = "127.0.1.1";
-  return host != kAlias && std::ranges::count(*look_up(host, 0), kAlias, host_text) > 0;
+  return host != kAlias && std::ranges::count(look_up(host, 0).value_or(), kAlias, host_text) > 0;
 }
 
 std::vector<SocketAddress> own_addresses() {

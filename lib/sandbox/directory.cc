@@ -30,7 +30,7 @@ NodeId server_of(std::string_view name) {
 
 // A server that restarts itself keeps its process, but holds its pid file again only when it has its configuration.
 std::optional<pid_t> restarting_server(const std::string& pid_file, const std::string& directory) {
-  const std::string text = *os::read_file(pid_file, kMarkerBytesMax);
+  const std::string text = os::read_file(pid_file, kMarkerBytesMax).value_or();
   std::int64_t process = 0;
   if (!parse_number(text.substr(0, text.find('\n')), &process) || process <= 1) return std::nullopt;
   std::error_code gone;

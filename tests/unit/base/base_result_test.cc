@@ -48,6 +48,7 @@ TEST_CASE("the value of a failure cannot be read") {
   CHECK(fails_a_check([&] { (void)*constant; }));
   CHECK(fails_a_check([&] { (void)failed->size(); }));
   CHECK(fails_a_check([&] { (void)constant->size(); }));
+  CHECK(failed.value_or("other") == "other");
   CHECK(failed.error() == Error::timed_out);
 }
 
