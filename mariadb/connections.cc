@@ -1,6 +1,7 @@
 #include "connections.h"
 
 #include "admin/connect.h"
+#include "client/host.h"
 #include "client/own_node_id.h"
 #include "client/lock_waits.h"
 #include "dictionary.h"

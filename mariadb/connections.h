@@ -4,6 +4,7 @@
 // A connection has room for a bounded number of transactions, scans and snapshots, so the pool grows with the sessions
 // (limits::kSessionsPerClient). A session keeps its connection, which owns its table locks. The pool never shrinks.
 #pragma once
+#include "client/context.h"
 #include "server.h"
 
 #include <array>

@@ -5,6 +5,7 @@
 #include "admin/config.h"
 #include "innodb_options.h"
 #include "innodb_settings.h"
+#include "meta/catalog.h"
 #include "schema_client.h"
 
 namespace ndb::mariadb {

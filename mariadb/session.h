@@ -14,6 +14,7 @@
 #include "session_locks.h"
 #include "statement.h"
 #include "transaction_list.h"
+#include "wire/client_names.h"
 #include "write_gate.h"
 
 namespace ndb::mariadb {

@@ -1,5 +1,6 @@
 #include "snapshot_isolation.h"
 
+#include "client/context.h"
 #include "commands.h"
 #include "errors.h"
 #include "innodb_settings.h"

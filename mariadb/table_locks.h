@@ -3,6 +3,8 @@
 // Metadata locks keep the sessions of all members apart, and the data nodes hold back all other clients. For the locks
 // of those, a statement waits before it opens the table.
 #pragma once
+#include <atomic>
+
 #include "server.h"
 
 #include "client/table_lock.h"

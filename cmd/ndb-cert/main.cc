@@ -1,5 +1,6 @@
 // ndb-cert: certificates of a cluster, and the password of a server's files.
 #include <iostream>
+#include <set>
 
 #include "authority.h"
 #include "base/utf8.h"

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "client/side_table.h"
 #include "compat/layout.h"
+#include "meta/catalog.h"
 #include "meta/names.h"
 #include "os/waiting.h"
 #include "programs.h"

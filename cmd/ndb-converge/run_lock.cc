@@ -1,6 +1,7 @@
 #include "run_lock.h"
 
 #include "client/table_lock.h"
+#include "meta/catalog.h"
 #include "os/files.h"
 #include "os/waiting.h"
 

@@ -2,6 +2,7 @@
 // the tables take turns.
 #include "convert_indexes.h"
 
+#include "base/text.h"
 #include "commands.h"
 #include "os/waiting.h"
 #include "schema/requests.h"

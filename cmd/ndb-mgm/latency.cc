@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "admin/connect.h"
+#include "meta/catalog.h"
 #include "os/files.h"
 
 namespace ndb::cli {

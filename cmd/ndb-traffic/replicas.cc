@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "base/text.h"
 #include "view/json_value.h"
 #include "cli/output.h"
 #include "commands.h"

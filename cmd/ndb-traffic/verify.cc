@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "commands.h"
 #include "journal.h"
+#include "meta/catalog.h"
 #include "os/loop.h"
 #include "replicas.h"
 #include "generated_rows.h"

@@ -1,8 +1,11 @@
 #include "admin/backup_copies.h"
 
+#include <tuple>
+
 #include "admin/backup_parts.h"
 #include "admin/status.h"
 #include "base/text.h"
+#include "client/links/calls.h"
 #include "meta/layout.h"
 #include "meta/members.h"
 #include "os/waiting.h"

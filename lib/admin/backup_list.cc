@@ -1,6 +1,7 @@
 #include "admin/backup_list.h"
 
 #include "base/text.h"
+#include "view/json_value.h"
 
 namespace ndb::admin {
 

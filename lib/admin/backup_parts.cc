@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "client/links/calls.h"
 
 namespace ndb::admin {
 namespace {

@@ -6,6 +6,7 @@
 #include "admin/backup_list.h"
 #include "client/cluster.h"
 #include "feed/part.h"
+#include "meta/catalog.h"
 
 namespace ndb::admin {
 

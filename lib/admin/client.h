@@ -14,8 +14,11 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "admin/connect.h"
-#include "view/job.h"
-#include "view/json_value.h"
+
+namespace ndb::view {
+class JsonValue;
+struct Job;
+}  // namespace ndb::view
 
 namespace ndb::admin {
 

@@ -10,6 +10,8 @@
 
 #include "admin/settings.h"
 #include "base/text.h"
+#include "client/context.h"
+#include "client/host.h"
 #include "os/files.h"
 #include "os/loop.h"
 #include "os/source_address.h"

@@ -15,8 +15,11 @@
 #include "base/errors.h"
 #include "base/ids.h"
 #include "client/cluster.h"
-#include "client/machine.h"
 #include "text/answer.h"
+
+namespace ndb::wire {
+struct ClientName;
+}
 
 namespace ndb::admin {
 

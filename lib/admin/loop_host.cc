@@ -4,6 +4,8 @@
 #include <optional>
 
 #include "admin/connect.h"
+#include "client/host.h"
+#include "client/machine.h"
 #include "os/daemon.h"
 #include "os/loop.h"
 #include "os/ticker.h"

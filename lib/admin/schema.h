@@ -2,8 +2,18 @@
 #pragma once
 #include "admin/client.h"
 #include "admin/tablespaces.h"
-#include "meta/command.h"
+#include "meta/databases.h"
 #include "meta/names.h"
+
+namespace ndb::meta {
+struct AlterDatabase;
+struct AlterTable;
+struct DropDatabase;
+struct ExchangeTable;
+struct Provenance;
+struct RenameTables;
+struct TableChange;
+}  // namespace ndb::meta
 
 namespace ndb::admin {
 

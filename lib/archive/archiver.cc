@@ -7,6 +7,7 @@
 #include "admin/protection.h"
 #include "admin/status.h"
 #include "client/feed_reader.h"
+#include "meta/catalog.h"
 #include "os/ownership.h"
 #include "view/letters.h"
 

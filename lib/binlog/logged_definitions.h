@@ -5,6 +5,7 @@
 
 #include "binlog/statement.h"
 #include "feed/batch.h"
+#include "meta/tables.h"
 
 namespace ndb::binlog {
 

@@ -4,6 +4,7 @@
 
 #include "client/feed_reader.h"
 #include "client/side_table.h"
+#include "meta/catalog.h"
 
 namespace ndb::binlog {
 

@@ -1,6 +1,8 @@
 // Finds the long value that a changed row refers to: among the parts that the feed has shown, else in the cluster, else
 // in the before images of its later removal, for which a second feed reads ahead. Unlike the rest of the log, it waits.
 #pragma once
+#include <set>
+
 #include "client/cluster.h"
 #include "feed/value_parts.h"
 

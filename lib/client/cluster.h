@@ -29,8 +29,6 @@
 #include <vector>
 
 #include "base/errors.h"
-#include "client/host.h"
-#include "client/machine.h"
 #include "client/types.h"
 #include "store/row.h"
 

@@ -5,6 +5,7 @@
 
 #include "client/journal_reader.h"
 #include "feed/batch.h"
+#include "feed/batch_builder.h"
 
 namespace ndb::client {
 

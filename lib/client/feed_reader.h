@@ -6,10 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "client/definition_feed.h"
-#include "client/machine.h"
 #include "feed/batch.h"
-#include "feed/redo_cursor.h"
 
 namespace ndb::feed {
 class SpillSpace;

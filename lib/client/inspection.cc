@@ -1,6 +1,7 @@
 #include "client/inspection.h"
 
 #include "base/text.h"
+#include "client/links/calls.h"
 #include "meta/new_fragments.h"
 
 namespace ndb::client {

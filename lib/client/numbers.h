@@ -5,6 +5,7 @@
 // and never written over another. If the number is taken, call recover() and draw again.
 #pragma once
 #include "client/counter.h"
+#include "meta/catalog.h"
 
 namespace ndb::client {
 

@@ -2,6 +2,7 @@
 // column has that name, its owner would take the one for the other.
 #pragma once
 #include "client/cluster.h"
+#include "client/machine.h"
 
 namespace ndb::client {
 

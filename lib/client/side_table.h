@@ -11,7 +11,6 @@
 // next writer removes values that no row has taken within an hour.
 #pragma once
 #include "client/cluster.h"
-#include "store/long_value.h"
 
 namespace ndb::store {
 struct LongValue;

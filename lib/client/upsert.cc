@@ -3,6 +3,7 @@
 #include "client/filled_columns.h"
 #include "client/numbers.h"
 #include "client/constraints/conflict_search.h"
+#include "wire/messages.h"
 
 namespace ndb::client {
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "feed/batch.h"
+#include "feed/changes.h"
 #include "feed/part.h"
 
 namespace ndb::feed {

@@ -6,6 +6,7 @@
 
 #include "base/probe.h"
 #include "base/text.h"
+#include "feed/batch_builder.h"
 #include "meta/names.h"
 #include "meta/rights.h"
 #include "meta/widening.h"

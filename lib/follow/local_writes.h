@@ -7,6 +7,7 @@
 #include <string>
 
 #include "client/feed_reader.h"
+#include "client/machine.h"
 
 namespace ndb::follow {
 

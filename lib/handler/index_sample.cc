@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "store/sort_order.h"
+
 namespace ndb::handler {
 namespace {
 

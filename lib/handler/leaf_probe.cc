@@ -1,5 +1,6 @@
 #include "handler/leaf_probe.h"
 
+#include "client/context.h"
 #include "meta/names.h"
 
 namespace ndb::handler {

@@ -3,6 +3,7 @@
 #include <deque>
 
 #include "client/any_key.h"
+#include "client/context.h"
 #include "client/retry.h"
 #include "handler/transaction.h"
 #include "handler/write_buffer.h"

@@ -11,6 +11,7 @@
 
 #include "client/cluster.h"
 #include "handler/key_numbers.h"
+#include "store/sort_order.h"
 
 namespace ndb::handler {
 

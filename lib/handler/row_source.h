@@ -8,6 +8,7 @@
 #pragma once
 #include <unordered_set>
 
+#include "client/context.h"
 #include "handler/locking.h"
 #include "handler/range_conflicts.h"
 #include "handler/range_pieces.h"

@@ -1,6 +1,7 @@
 #include "handler/row_writer.h"
 
 #include "base/text.h"
+#include "client/context.h"
 #include "handler/write_effects.h"
 
 namespace ndb::handler {

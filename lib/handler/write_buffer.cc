@@ -1,6 +1,7 @@
 #include "handler/write_buffer.h"
 
 #include "base/probe.h"
+#include "client/context.h"
 #include "handler/parent_locks.h"
 
 namespace ndb::handler {

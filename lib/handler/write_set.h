@@ -4,6 +4,7 @@
 #include <map>
 
 #include "client/cluster.h"
+#include "client/constraints/table_rules.h"
 #include "handler/own_rows.h"
 
 namespace ndb::handler {

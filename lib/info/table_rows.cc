@@ -1,5 +1,6 @@
 // The tables about tables: their fragments, memory, traffic and jobs.
 #include "info/rows.h"
+#include "meta/catalog.h"
 #include "meta/declared.h"
 #include "meta/names.h"
 

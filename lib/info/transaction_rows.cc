@@ -1,6 +1,7 @@
 // The tables about open transactions and their locks. Those of the server show the transactions of this process.
 #include <map>
 
+#include "client/context.h"
 #include "info/rows.h"
 
 namespace ndb::info {

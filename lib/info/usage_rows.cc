@@ -1,5 +1,6 @@
 // The tables about the threads, memory, disks and links of the data nodes.
 #include "info/rows.h"
+#include "meta/catalog.h"
 
 namespace ndb::info {
 namespace {

@@ -21,6 +21,8 @@
 #include <vector>
 
 #include "client/cluster.h"
+#include "client/host.h"
+#include "client/machine.h"
 #include "load/turns.h"
 #include "os/loop.h"
 #include "store/row.h"

@@ -264,10 +264,6 @@ struct DropCopies {
   GroupId group = 0;
 };
 
-struct CreateDatabase {
-  Database database;
-  bool if_not_exists = false;
-};
 // Gives it another collation. Its tables keep theirs.
 struct AlterDatabase {
   Database database;

@@ -31,6 +31,12 @@ struct Database {
   friend bool operator==(const Database&, const Database&) = default;
 };
 
+// A command (meta/command.h).
+struct CreateDatabase {
+  Database database;
+  bool if_not_exists = false;
+};
+
 inline bool same_options(const Database& a, const Database& b) {
   return a.collation == b.collation && a.details == b.details;
 }

@@ -1,5 +1,7 @@
 #include "objects/sharer.h"
 
+#include "base/text.h"
+
 namespace ndb::objects {
 
 ObjectSharer::ObjectSharer(Member& member, Home& home, const LocalFamilies& local, Ledger& ledger, ObjectStore& objects,

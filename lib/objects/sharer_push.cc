@@ -1,4 +1,5 @@
 // The ObjectSharer's way from this server to the cluster.
+#include "base/text.h"
 #include "objects/comparison.h"
 #include "objects/sharer.h"
 

@@ -1,5 +1,6 @@
 #include "objects/store.h"
 
+#include "base/text.h"
 #include "client/reads/aggregate.h"
 #include "client/retry.h"
 #include "meta/names.h"

@@ -1,6 +1,7 @@
 // All that this library needs of an SQL server besides its objects. The storage engine and the simulator provide it.
 #pragma once
 #include "client/cluster.h"
+#include "meta/catalog.h"
 #include "objects/name.h"
 
 namespace ndb::objects {

@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "base/text.h"
+#include "client/links/calls.h"
 #include "client/reads/snapshot.h"
 #include "client/retry.h"
 #include "client/table_lock.h"

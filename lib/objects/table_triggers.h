@@ -1,6 +1,7 @@
 // Tells the catalog which writes to which tables fire a shared trigger (meta/triggers.h).
 #pragma once
 #include "client/cluster.h"
+#include "meta/catalog.h"
 #include "objects/name.h"
 
 namespace ndb::objects {

@@ -2,6 +2,8 @@
 
 #include "admin/schema.h"
 #include "client/feed_reader.h"
+#include "meta/catalog.h"
+#include "wire/messages.h"
 
 namespace ndb::replay {
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "admin/client.h"
+#include "meta/catalog.h"
 #include "meta/numbering.h"
 #include "replay/input.h"
 

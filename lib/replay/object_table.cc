@@ -1,10 +1,13 @@
 #include "replay/object_table.h"
 
+#include <array>
+
 #include "base/text.h"
 #include "client/side_table.h"
 #include "meta/names.h"
 #include "os/files.h"
 #include "replay/long_value_parts.h"
+#include "store/long_value.h"
 
 namespace ndb::restore {
 namespace {

@@ -1,5 +1,6 @@
 // Gives the lines of ndb-changes to an applier (follow/applier.h), and runs that on the real network.
 #pragma once
+#include "client/host.h"
 #include "follow/applier.h"
 #include "load/row_builder.h"
 #include "replay/disjoint_numbers.h"

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "meta/declared.h"
+#include "view/json_value.h"
 #include "view/letters.h"
 #include "view/numbers.h"
 #include "admin/schema.h"

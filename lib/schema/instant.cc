@@ -10,6 +10,7 @@
 #include "store/filter.h"
 #include "store/long_value.h"
 #include "store/text.h"
+#include "wire/messages.h"
 
 namespace ndb::schema {
 namespace {

@@ -1,5 +1,6 @@
 // Turns the net changes of tables into row events.
 #pragma once
+#include "meta/tables.h"
 #include "server.h"
 
 #include "feed/net_changes.h"

@@ -1,6 +1,8 @@
 // Without ndb_log_bin, a binary log has only the writes of its own server. These classes tell them from those of
 // others.
 #pragma once
+#include <set>
+
 #include "server.h"
 
 #include "feed/batch.h"

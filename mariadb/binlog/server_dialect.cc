@@ -3,6 +3,7 @@
 #include "binlog/sql_text.h"
 #include "foreign_keys.h"
 #include "logged_table.h"
+#include "meta/catalog.h"
 
 namespace ndb::mariadb {
 namespace {

@@ -2,6 +2,7 @@
 //
 // The registrar's rounds bring each change before it returns (membership/duty_thread.h).
 #pragma once
+#include "meta/catalog.h"
 #include "server.h"
 
 #include <atomic>

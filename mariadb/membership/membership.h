@@ -1,6 +1,7 @@
 // This server as a member of the cluster (lib/servers/README.md). One thread runs its agent over a connection of its
 // own, so no statement can delay a renewal.
 #pragma once
+#include "client/host.h"
 #include "server.h"
 
 #include <atomic>

@@ -1,5 +1,6 @@
 #include "triggers.h"
 
+#include "client/links/calls.h"
 #include "connections.h"
 #include "local_tables.h"
 #include "meta/features.h"

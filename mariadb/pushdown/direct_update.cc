@@ -1,6 +1,7 @@
 #include "direct_update.h"
 
 #include "backup_lock.h"
+#include "client/context.h"
 #include "client/side_table.h"
 #include "constants.h"
 #include "expressions.h"

@@ -1,5 +1,6 @@
 #include "read_lock_mode.h"
 
+#include "client/context.h"
 #include "session.h"
 
 namespace ndb::mariadb {

@@ -2,6 +2,7 @@
 #pragma once
 #include <stdexcept>
 
+#include "client/host.h"
 #include "sim/cluster_run.h"
 #include "sql/session.h"
 #include "text/table.h"

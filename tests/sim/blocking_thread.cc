@@ -2,6 +2,8 @@
 
 #include <stdexcept>
 
+#include "client/host.h"
+
 namespace ndb::simtest {
 namespace {
 

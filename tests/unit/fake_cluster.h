@@ -17,6 +17,7 @@
 #include "store/groups.h"
 #include "store/projection.h"
 #include "engine/index.h"
+#include "store/sort_order.h"
 #include "wire/aggregation.h"
 #include "wire/columns.h"
 #include "wire/counter.h"

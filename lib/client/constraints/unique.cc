@@ -5,6 +5,7 @@
 #include "client/cluster.h"
 #include "client/constraints/unique_key.h"
 #include "client/reads/snapshot.h"
+#include "wire/messages.h"
 
 namespace ndb::client {
 

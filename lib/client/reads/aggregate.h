@@ -14,7 +14,6 @@
 #include "client/reads/snapshot.h"
 #include "store/aggregation.h"
 #include "store/exact_sum.h"
-#include "store/groups.h"
 
 namespace ndb::client {
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "store/sort_order.h"
+
 namespace ndb::client {
 
 Error set_range(const store::SortOrder& order, Values equal, const std::optional<IndexBound>& low,

@@ -4,6 +4,7 @@
 
 #include "client/reads/index_range.h"
 #include "store/filter.h"
+#include "store/sort_order.h"
 
 namespace ndb::client {
 

@@ -1,6 +1,7 @@
 // Ranges of ordered indexes: places from values, and rows of several fragments in one order.
 #include <catch2/catch.hpp>
 #include <set>
+#include <tuple>
 
 #include "base/prng.h"
 #include "client/reads/index_range.h"

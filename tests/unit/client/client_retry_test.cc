@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "client/cluster.h"
+#include "client/host.h"
 #include "client/retry.h"
 #include "unit/client/client_machine_world.h"
 #include "wire/client_rights.h"

@@ -1,4 +1,6 @@
 // Merged and ordered rows, as a target with a unique key takes them.
+#include <set>
+
 #include <catch2/catch.hpp>
 
 #include "sim/spill_memory.h"

@@ -3,6 +3,7 @@
 
 #include "base/prng.h"
 #include "feed/batch.h"
+#include "feed/batch_builder.h"
 #include "store/single_write.h"
 
 using namespace ndb;
