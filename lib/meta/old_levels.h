@@ -10,12 +10,9 @@ inline constexpr std::uint8_t kLevelWithRules = 2;  // constraints, long values,
 
 // Drains include copies and tables of earlier jobs; alterations and single user mode exclude each other.
 inline constexpr std::uint8_t kLevelWithStrictJobs = 3;
-inline constexpr std::uint8_t kLevelWithComparedTails = 3;  // below it, backups drop what is sent again
 
-inline constexpr std::uint8_t kLevelWithSpills = 4;       // of the redo log; older programs cannot read them
 inline constexpr std::uint8_t kLevelWithKeptBackups = 4;  // failed and removed ones are forgotten first
 
-inline constexpr std::uint8_t kLevelWithPieces = 5;      // of large transactions (store/record.h)
 inline constexpr std::uint8_t kLevelWithoutCircles = 5;  // of foreign keys; below it, two alterations can close one
 
 inline constexpr std::uint8_t kLevelWithStateRests = 6;  // in checkpoints and fills (txn/redo/state_rest.h)
@@ -24,63 +21,40 @@ inline constexpr std::uint8_t kLevelWithRevisions = 7;  // of tables
 
 inline constexpr std::uint8_t kLevelWithSeals = 8;
 
-inline constexpr std::uint8_t kLevelWithWorkerLinks = 9;  // between data nodes
-
-inline constexpr std::uint8_t kLevelWithDurableNotes = 9;    // the redo log notes the last durable epoch
-inline constexpr std::uint8_t kLevelWithFencedCopies = 9;    // a reorganisation refuses rows that arrive too late
 inline constexpr std::uint8_t kLevelWithSpareCopies = 9;     // a group that holds only copies may be lost
 inline constexpr std::uint8_t kLevelWithNumberingSteps = 9;  // AUTO_INCREMENT has an offset and an increment
 inline constexpr std::uint8_t kLevelWithWholeBackups = 9;    // a backup follows the tables that come and go
 inline constexpr std::uint8_t kLevelWithDetails = 9;  // of definitions: collations, prefixes, comments (has_details())
 inline constexpr std::uint8_t kLevelWithDatabases = 9;
-inline constexpr std::uint8_t kLevelWithAggregates = 9;
 inline constexpr std::uint8_t kLevelWithLongKeys = 9;  // and with floating-point numbers in unique ones
 inline constexpr std::uint8_t kLevelWithCycles = 9;    // of foreign keys
-inline constexpr std::uint8_t kLevelWithMarks = 9;     // in transactions
-inline constexpr std::uint8_t kLevelWithSnapshots = 9;
-inline constexpr std::uint8_t kLevelWithRangeSums = 9;  // in fills
-inline constexpr std::uint8_t kLevelWithPackedRedo = 9;
-inline constexpr std::uint8_t kLevelWithFollowingWrites = 9;  // wire::kFollows
 inline constexpr std::uint8_t kLevelWithDiskData = 9;
-inline constexpr std::uint8_t kLevelWithProjections = 9;    // scans name their columns
 inline constexpr std::uint8_t kLevelWithInactiveNodes = 9;  // in the groups of a first start; RonDB's parameters
-inline constexpr std::uint8_t kLevelWithNodePasses = 9;     // data nodes copy and verify the rows of alterations
 inline constexpr std::uint8_t kLevelWithMemberChanges = 9;  // of node groups, and of NoOfReplicas
 inline constexpr std::uint8_t kLevelWithJournal = 9;        // of definitions; identities of tables and columns
 
-inline constexpr std::uint8_t kLevelWithCounters = 10;         // of AUTO_INCREMENT, in the memory of data nodes
 inline constexpr std::uint8_t kLevelWithDatabaseDetails = 10;  // comments, and collations that only SQL servers have
 inline constexpr std::uint8_t kLevelWithSingleUserJobs = 10;   // the single user may begin alterations
 inline constexpr std::uint8_t kLevelWithIndexNamedSide = 10;   // its table yields the name to the side table
-inline constexpr std::uint8_t kLevelWithViewNotes = 10;        // txn/commit/dropped_indexes.h
 inline constexpr std::uint8_t kLevelWithAutomaticLimits = 10;  // of memory and tables, also for older texts
 inline constexpr std::uint8_t kLevelWithChanges = 10;  // one entry for a whole statement: ChangeTable, RenameTables
 inline constexpr std::uint8_t kLevelWithTableLocks = 10;
-inline constexpr std::uint8_t kLevelWithIsolation = 10;  // keepers, range locks, deadlock detection
 inline constexpr std::uint8_t kLevelWithFullText = 10;
 inline constexpr std::uint8_t kLevelWithGlobalIndexes = 10;
-inline constexpr std::uint8_t kLevelWithUnicode14 = 10;      // the uca1400 collations
-inline constexpr std::uint8_t kLevelWithLooseKeys = 10;      // foreign keys to any index, and from CHAR to VARCHAR
-inline constexpr std::uint8_t kLevelWithSharedObjects = 10;  // of SQL servers: views, routines, accounts and others
-inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;   // below it, they only grow
-inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;   // a reorganisation spreads tables over workers, too
-inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;   // of fully replicated tables, behind an alteration
-inline constexpr std::uint8_t kLevelWithAsciiEscapes = 10;   // meta/ascii.h
+inline constexpr std::uint8_t kLevelWithUnicode14 = 10;     // the uca1400 collations
+inline constexpr std::uint8_t kLevelWithLooseKeys = 10;     // foreign keys to any index, and from CHAR to VARCHAR
+inline constexpr std::uint8_t kLevelWithAnyBackupIds = 10;  // below it, they only grow
+inline constexpr std::uint8_t kLevelWithWorkerSpread = 10;  // a reorganisation spreads tables over workers, too
+inline constexpr std::uint8_t kLevelWithQueuedCopies = 10;  // of fully replicated tables, behind an alteration
+inline constexpr std::uint8_t kLevelWithAsciiEscapes = 10;  // meta/ascii.h
 
 inline constexpr std::uint8_t kLevelWithDrains = 11;  // a job outlasts its leader
 inline constexpr std::uint8_t kLevelWithSqlServers = 11;
-inline constexpr std::uint8_t kLevelWithLockOrder = 11;    // a request waits in the order of its operations
 inline constexpr std::uint8_t kLevelWithQuickEpochs = 11;  // the ids of their entries are not remembered
-inline constexpr std::uint8_t kLevelWithFlushedJoin = 11;  // NodeInSync::flushed
-inline constexpr std::uint8_t kLevelWithUnlock = 11;       // wire::kUnlock
 inline constexpr std::uint8_t kLevelWithLateCopies = 11;   // when memory is short, they follow the moves
 inline constexpr std::uint8_t kLevelWithKeyOrder = 11;     // meta::Ties
-inline constexpr std::uint8_t kLevelWithSkipping = 11;     // wire/skip_locked.h
-inline constexpr std::uint8_t kLevelWithFewerHops = 11;    // relays, direct requests, rounds of clients
 inline constexpr std::uint8_t kLevelWithManyIndexes = 11;
-inline constexpr std::uint8_t kLevelWithSensitiveCollations = 11;
 inline constexpr std::uint8_t kLevelWithRenamedKeys = 11;  // generated names of foreign keys follow their table
-inline constexpr std::uint8_t kLevelWithSizes = 11;        // wire::Inspection::sizes
 inline constexpr std::uint8_t kLevelWithStopWords = 11;    // a full-text index has its own list
 inline constexpr std::uint8_t kLevelWithEarlyLocks = 11;   // on a table that the owner is about to create and fill
 
@@ -89,18 +63,11 @@ inline constexpr std::uint8_t kLevelWithSpares = 12;     // the parameter Spare,
 inline constexpr std::uint8_t kLevelWithChosenIds = 12;  // of new groups; an unused node id may change its type
 
 inline constexpr std::uint8_t kLevelWithInstantChanges = 12;  // meta/widening.h, meta/declared.h
-inline constexpr std::uint8_t kLevelWithNumberedKeys = 12;    // meta/joined_columns.h
 inline constexpr std::uint8_t kLevelWithWideScales = 12;      // of DECIMAL, beyond limits::kShortScaleMax
 
 inline constexpr std::uint8_t kLevelWithFollowedCopies = 12;  // SealTable::for_copy
 
-inline constexpr std::uint8_t kLevelWithPeerRounds = 12;   // node/peer_rounds.h
-inline constexpr std::uint8_t kLevelWithBackupReads = 12;  // txn/reads/settled_epochs.h
-inline constexpr std::uint8_t kLevelWithLockedReads = 12;  // the last three flags of wire::RangeLock
-
-inline constexpr std::uint8_t kLevelWithMarkedRewrites = 12;  // feed::BlockKind::rewrites
-
-inline constexpr std::uint8_t kLevelWithAwaitedAborts = 12;  // txn::kBranchAwaited
+inline constexpr std::uint8_t kLevelWithPeerRounds = 12;  // node/peer_rounds.h
 
 inline constexpr std::uint8_t kLevelWithHolds = 12;
 inline constexpr std::uint8_t kLevelWithProtection = 12;
