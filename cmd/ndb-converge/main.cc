@@ -254,7 +254,7 @@ class Converge final : public Command {
       goal_ = std::move(plan->goal);
     }
     converge::NextStep next = converge::next_step(*goal_, state);
-    if (unrepaired_.empty() || !manner_.start_hook.empty()) return next;
+    if (!next || unrepaired_.empty() || !manner_.start_hook.empty()) return next;
     // Whoever asks for a repair does not expect the failed member back.
     const converge::Step step = next->value_or(converge::Step());
     const auto has_failed = [&](NodeId id) { return state.status.node(id)->failed_for_s.has_value(); };

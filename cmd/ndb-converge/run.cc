@@ -69,7 +69,7 @@ bool Run::waits_in_vain(const converge::Step& step, const Next& next) {
   if (members->status.generation != state_.status.generation) return true;
   converge::State now = state_;
   now.status = std::move(members->status);
-  const converge::Step due = next(now)->value_or(converge::Step());
+  const converge::Step due = next(now).value_or().value_or(converge::Step());
   return std::ranges::any_of(step.nodes, [&](NodeId id) {
     if (now.status.node(id)->linked()) return false;
     return due.action != step.action || std::ranges::count(due.nodes, id) == 0;

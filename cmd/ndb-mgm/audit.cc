@@ -23,7 +23,10 @@ struct Audit final : Command {
       const auto reply =
           Management({{server}, {}, 0, fmt::format("{}:{}", server.host, server.port), servers->bind_addresses})
               .ask("ndb audit");
-      if (!reply) failures.push_back(reply.failure());
+      if (!reply) {
+        failures.push_back(reply.failure());
+        continue;
+      }
       for (const std::string_view line : split_words(reply->bulk, "\n")) {
         if (const auto record = JsonValue::parse(line)) lines.emplace((*record)["when_s"].number(), line);
       }

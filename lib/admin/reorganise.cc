@@ -55,7 +55,7 @@ Result<Job> await_placement(Client& tool, ReorgStart start, const std::function<
   Job result, first;
   int moves = 0;
   while (start.job != 0 || start.changed) {
-    if (start.job != 0 && first.id == 0) first = *read_job(tool, start.job);
+    if (start.job != 0 && first.id == 0) first = read_job(tool, start.job).value_or();
     const auto ids = jobs_of(tool, start);
     if (!ids) return ids.failure();
     for (const std::uint64_t id : *ids) {

@@ -325,6 +325,7 @@ bool FeedReader::Impl::read_log(Source& s, WorkerId worker, Time now, ClientMach
     if (!answer) {
       trouble_ = why_unread(*m.catalog()->node(s.node()), s.tenure, answer.failure());
       m.refresh();  // disabling a node begins no view
+      return false;
     }
     Reader r(*answer);
     const auto extent = r.get<wire::RedoExtent>();

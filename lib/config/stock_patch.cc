@@ -98,6 +98,7 @@ std::string patch_config(Bytes served, const Config& next) {
 
 std::optional<bool> is_active(Bytes served, NodeId node) {
   auto image = binary::read_v2(served, true);
+  if (!image) return std::nullopt;
   const binary::Value* v = binary::active_in(*image, node);
   return v == nullptr ? std::nullopt : std::optional(v->number != 0);
 }

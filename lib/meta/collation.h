@@ -36,7 +36,7 @@ enum class Collation : std::uint8_t {
   utf8mb4_uca1400_ai_ci,  // from here on, they need kLevelWithUnicode14
   utf8mb3_uca1400_ai_ci,
   utf8mb4_uca1400_nopad_ai_ci,
-  utf8mb4_uca1400_as_ci,  // from here on, they need kLevelWithSensitiveCollations
+  utf8mb4_uca1400_as_ci,  // from here on, they need feature level 11
   utf8mb4_uca1400_as_cs,
   utf8mb4_uca1400_nopad_as_ci,
   utf8mb4_uca1400_nopad_as_cs,

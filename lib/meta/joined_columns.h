@@ -3,7 +3,7 @@
 // A *numbered* key joins ENUM and SET columns by the numbers of their members, as InnoDB does. Other keys compare the
 // texts, which the rows store. The choice must stay with a key, because its rows would otherwise get other parents.
 // An internal index of the child records it: it has the key's columns and the name "$numbered N$order". Every release
-// can read such a definition, but data nodes understand it only from kLevelWithNumberedKeys on.
+// can read such a definition, but data nodes understand it only from feature level 12 on.
 #pragma once
 #include "meta/table.h"
 

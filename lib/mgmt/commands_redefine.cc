@@ -104,7 +104,7 @@ AlterationPlan plan_alteration(const Context& context, const Request& r, const m
   command.room = weights;
   const bool job = !apply(&after, after.version + 1, command).ids.empty();
   const meta::Table* t =
-      after.table(job && r.has("from") ? std::string(r.text("from")) : text::parse_table(r.bulk)->table.name);
+      after.table(job && r.has("from") ? std::string(r.text("from")) : text::parse_table(r.bulk).value_or().table.name);
   AlterationPlan plan;
   if (t == nullptr) return plan;
   const TableSize size = size_from_replicas(t->distribution, gathered.tables[t->id]);

@@ -82,7 +82,7 @@ class StatementRun {
       for (const handler::NewRow& later : std::span(rows_).subspan(present_ + 1)) each(writer_.keys_of(later));
       return Failure{};
     });
-    const handler::Verdict& refusal = *outcome;
+    const handler::Verdict refusal = outcome.value_or();
     if (!refusal) affected_++;
     if (!refusal || writer_.policy().on_conflict == handler::OnConflict::fail) return outcome;
     if (writer_.policy().on_conflict == handler::OnConflict::ignore) {
@@ -186,7 +186,9 @@ Result<std::string> FrontEnd::run(const client::Table& table, const RowStatement
   buffer.begin_statement(commits);
   StatementRun run(*this, table, statement, buffers_);
   StatementRun::Outcome outcome = run.write_rows();
-  if (!StatementRun::has_ended(outcome)) outcome = commits ? commit_for_sure() : buffer.end_statement();
+  if (!StatementRun::has_ended(outcome)) {
+    if (Failure failure = commits ? commit_for_sure() : buffer.end_statement()) outcome = std::move(failure);
+  }
   if (run.is_sure() && buffer.culprit()) return {Error::internal, "a sure insert was refused"};
   const handler::Verdict refusal = outcome ? *outcome : buffer.culprit();
   if (refusal && !commits) buffer.roll_back_statement();

@@ -37,7 +37,7 @@ view::JsonValue ask_for_json(ClusterRun& run, const std::string& command,
                              std::vector<std::pair<std::string, std::string>> keys, std::string bulk = {}) {
   const text::Answer answer = run.ask(command, std::move(keys), std::move(bulk));
   if (!answer.ok()) run.world.fail(command + ": " + answer.value("result"));
-  return *view::JsonValue::parse(answer.bulk);
+  return view::JsonValue::parse(answer.bulk).value_or();
 }
 
 void draw_memories(ClusterRun& run) {

@@ -176,7 +176,7 @@ std::optional<Error> SnapshotReader::collect(Reading& r, client::ClientMachine& 
     if (!m.snapshots().answered(*read_)) return std::nullopt;
     auto images = m.snapshots().take(*read_);
     read_.reset();
-    r.found = std::move(*images);
+    r.found = images.value_or();
     std::erase(r.found, "");
     return images.error();
   }

@@ -85,7 +85,7 @@ Failure resolve_foreign_keys(const Catalog& c, Table* t) {
     const bool waits = key.unchecked && found.error() == Error::no_such_table;
     if (!found && !waits) return bad_key(*t, key, found.failure().text);
     if (auto f = waits ? Failure{} : attach(c, *t, **found, &key)) return f;
-    if (c.feature_level < kLevelWithCycles && *found != t && leads_to(c, key.parent, t->name))
+    if (c.feature_level < kLevelWithCycles && found.value_or() != t && leads_to(c, key.parent, t->name))
       return bad_key(*t, key, fmt::format("it closes a circle through table \"{}\"", key.parent));
     if (supporting_index(*t, key) != nullptr) continue;
     OrderedIndex index{name_of_support(c, *t, key), {}};

@@ -142,7 +142,7 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
     hidden.owner = t->id;
     const auto id = add_table(change, std::move(hidden));
     if (!id) failure = id.failure();
-    return t->alteration.tables.emplace_back(*id);
+    return t->alteration.tables.emplace_back(id.value_or());
   };
   TableId place = target.id = t->id;
   target.side = t->side;
