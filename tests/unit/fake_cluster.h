@@ -465,7 +465,7 @@ class FakeCluster {
     }
     Answer answer(q.flags, q.cursor_use, shape, &body);
     auto filter = store::Filter::parse(body.substr(sizeof q), shape);
-    const Rows seen = committed(q.table);
+    const Rows seen = (q.flags & wire::kScanUncommitted) != 0 ? rows[q.table] : committed(q.table);
     if (!filter) b.error = filter.error();
     std::multimap<std::uint32_t, Bytes> there;
     for (const auto& [key, image] : seen) {
@@ -517,7 +517,7 @@ class FakeCluster {
         const Bytes sort_key = order.sort_key(image, buffer);
         if (!first.follows(sort_key) && last.follows(sort_key)) there.emplace(sort_key, image);
       }
-      while (!there.empty() && b.rows < q.batch_rows) {
+      while (!there.empty() && (q.batch_rows == 0 || b.rows < q.batch_rows)) {
         const auto next = (q.flags & wire::kRangeDescending) != 0 ? std::prev(there.end()) : there.begin();
         place.clear();
         place.raw(next->first);

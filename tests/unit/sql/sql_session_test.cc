@@ -124,9 +124,10 @@ TEST_CASE("transactions: their own changes are seen, ROLLBACK undoes, a failure 
   CHECK(w.sql("begin; insert into t values (4, 4); commit") == "");
   CHECK(w.sql("select n from t where a = 4") == "4\n");
   w.sql("begin; insert into t values (5, 5)");
-  CHECK(w.sql("insert into t values (1, 1)").find("rolled back") != std::string::npos);
-  CHECK_FALSE(w.session->in_transaction());
-  CHECK(w.sql("select count(*) from t") == "3\n");
+  CHECK(w.sql("insert into t values (1, 1)").starts_with("ERROR"));
+  CHECK(w.session->in_transaction());
+  CHECK(w.sql("select count(*) from t") == "4\n");
+  CHECK(w.sql("rollback") == "");
   w.sql("begin; insert into t values (6, 6)");
   CHECK(w.sql("select nonsense from t").find("no such column") != std::string::npos);
   CHECK(w.session->in_transaction());  // a statement that was never understood changes nothing
@@ -283,8 +284,8 @@ TEST_CASE("CREATE TABLE AS SELECT takes types and key from the query, or leaves 
 TEST_CASE("what SQLite would keep to itself is refused") {
   World w;
   w.sql("create table t(a int primary key)");
-  for (const char* no : {"create view v as select 1", "create unique index i on t(a)", "savepoint s",
-                         "alter table t drop column a", "attach ':memory:' as x"}) {
+  for (const char* no : {"create view v as select 1", "create unique index i on t(a)", "alter table t drop column a",
+                         "attach ':memory:' as x"}) {
     INFO(no);
     CHECK(w.sql(no).rfind("ERROR", 0) == 0);
   }
