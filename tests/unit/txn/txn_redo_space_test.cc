@@ -177,7 +177,7 @@ TEST_CASE("a transaction that exceeds its share of a redo ring goes in pieces") 
   const NodeId primary = GENERATE(NodeId{1}, NodeId{2});  // at node 2 it is a participant
   std::vector<World::Ask> asks{{wire::Op::write, d.row_at(1, 0), 1}};
   REQUIRE(d.w.exec(asks).head.error == Error::ok);  // the backup's acknowledgement says what it takes
-  for (std::int32_t row = asks[0].a; asks.size() < 2000;)
+  for (std::int32_t row = asks[0].a; asks.size() < 4000;)  // more than a page
     asks.push_back({wire::Op::write, row = d.row_at(primary, row), 2});
   const std::uint32_t request = d.w.send(asks);
   for (int i = 0; i < 500 && !d.w.replies.contains(request); i++) d.w.pass_time(10 * kMillisecond);
