@@ -15,6 +15,7 @@
 #include "meta/command.h"
 #include "store/filter.h"
 #include "store/groups.h"
+#include "store/index_row.h"
 #include "store/projection.h"
 #include "engine/index.h"
 #include "store/sort_order.h"
@@ -373,6 +374,18 @@ class FakeCluster {
     wire::end_message(w, at);
   }
 
+  // Replaces the row of a unique index by the row that it names. That counts as a second read.
+  Error follow_index_row(TableId hidden, std::string* image) {
+    const meta::Table& owner = *catalog.table(catalog.table(hidden)->owner);
+    const meta::UniqueIndex& index = *std::ranges::find(owner.unique, hidden, &meta::UniqueIndex::table);
+    Writer key;
+    const Error e = shapes[owner.id].encode_key(store::primary_key_in(owner, index, shapes[hidden], *image), key);
+    if (e != Error::ok) return e;
+    operations++;
+    *image = rows[owner.id].at(std::string(key.view()));
+    return Error::ok;
+  }
+
   Error one(const wire::Operation& op, const std::string& key, Bytes payload, std::vector<Undo>& log,
             std::string* image) {
     if (shapes.count(op.table) == 0 || catalog.table(op.table) == nullptr) return Error::no_such_table;
@@ -384,7 +397,7 @@ class FakeCluster {
       if ((op.flags & (wire::kRange | wire::kUnlock)) != 0) return Error::ok;
       if (!there) return Error::no_such_row;
       *image = row->second;
-      return Error::ok;
+      return (op.flags & wire::kFollows) != 0 ? follow_index_row(op.table, image) : Error::ok;
     }
     const meta::Table& definition = *catalog.table(TableId{op.table});
     if ((definition.has_insert_rules() || (definition.owner != 0 && definition.purpose != meta::Purpose::side)) &&
