@@ -173,12 +173,14 @@ TEST_CASE("what was begun before the ring ran low is still decided") {
 TEST_CASE("a transaction that exceeds its share of a redo ring goes in pieces") {
   Disks d({1, 2});
   d.give(1, kLarge);
-  d.give(2, kSmall);
+  d.give(2, {4096 + (256 << 10), 3});  // a share of 48 KiB takes a piece and a row of the largest size
   const NodeId primary = GENERATE(NodeId{1}, NodeId{2});  // at node 2 it is a participant
   std::vector<World::Ask> asks{{wire::Op::write, d.row_at(1, 0), 1}};
   REQUIRE(d.w.exec(asks).head.error == Error::ok);  // the backup's acknowledgement says what it takes
-  for (std::int32_t row = asks[0].a; asks.size() < 4000;)  // more than a page
-    asks.push_back({wire::Op::write, row = d.row_at(primary, row), 2});
+  for (std::int32_t row = d.row_at(primary, asks[0].a); asks.size() < 4000; row = d.row_at(primary, row)) {
+    const bool fills_one_branch = asks.size() == 1 || d.w.fragment_of(row) == d.w.fragment_of(asks[1].a);
+    if (fills_one_branch) asks.push_back({wire::Op::write, row, 2});
+  }
   const std::uint32_t request = d.w.send(asks);
   for (int i = 0; i < 500 && !d.w.replies.contains(request); i++) d.w.pass_time(10 * kMillisecond);
   REQUIRE(d.w.replies.contains(request));
