@@ -235,8 +235,14 @@ teardown_file() { stop_cluster; }
   as shop ndb-sql -e 'SELECT * FROM salaries'
 }
 
+@test "check forgets the certificates that were revoked, and no others" {
+  warns "'frail' has expired"
+  for name in idle frail own lent linked boxed; do cert revoke $name; done
+  cp "$CA/ndb-revoked" "$HOSTS/servers"
+  until_true is_quiet || { findings && false; }
+}
+
 @test "while the server with the key is down, check says what is due" {
-  until_true is_quiet
   end_and_wait "$DIR/mgmd11.started"
   until_true warns "'node-1' expires"
   until_true refused "can use the authority's key" ndb-cert refresh --now "$HOSTS/shop"
