@@ -202,7 +202,8 @@ END
   refused "'BACKUP-1/part.2.0' is damaged" ndb-mgm backup verify 1
   kill_all node1
   rm "$DIR/BACKUP/BACKUP-1/part.1.0" # else node 2 would serve it, because both have this directory
-  refused 'node 1 does not answer' ndb-mgm backup verify 1
+  ndb-mgm wait 1 --state=down --timeout=60
+  refused 'node 1 is down' ndb-mgm backup verify 1
 }
 
 @test "long values, counters and foreign keys come back, also from behind a rebuild" {
