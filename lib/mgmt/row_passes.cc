@@ -62,12 +62,12 @@ void RowPasses::follow_jobs(const std::shared_ptr<const meta::Catalog>& c, bool 
   std::erase_if(passes_, [&](const auto& p) {
     const auto job = c->jobs.find(p.first);
     return !in_charge || !admitted || job == c->jobs.end() || job->second.view != p.second.view() ||
-           client::nodes_make_pass(*c, job->second);
+           client::nodes_make_pass(job->second);
   });
   std::erase_if(tallies_, [&](const auto& t) { return !c->jobs.contains(t.first) || !c->jobs.at(t.first).alters(); });
   for (const auto& [id, job] : c->jobs) {
     if (!job.alters()) continue;
-    if (client::nodes_make_pass(*c, job)) {
+    if (client::nodes_make_pass(job)) {
       tallies_.try_emplace(id);
       continue;
     }
@@ -100,7 +100,7 @@ void RowPasses::step(Time now, control::Member& member, bool in_charge, std::uin
   }
   for (auto& [id, tally] : tallies_) {
     const meta::Job& job = c->jobs.at(id);
-    if (!job.rows_pending || !client::nodes_make_pass(*c, job)) continue;
+    if (!job.rows_pending || !client::nodes_make_pass(job)) continue;
     if (const PassTally::Sum& sum = tally.sum(*c, job); in_charge && sum.ended) conclude(now, member, job, sum.result);
   }
   if (client_) step_client(now, {}, out);

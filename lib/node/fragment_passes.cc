@@ -28,7 +28,7 @@ void FragmentPasses::watch_clients(Time now, const meta::Catalog& c) {
 void FragmentPasses::set_catalog(Time now, const std::shared_ptr<const meta::Catalog>& catalog) {
   watch_clients(now, *catalog);
   const auto wanted = [&](const meta::Job& job) {
-    return job.alters() && job.rows_pending && client::nodes_make_pass(*catalog, job);
+    return job.alters() && job.rows_pending && client::nodes_make_pass(job);
   };
   std::erase_if(jobs_, [&](const auto& j) {
     const auto job = catalog->jobs.find(j.first);

@@ -126,7 +126,7 @@ void RowPass::repeat(const PassBatch& batch, Error error) {
   to.insert(to.end(), batch.keys().begin(), batch.keys().end());
 }
 
-bool nodes_make_pass(const meta::Catalog&, const meta::Job& job) { return job.phase != meta::Phase::cleaning; }
+bool nodes_make_pass(const meta::Job& job) { return job.phase != meta::Phase::cleaning; }
 
 Placement::Placement(const meta::Table& t) {
   const meta::Distribution& d = t.distribution;

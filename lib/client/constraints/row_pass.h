@@ -61,7 +61,7 @@ class RowPass {
 };
 
 // Whether the data nodes make the job's present pass. Otherwise a management server does, if there is one.
-bool nodes_make_pass(const meta::Catalog& c, const meta::Job& job);
+bool nodes_make_pass(const meta::Job& job);
 
 // Where the rows of a table are read. A reorganisation changes that at its commit point, and the pass begins again.
 class Placement {
