@@ -13,10 +13,10 @@ namespace {
 constexpr Time kRunningNodesAwaited = 2 * limits::kRefusedRetry;
 
 // A follower's stored entries may hold more than it has applied. A leader has applied all that count.
-const meta::Catalog& furthest_catalog(const meta::Catalog& applied, const Member& member, const Peers& peers) {
+const meta::Catalog* furthest_catalog(const meta::Catalog* applied, const Member& member, const Peers& peers) {
   const meta::Catalog* stored = peers.newest_catalog();
   if (member.leading() || stored == nullptr) return applied;
-  return stored->version > applied.version ? *stored : applied;
+  return stored->version > applied->version ? stored : applied;
 }
 
 NodeId server_of_previous_release(const Peers& peers) {
@@ -50,7 +50,7 @@ void LevelGate::step(Time now, Member& member, const Peers& peers, env::Outbox& 
   const NodeId refused = std::exchange(refused_server_, 0);
   const auto applied = member.catalog();
   if (applied->feature_level >= meta::kOldestServedLevel || !refusal_.empty()) return;
-  const meta::Catalog& known = furthest_catalog(*applied, member, peers);
+  const meta::Catalog& known = *furthest_catalog(applied.get(), member, peers);
   if (!is_unserved(known)) return;
   if (closed_since_ == kNever) {
     closed_since_ = now;

@@ -175,7 +175,6 @@ releases=("$BATS_TEST_DIRNAME"/../fixtures/releases/*.tar.xz)
 
 @test "a job that they have left in flight completes, also after a kill in the first start" {
   in_flight=("$BATS_TEST_DIRNAME"/../fixtures/releases/jobs/*.tar.xz)
-  [ -e "${in_flight[0]}" ] || skip 'scripts/keep-jobs makes these files'
   for release in "${in_flight[@]}"; do
     unpack "$release"
     killed_in_first_start "$release"
