@@ -37,5 +37,6 @@ has_row() { [[ $($1 ndb-sql --format=csv -e 'SELECT * FROM t') == *7* ]]; }
   await_sync
   has_row new
   run old ndb-sql -e 'SELECT * FROM t'
-  [[ $status -ne 0 && $output == *'too old'* ]]
+  [ "$status" -ne 0 ]
+  grep 'this client is too old' "$DIR"/node?.log
 }
