@@ -131,6 +131,7 @@ Result<bool> SideTable::has_values() {
 }
 
 Failure SideTable::discard(std::uint64_t id) {
+  if (table_.definition().side == 0) return {};
   return cluster_.run([&](Transaction& x) -> Failure {
     std::string image;
     const auto claimed = x.read_key(table_.side(), side_key(id, 0), &image, Lock::exclusive);
@@ -377,6 +378,10 @@ Failure SideTable::raise_counter(std::uint64_t next) {
   return column ? Counter(cluster_, table_, *column).change({.least = next}).failure() : Failure{};
 }
 
-Failure SideTable::recount(std::uint16_t column) { return Numbers(cluster_, table_, column).recount(); }
+Failure SideTable::recount(std::uint16_t column) {
+  if (column >= table_.definition().columns.size()) return {Error::no_such_column, {}};
+  if (table_.definition().side == 0) return {Error::bad_definition, "the table has no counter"};
+  return Numbers(cluster_, table_, column).recount();
+}
 
 }  // namespace ndb::client

@@ -100,9 +100,9 @@ Result<bool> Snapshot::read_unique(const Table& t, std::size_t index, Values val
 }
 
 Result<bool> Cluster::read_unique(const Table& t, std::size_t index, Values values, std::string* image) {
-  const Table& hidden = t.unique()[index];
   Writer index_key, key;
   if (Error e = encode_unique_key(t, index, values, index_key); e != Error::ok) return Failure{e, {}};
+  const Table& hidden = t.unique()[index];
   std::string row;
   auto found = read(hidden, index_key.view(), &row);
   if (!found || !*found) return found;

@@ -22,6 +22,7 @@ void cut_to_prefixes(const store::RowShape& shape, const meta::UniqueIndex& inde
 }  // namespace
 
 Error encode_unique_key(const Table& t, std::size_t index, Values values, Writer& key) {
+  if (index >= t.unique().size()) return Error::no_such_index;
   const meta::UniqueIndex& definition = t.definition().unique[index];
   const store::RowShape& hidden = t.unique()[index].shape();
   if (definition.prefixes.empty()) return hidden.encode_key(values, key);

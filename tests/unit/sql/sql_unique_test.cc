@@ -1,6 +1,7 @@
 // Tables with unique indexes in SQL.
 #include <catch2/catch.hpp>
 
+#include "client/side_table.h"
 #include "sql/ddl/definition.h"
 #include "unit/sql/sql_world.h"
 
@@ -209,4 +210,19 @@ TEST_CASE("a batch leaves no row locked between two calls") {
   for (int i = 10; i < 10 + 64; i++)
     b.write(p, std::vector{Value::of_int(i), Value::null(), Value::of_int(i), Value::of_int(i)});
   CHECK(b.committed() == 64);
+}
+
+TEST_CASE("an index or a side table that the table lacks gives an error") {
+  People w;
+  const client::Table p = *w.cluster->table("p");
+  const std::vector values{client::Value::of_int(1)};
+  const std::size_t index = p.unique().size();
+  std::string image;
+  CHECK(w.cluster->read_unique(p, index, values, &image).error() == Error::no_such_index);
+  auto x = w.cluster->begin();
+  CHECK(x.read_unique(p, index, values, &image, client::Lock::shared).error() == Error::no_such_index);
+  client::SideTable side(*w.cluster, p);
+  CHECK_FALSE(side.discard(4));
+  CHECK(side.recount(0).error == Error::bad_definition);
+  CHECK(side.recount(99).error == Error::no_such_column);
 }
