@@ -42,6 +42,14 @@ std::map<NodeId, std::uint64_t> rows_by_node(const Description& d) {
 
 namespace {
 
+Failure check_answered(const std::string& table, const Description& d) {
+  for (const Fragment& f : d.fragments) {
+    if (f.members == 0 || !f.replicas.empty()) continue;
+    return {Error::not_ready, fmt::format("no data node answers for fragment {} of table '{}'", f.number, table)};
+  }
+  return {};
+}
+
 struct Rows final : cli::Command {
   std::vector<std::string> tables;
   bool by_node = false;
@@ -59,6 +67,7 @@ struct Rows final : cli::Command {
     for (const std::string& table : tables) {
       auto d = describe(tool, table);
       if (!d) return tool.fail(d.failure());
+      if (const Failure failure = check_answered(table, *d)) return tool.fail(failure);
       if (by_node) {
         for (const auto& [node, rows] : rows_by_node(*d)) {
           out.row({table, std::to_string(node), std::to_string(rows)});

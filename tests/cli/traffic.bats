@@ -26,3 +26,9 @@ teardown() { stop_cluster; }
   ndb-sql -e 'DELETE FROM t WHERE id = 0'
   [ "$(found)" = '[0, 0, 0, True]' ]
 }
+
+@test "rows fails while no data node answers" {
+  end_ours KILL "$DIR"/node?.started
+  run ndb-traffic rows --table=t
+  [[ $status -ne 0 && $output == *'no data node answers'* ]]
+}
