@@ -41,10 +41,12 @@ refused() {
   echo "${*:2}: $status $output"
   [[ $status -ne 0 && $output == *"$1"* ]]
 }
-# Each running server says that it has a whole minute again.
-servers_are_renewed() {
-  ndb-mgm show --format=json | jq -e '[.certificates[] | select(.name | startswith("node-")) | .seconds_left >= 59] == [true, true, true, true]'
+# Each running server says that its certificate has so many seconds left.
+servers_have() {
+  ndb-mgm show --format=json |
+    jq -e --argjson seconds "$1" '[.certificates[] | select(.name | startswith("node-")) | .seconds_left >= $seconds] == [true, true, true, true]'
 }
+servers_are_renewed() { servers_have 59; }
 renew_all() { until_true ndb-cert refresh --now "$HOSTS"/{servers,shop,ann} && until_true servers_are_renewed; }
 
 setup_file() {
@@ -253,6 +255,7 @@ teardown_file() { stop_cluster; }
 @test "check warns of the end of the authority, which no successor outlasts" {
   cert renew node-{1,2,10,11} --days=100
   for id in 1 2 10 11; do mv "$CA/node-$id/ndb-node-cert" "$HOSTS/servers/node-$id"; done
+  until_true servers_have $((90 * 86400))
   until_true is_quiet
   pass $((41 * 86400))
   until_true warns "authority 'ndb authority' expires within 59 days"

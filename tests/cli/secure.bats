@@ -212,6 +212,7 @@ setup() {
 @test "check names the certificate of every server, and forgets that of one that has left" {
   warns_of() { [[ $(ndb-mgm check) == *"$1"* ]]; }
   forgets() { [[ $(ndb-mgm check) != *"$1"* ]]; }
+  has_joined() { ndb-mgm show --format=json | jq -e '.nodes[] | select(.id == 11) | .connected'; }
   ndb-config --print-config-ini >"$DIR/before.ini"
   mkdir "$DIR/second"
   printf '[ndb_mgmd]\nNodeId=11\nHostName=127.0.0.1\nPortNumber=%s\nDataDir=%s\n' "$(free_port)" "$DIR/second" |
@@ -221,6 +222,7 @@ setup() {
     --nodaemon >>"$DIR/second.log" 2>&1 3>&- &
   echo $! >"$DIR/second.started"
   until_true warns_of node-11
+  until_true has_joined # or the plan would not stop it
   ndb-converge --allow-shrink "$DIR/before.ini"
   until_true forgets node-11
   cert renew
