@@ -1,6 +1,7 @@
 #include "client/rebuilt_table.h"
 
 #include "store/text.h"
+#include "store/time_fraction.h"
 
 namespace ndb::client {
 namespace {
@@ -45,6 +46,8 @@ Error RebuiltTable::convert_value(std::uint16_t former_column, store::Value* val
   if (value->reference) return is_long(to.type) ? Error::ok : Error::value_out_of_range;
   if (value->is_null() || same_type(from, to)) return Error::ok;
   store::value_to_text(from, *value, &room.front());
+  std::string cut;
+  room.front() = std::string(store::cut_fraction(to, room.front(), &cut));
   return store::value_from_text(to, room.front(), value, &room.back());
 }
 

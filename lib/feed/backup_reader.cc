@@ -370,7 +370,7 @@ Failure BackupReader::each_rebuilt_row(const meta::Table& t, const TakeRow& take
   const meta::Table then = as_rebuilt(t, first_columns_.at(t.id));
   if (!store::RowShape::make(then))
     return {Error::bad_message, "the definition of table '" + t.name + "' in the archive is damaged"};
-  const store::RowConverter converter(*t.former, then);
+  const store::RowConverter converter(*t.former, then, store::Fractions::rounded);
   const Content& content = content_.at(t.id);
   return each_row(t.former->id, [&](Bytes image) {
     Writer converted;

@@ -33,8 +33,8 @@ Failure take_steps(Route& route, std::size_t last, Row* row) {
     const meta::Table& to = *route.steps[last].second;
     if (from.names(from.primary_key) != to.names(to.primary_key))
       return {Error::illegal_change, "it has another primary key"};
-    route.converters.try_emplace(range, store::RowConverter(from, to),
-                                 store::RowConverter(key_table(from), key_table(to)));
+    route.converters.try_emplace(range, store::RowConverter(from, to, store::Fractions::rounded),
+                                 store::RowConverter(key_table(from), key_table(to), store::Fractions::rounded));
   }
   const bool removes = row->image.empty();
   const auto& [rows, keys] = route.converters.at(range);

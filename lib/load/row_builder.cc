@@ -133,7 +133,7 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
   if (!hex) {
     Bytes text = f.text;
     if (c.type == meta::Type::tinyint) text = same_name(text, "true") ? "1" : same_name(text, "false") ? "0" : text;
-    if (options_.cuts_times && holds_time(c.type)) text = store::cut_fraction(text, c.scale, &scratch_[column]);
+    if (options_.cuts_times) text = store::cut_fraction(c, text, &scratch_[column]);
     if (options_.takes_error_members && c.domain == meta::Domain::enumeration && text == store::error_member(c.members))
       return values_[column] = store::Value::of_bytes(store::error_member(c.members)), true;
     if (store::value_from_text(c, text, &values_[column], &scratch_[column]) == Error::ok) return true;

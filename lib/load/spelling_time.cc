@@ -98,7 +98,7 @@ Spelling in_column_zone(const meta::Column& c, Spelling time, std::optional<std:
   store::Value v;
   std::string room, unused;
   if (time.text.substr(5, 2) == "00" || time.text.substr(8, 2) == "00" ||
-      store::value_from_text(c, store::cut_fraction(time.text, c.scale, &room), &v, &unused) != Error::ok)
+      store::value_from_text(c, store::cut_fraction(c, time.text, &room), &v, &unused) != Error::ok)
     return {};
   const std::int64_t written = v.i / kMicroseconds - (v.i % kMicroseconds < 0 ? 1 : 0);
   const auto utc = offset ? written - *offset : zone->to_utc(written);

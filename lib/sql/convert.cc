@@ -60,8 +60,7 @@ Error from_sqlite(const meta::Column& c, sqlite3_value* v, store::Value* out, st
   }
   if (kind == SQLITE_TEXT || kind == SQLITE_BLOB) {
     std::string cut;
-    const bool is_time = type.exact() && !type.number();
-    const Bytes text = is_time ? store::cut_fraction(text_of(v), c.scale, &cut) : text_of(v);
+    const Bytes text = store::cut_fraction(c, text_of(v), &cut);
     const Error e = store::value_from_text(c, text, out, scratch);
     if (e == Error::ok || kind == SQLITE_BLOB || type.exact()) return e;
     if (const auto n = type.kind == Kind::integer ? Number::parse(text_of(v)) : std::nullopt) {  // a DOUBLE would round

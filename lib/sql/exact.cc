@@ -108,7 +108,7 @@ std::optional<Number> exact_from_text(Kind kind, Bytes text) {
   const meta::Column c = column_of(kind == Kind::time ? meta::Type::time : meta::Type::timestamp, kMicroDigits);
   store::Value v;
   std::string scratch, cut;
-  if (store::value_from_text(c, store::cut_fraction(text, c.scale, &cut), &v, &scratch) != Error::ok) return {};
+  if (store::value_from_text(c, store::cut_fraction(c, text, &cut), &v, &scratch) != Error::ok) return {};
   return Number::scaled(v.i, kMicroDigits);
 }
 

@@ -10,6 +10,7 @@
 #include "store/domain.h"
 #include "store/long_value.h"
 #include "store/text.h"
+#include "store/time_fraction.h"
 
 namespace ndb::store {
 
@@ -43,10 +44,23 @@ Failure check_ascii(const meta::Column& from, const meta::Column& to, const Valu
   if (!is_ascii(to) || to.size_limit == 0 || has_fitted) return {};
   return LongValue::of(v.bytes)->bytes <= to.size_limit ? Failure{} : out_of_range(to);
 }
+
+bool would_round_up(const meta::Column& to, Bytes text) {
+  if (!has_fraction(to.type)) return false;
+  const Bytes surplus = surplus_digits(text, to.scale);
+  return !surplus.empty() && surplus.front() >= '5';
+}
+
+Failure too_many_digits(const meta::Column& to) {
+  return {Error::value_out_of_range,
+          fmt::format("column '{}': the type has too few digits for this fraction of a second; "
+                      "cut it first, with UPDATE and CAST",
+                      to.name)};
+}
 }  // namespace
 
-RowConverter::RowConverter(const meta::Table& from, const meta::Table& to)
-    : from_(*RowShape::make(from)), to_(*RowShape::make(to)) {
+RowConverter::RowConverter(const meta::Table& from, const meta::Table& to, Fractions fractions)
+    : from_(*RowShape::make(from)), to_(*RowShape::make(to)), fractions_(fractions) {
   for (const meta::Column& c : to.columns) sources_.push_back(from.column(c.name));
 }
 
@@ -123,6 +137,8 @@ Failure RowConverter::convert(Bytes image, Writer& out, const Value* last) const
                                : to.type == meta::Type::date ? text.find(' ')
                                                              : Bytes::npos;
       if (text.find_first_not_of("0.: ", rest) == Bytes::npos) text = text.substr(0, rest);
+      if (fractions_ == Fractions::unambiguous && would_round_up(to, text)) return too_many_digits(to);
+      if (fractions_ == Fractions::cut) text = cut_fraction(to, text, &texts.emplace_front());
     } else if (to.hidden) {
       text = texts.emplace_front(hidden_key_from(from_, image));
     } else if (to.default_value && to_.column(i).added == 0) {

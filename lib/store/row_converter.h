@@ -6,9 +6,18 @@
 
 namespace ndb::store {
 
+// What becomes of the fractions of a second that a column has no digits for.
+enum class Fractions : std::uint8_t {
+  cut,      // as InnoDB does
+  rounded,  // as the rebuilds of release 1.4 do, whose rows an archive or a feed may hold
+  // For a rebuild, in which clients of 1.4 may take part: a value fits only if it is the same both ways.
+  unambiguous,
+};
+
 class RowConverter {
  public:
-  RowConverter(const meta::Table& from, const meta::Table& to);  // REQUIRES: valid definitions
+  // REQUIRES: valid definitions
+  RowConverter(const meta::Table& from, const meta::Table& to, Fractions fractions = Fractions::cut);
   const RowShape& from() const { return from_; }
   const RowShape& to() const { return to_; }
   // The column of `from` that one of `to` comes from. REQUIRES: there is one.
@@ -21,6 +30,7 @@ class RowConverter {
 
   RowShape from_, to_;
   std::vector<int> sources_;  // by column of `to`; -1: none
+  Fractions fractions_;
 };
 
 // "(7, 'Oslo')"

@@ -36,6 +36,16 @@ numbers() { # TABLE ROWS
   sql 'DROP INDEX by_n; INSERT INTO u VALUES (0, 77, NULL)'
 }
 
+@test "MODIFY never rounds a time up" {
+  sql "CREATE TABLE late (id INT PRIMARY KEY, d DATETIME(6), s VARCHAR(30));
+    INSERT INTO late VALUES (1, '2020-12-31 23:59:59.9', '23:59:59.96'), (2, '2020-01-01 00:00:00.49', '00:00:00.14')"
+  refused 'ALTER TABLE late MODIFY d DATETIME' "column 'd'"
+  refused 'ALTER TABLE late MODIFY s TIME(1)' 'cut it first'
+  sql 'UPDATE late SET d = CAST(d AS DATETIME(0)), s = CAST(s AS TIME(1)) WHERE id = 1; ALTER TABLE late MODIFY d DATETIME, MODIFY s TIME(1)'
+  gives 'SELECT d, s FROM late WHERE id = 1' '2020-12-31 23:59:59,23:59:59.9'
+  gives 'SELECT d, s FROM late WHERE id = 2' '2020-01-01 00:00:00,00:00:00.1'
+}
+
 @test "columns, keys and placement change; values that do not fit are listed" {
   numbers c 2000
   [[ $(ndb-sql --dry-run --format=csv -e 'ALTER TABLE c DROP n') == *rebuild,2000,* ]]

@@ -122,7 +122,7 @@ TableRules::TableRules(const meta::Catalog& c, const meta::Table& t)
   const meta::Definition& next = t.alteration.target;
   if (!next) return;
   next_checks_.emplace(*next);
-  if (next->id != t.id) to_next_.emplace(t, *next);
+  if (next->id != t.id) to_next_.emplace(t, *next, store::Fractions::unambiguous);
   for (const TableId id : t.alteration.tables) filling_.push_back(derived(*next, *c.table(id)));
   mirrored_ = filling_.size() == 1 && filling_[0].table.id == next->id && same_keys(t, *next) && !t.has_long_values() &&
               !next->has_long_values();

@@ -252,8 +252,7 @@ Failure settle_column(meta::Column* c) {
     c->default_value = c->type == meta::Type::date ? "0000-00-00" : "0000-00-00 00:00:00";
   store::Value v;
   std::string scratch;
-  if (dated || c->type == meta::Type::time)
-    c->default_value = std::string(store::cut_fraction(*c->default_value, c->scale, &scratch));
+  c->default_value = std::string(store::cut_fraction(*c, *c->default_value, &scratch));
   if (store::value_from_text(*c, *c->default_value, &v, &scratch) != Error::ok || !fits(v.bytes))
     return wrong_column(*c, "its default " + literal(*c->default_value) + " is not a value of its type");
   if (c->domain != meta::Domain::plain) c->default_value = std::string(v.bytes);
