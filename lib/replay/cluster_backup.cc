@@ -12,6 +12,7 @@
 #include "archive/download.h"
 #include "client/side_table.h"
 #include "follow/pairs.h"
+#include "meta/load_mark.h"
 #include "meta/names.h"
 #include "objects/store.h"
 #include "objects/table_triggers.h"
@@ -29,6 +30,15 @@ namespace ndb::restore {
 
 static std::string loss_of(const RestoredObject& object) {
   return fmt::format("{} is not restored: {}", object.title, view::printable(object.obstacle));
+}
+
+static std::set<std::string> tables_amid_foreign_loads(const feed::BackupReader& reader) {
+  std::set<std::string> names;
+  for (const auto& [id, t] : reader.tables()) {
+    if (is_copy(t) && meta::marks_foreign_load(t, reader.about().cluster))
+      names.emplace(meta::without_copy_suffix(t.name));
+  }
+  return names;
 }
 
 Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t backup) {
@@ -53,8 +63,10 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   std::vector<TableId> emptied;
   if (!options_.restore_epoch) emptied = reader_.undo_loads(epoch_);  // otherwise the feed completes or undoes them
   std::vector<Candidate> tables;
+  const std::set<std::string> amid_loads = tables_amid_foreign_loads(reader_);
   const auto rewrite_of = [&](TableId id) {
     if (options_.restore_epoch) return feed::Rewrite::none;  // the feed completes the table
+    if (amid_loads.contains(reader_.tables().at(id).name)) return feed::Rewrite::doubtful;
     return epoch_ > reader_.epoch() ? reader_.rewrite_after_replay(id) : reader_.rewrite(id);
   };
   for (const auto& [id, t] : reader_.tables()) {

@@ -37,7 +37,7 @@ class BackupNames {
 // False: the table is left out, as it would be if its statement had failed.
 bool admits_unfinished(feed::Rewrite rewrite, const std::string& table, bool is_named, const admin::Client& tool,
                        Losses* losses) {
-  constexpr const char* kCause = "because the statement that creates it had not ended";
+  constexpr const char* kCause = "because the statement that fills it had not ended";
   if (rewrite == feed::Rewrite::filling && !is_named) {
     tool.note(fmt::format("warning: table '{}' is left out, {}", table, kCause));
     return false;

@@ -11,7 +11,10 @@ setup_file() {
   seq 9000 | sed "s/$/\t$(printf 'x%.0s' {1..3990})/" >"$DIR/rows"
   cat "$DIR/rows" - <<<$'5\tagain' >"$DIR/duplicate"
 }
-teardown_file() { stop_sql; }
+teardown_file() {
+  [ ! -d "$DIR/second" ] || ndb-sandbox destroy --dir="$DIR/second"
+  stop_sql
+}
 setup() {
   new_database
   on 1 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, body VARBINARY(4000))'
@@ -98,6 +101,25 @@ kill_data_nodes() {
   restores earlier 1 early --to-epoch="$before"
   restores replayed 0 early --to-epoch="$amid"
   restores ended 9000 amid --archive="$DIR/early" --to-epoch=latest
+}
+
+@test "a restore of a cluster that follows a load does not pass its part off as the table" {
+  follow() { ndb-changes --definitions --from="$begin" --table="$DB.followed" | ndb-apply -c "$second"; }
+  restore() { ndb-restore -c "$second" "$DIR/$1" --table="$DB.followed" --rename="$DB.followed:$DB.$1" "${@:2}"; }
+  begin=$(ndb-changes --from=now | tail -n 1 | jq .epoch)
+  second=$(ndb-sandbox start --dir="$DIR/second" --nodes=1 --replicas=1 --format=json 3>&- | jq -er .connectstring)
+  on 1 'CREATE TABLE followed LIKE t'
+  begin_until load.part_committed 1 "LOAD DATA INFILE '$DIR/rows' INTO TABLE followed"
+  follow
+  ndb-mgm -c "$second" backup start --wait --to="$DIR/part"
+  run restore part
+  [[ $status -ne 0 && $output == *'only a part of its rows'* ]]
+  restore part --accept-losses
+  resume 1
+  outcome
+  follow
+  ndb-mgm -c "$second" backup start --wait --to="$DIR/whole"
+  [[ $(restore whole 2>&1) == 'restored 9,000 rows'* ]]
 }
 
 @test "KILL, the death of the server and a crash of the cluster leave no row of a load" {
