@@ -3,7 +3,6 @@
 #include <rpl_filter.h>
 
 #include "binlog/copies.h"
-#include "binlog/logged_objects.h"
 #include "connections.h"
 #include "dictionary.h"
 #include "local_tables.h"
@@ -103,13 +102,15 @@ bool belongs_in_log(const meta::Database& database) {
   return !is_system_database(database.name) && binlog_filter->db_ok(database.name.c_str());
 }
 
-// A view, trigger or routine. A drop only empties its row, and the row of an event changes with each run.
+// A shared object or account. A drop only empties its row.
 std::optional<objects::ObjectName> logged_object_in(const feed::Change& change) {
   using objects::ObjectStore;
-  if (change.after.empty() || !ObjectStore::is_in(ObjectStore::Of::objects, *change.table->definition)) return {};
+  const meta::Table& table = *change.table->definition;
+  const bool is_account = ObjectStore::is_in(ObjectStore::Of::accounts, table);
+  if (!is_account && !ObjectStore::is_in(ObjectStore::Of::objects, table)) return {};
+  if (change.after.empty()) return {};
   objects::ObjectName name = ObjectStore::object_in(change.table->shape, change.after).first;
-  if (!binlog::is_logged_kind(name.kind) && name.kind != "TRIGGER") return {};
-  if (!binlog_filter->db_ok(name.database.c_str())) return {};
+  if (!is_account && !binlog_filter->db_ok(name.database.c_str())) return {};
   return name;
 }
 
@@ -123,6 +124,14 @@ OwnDefinitions::OwnDefinitions(LEX& statement)
 
 OwnDefinitions::~OwnDefinitions() { own_changes().end(number_, dictionary().catalog_version()); }
 
+// Each run of an event writes its row, but keeps its stamp. The first write that is seen counts as a change.
+bool MissedWrites::note_stamp(const objects::ObjectName& object, const feed::Change& change) {
+  if (!object.is_event()) return true;
+  const auto column = static_cast<std::uint16_t>(change.table->definition->column("stamp"));
+  const std::uint64_t stamp = change.table->shape.get(change.after, column).u;
+  return std::exchange(event_stamps_[object], stamp) != stamp;
+}
+
 std::string MissedWrites::find(const feed::Batch& batch) {
   for (const auto& connection : connections().all()) own_sessions_.insert(connection->options().session);
   for (const feed::Event& e : batch.events) {
@@ -133,9 +142,12 @@ std::string MissedWrites::find(const feed::Batch& batch) {
     if (database != nullptr && belongs_in_log(*database)) return fmt::format("database '{}'", database->name);
   }
   for (const feed::Change& change : batch.changes) {
-    if (change.operation >= feed::Operation::define || own_sessions_.contains(change.txn.session)) continue;
+    if (change.operation >= feed::Operation::define) continue;
+    const auto object = logged_object_in(change);
+    const bool changes_object = object && note_stamp(*object, change);
+    if (own_sessions_.contains(change.txn.session)) continue;
     if (belongs_in_log(*change.table->definition)) return fmt::format("table '{}'", change.table->definition->name);
-    if (const auto object = logged_object_in(change)) return object->title();
+    if (changes_object) return object->title();
   }
   return {};
 }

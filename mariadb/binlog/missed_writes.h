@@ -1,11 +1,13 @@
 // Without ndb_log_bin, a binary log has only the writes of its own server. These classes tell them from those of
 // others.
 #pragma once
+#include <map>
 #include <set>
 
 #include "server.h"
 
 #include "feed/batch.h"
+#include "objects/name.h"
 
 namespace ndb::mariadb {
 
@@ -29,7 +31,10 @@ class MissedWrites {
   std::string find(const feed::Batch& batch);
 
  private:
+  bool note_stamp(const objects::ObjectName& object, const feed::Change& change);  // true: the object has changed
+
   std::set<std::uint64_t> own_sessions_;
+  std::map<objects::ObjectName, std::uint64_t> event_stamps_;
 };
 
 }  // namespace ndb::mariadb

@@ -86,7 +86,7 @@ shut_down() {
   until_true has_reason "'$DB.t'"
 }
 
-@test "the databases, views, triggers and routines of another server are missed" {
+@test "the databases, objects and accounts of another server are missed" {
   local count=0
   while IFS='|' read -r statement subject; do
     on 1 "$statement"
@@ -100,7 +100,23 @@ DROP VIEW v|view '$DB.v'
 CREATE FUNCTION f() RETURNS INT RETURN 1|function '$DB.f'
 CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET @n = 1|trigger '$DB.g'
 DROP TRIGGER g|trigger '$DB.g'
+CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1|event '$DB.e'
+ALTER EVENT e DISABLE|event '$DB.e'
+DROP EVENT e|event '$DB.e'
+SET ndb_share_accounts = ON; CREATE USER ann|account 'ann'@'%'
+GRANT SELECT ON t TO ann|account 'ann'@'%'
+DROP USER ann|account 'ann'@'%'
 CASES
+}
+
+@test "a run of an event on another server is no incident" {
+  on 2 'CREATE DATABASE IF NOT EXISTS unlogged; CREATE TABLE unlogged.runs (n INT);
+    CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO INSERT INTO unlogged.runs VALUES (1)'
+  on 1 'SET GLOBAL event_scheduler = ON'
+  until_true gives 1 'SELECT count(*) > 1 FROM unlogged.runs' 1
+  on 1 'SET GLOBAL event_scheduler = OFF'
+  on 2 'DROP EVENT e'
+  has_had_no_incident
 }
 
 @test "a restart is an incident only if another has written meanwhile" {
