@@ -97,8 +97,8 @@ Failure ArchiveReplay::read(PartSource& segment, Bytes passphrase) {
           return {f.error, segment.name() + " is damaged: " + f.sentence()};
       } else if (h.epoch > epoch_ && h.epoch <= until_.epoch) {
         put_entry(open_, h, body);
-      } else if (h.kind == EntryKind::event && h.epoch <= backup_) {
-        take_earlier_(body);
+      } else if (h.epoch > seen_ && h.epoch <= backup_) {
+        take_earlier_(h, body);
       }
     }
   }
@@ -106,6 +106,8 @@ Failure ArchiveReplay::read(PartSource& segment, Bytes passphrase) {
 }
 
 Failure ArchiveReplay::complete(Epoch epoch, std::uint64_t time_ms, bool doubtful) {
+  seen_ = std::max(seen_, epoch);
+  if (until_.epoch == backup_) return {};
   if (time_ms > until_.time_ms) {
     reached_ = true;
     too_early_ = epoch <= backup_ || time_ms_ == 0;

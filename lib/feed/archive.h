@@ -54,10 +54,11 @@ class ArchiveReplay {
         epoch_(backup),
         reached_(until.epoch <= backup) {}
 
-  // For the events of the backup's epoch and earlier ones, as far as the segments have them.
-  void on_earlier_event(std::function<void(Bytes event)> take) { take_earlier_ = std::move(take); }
+  // For the entries of the backup's epoch and earlier ones, as far as the segments have them.
+  using TakeEarlier = std::function<void(const EntryHead& head, Bytes body)>;
+  void on_earlier_entry(TakeEarlier take) { take_earlier_ = std::move(take); }
   Failure read(PartSource& segment, Bytes passphrase);
-  bool wants_more() const { return !reached_ && !gap_; }
+  bool wants_more() const { return !gap_ && (!reached_ || lacks_earlier_entries()); }
   bool reached() const { return reached_; }  // it has passed on all entries up to the point
   bool gap() const { return gap_; }          // the segment after epoch() is missing
   bool too_early() const { return too_early_ || until_.epoch < backup_; }  // the point precedes the backup
@@ -68,13 +69,15 @@ class ArchiveReplay {
   bool changes_follow() const { return !open_.empty(); }  // between that epoch and the next one whose time is known
 
  private:
+  bool lacks_earlier_entries() const { return until_.epoch == backup_ && seen_ < backup_; }
   Failure complete(Epoch epoch, std::uint64_t time_ms, bool doubtful);
   const std::uint64_t cluster_;
   const Epoch backup_;
   const PointInTime until_;
   const Take take_;
-  std::function<void(Bytes event)> take_earlier_ = [](Bytes) {};
+  TakeEarlier take_earlier_ = [](const EntryHead&, Bytes) {};
   Epoch epoch_;
+  Epoch seen_ = 0;  // the last complete epoch in the segments so far; it may precede the backup
   std::uint64_t time_ms_ = 0, sure_ms_ = 0;
   bool reached_, gap_ = false, too_early_ = false, doubtful_ = false;
   Writer open_;  // entries of epochs that are not complete yet

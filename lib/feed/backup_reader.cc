@@ -229,7 +229,8 @@ void BackupReader::note_earlier_event(Bytes encoded) {
   Reader r(encoded);
   meta::SchemaEvent e;
   decode(r, &e);
-  if (r.done() && e.only_releases() && !e.held) is_held_[e.after->id] = false;
+  if (!r.done() || !e.only_releases() || e.held) return;
+  if (rewrite(e.after->id) != Rewrite::deleting) rewrites_.erase(e.after->id);
 }
 
 meta::TableIdentity BackupReader::identity(TableId table) const {

@@ -60,6 +60,7 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   time_ms_ = reader_.written_ms();
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
+  if (Failure f = options_.until ? find_outdated_triggers() : Failure{}) return f;
   std::vector<TableId> emptied;
   if (!options_.restore_epoch) emptied = reader_.undo_loads(epoch_);  // otherwise the feed completes or undoes them
   std::vector<Candidate> tables;
@@ -155,10 +156,19 @@ Result<std::uint64_t> ClusterBackup::newest_before(const feed::PointInTime& unti
 Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
   archive::ArchivePosition written;  // first: the archiver writes it after the segments
   if (written.read(options_.archive) || written.head.cluster != reader_.about().cluster) written = {};
-  feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until,
-                             [&](const feed::EntryHead& head, Bytes body) { return reader_.replay(head, body); });
-  replay.on_earlier_event([&](Bytes event) { reader_.note_earlier_event(event); });
-  if (Failure f = archive::replay_segments(options_.archive, options_.password, &replay)) {
+  const auto take = [&](const feed::EntryHead& head, Bytes body) {
+    Failure failure = reader_.replay(head, body);
+    if (!failure) trigger_tables_.note(head, body, reader_);
+    return failure;
+  };
+  feed::ArchiveReplay replay(reader_.about().cluster, reader_.epoch(), until, take);
+  replay.on_earlier_entry([&](const feed::EntryHead& head, Bytes body) {
+    if (head.kind == feed::EntryKind::event) reader_.note_earlier_event(body);
+    trigger_tables_.note(head, body, reader_);
+  });
+  // The backup's own epoch can do without the archive.
+  if (Failure f = archive::replay_segments(options_.archive, options_.password, &replay);
+      f && (until.epoch != reader_.epoch() || f.error == Error::feed_gap)) {
     if (!archive::is_damage(f) || replay.epoch() == reader_.epoch()) return f;
     return {f.error, fmt::format("{}; --to-epoch={} stops before that", f.sentence(), replay.epoch())};
   }
@@ -194,6 +204,14 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
                       when(std::max(replay.time_ms(), reader_.written_ms())),
                       gap ? fmt::format("; --to-epoch={} stops before that", epoch_)
                           : "; a running archive is some seconds behind")};
+}
+
+Failure ClusterBackup::find_outdated_triggers() {
+  auto objects = objects_in(reader_, kObjectsTable);
+  if (!objects) return objects.failure();
+  const Result<bool> has_followed = trigger_tables_.follow(reader_, &*objects);
+  if (has_followed) has_outdated_triggers_ = *has_followed;
+  return has_followed.failure();
 }
 
 Failure ClusterBackup::print_rows() {
@@ -234,7 +252,7 @@ bool ClusterBackup::picks_objects(const meta::Catalog& catalog) const {
   if (has(options_.exclude, table->name) || has(options_.exclude_databases, table->database)) return false;
   if (!restored_.contains(table->id)) return true;
   if (options_.restore_epoch) return false;  // the feed continues the whole table
-  if (options_.renames()) return true;
+  if (options_.renames() || has_outdated_triggers_) return true;
   if (share_) return false;  // a long definition lies in the parts of several nodes
   return options_.chooses() || (options_.data && catalog.table(table->name) != nullptr);
 }
@@ -244,7 +262,7 @@ Failure ClusterBackup::find_losses(client::Cluster& cluster, const std::set<std:
   if (!picks_objects_ || !writes_rows() || losses_.are_accepted()) return {};
   Options trial = options_;
   trial.dry_run = true;
-  const auto outcomes = ObjectRestorer(tool_, cluster, trial, reader_).run(selection_);
+  const auto outcomes = ObjectRestorer(tool_, cluster, trial, reader_, trigger_tables_).run(selection_);
   if (!outcomes) return outcomes.failure();
   for (const RestoredObject& object : *outcomes) {
     if (!object.obstacle.empty()) losses_.add(loss_of(object));
@@ -274,7 +292,7 @@ Failure ClusterBackup::each_value(std::uint32_t table, std::uint16_t column, con
 Failure ClusterBackup::restore_objects(client::Cluster& cluster) {
   if (!picks_objects_ || !(options_.schema || writes_rows())) return {};
   cluster.refresh();
-  ObjectRestorer restorer(tool_, cluster, options_, reader_);
+  ObjectRestorer restorer(tool_, cluster, options_, reader_, trigger_tables_);
   auto outcomes = restorer.run(selection_);
   if (!outcomes) return outcomes.failure();
   objects_ = std::move(*outcomes);

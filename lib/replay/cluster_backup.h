@@ -7,6 +7,7 @@
 #include "feed/backup_reader.h"
 #include "archive/part_files.h"
 #include "replay/restoration.h"
+#include "replay/trigger_tables.h"
 
 namespace ndb::restore {
 
@@ -26,6 +27,7 @@ class ClusterBackup final : public Restoration {
   Failure replay_archive(const feed::PointInTime& until);
   Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) override;
   Failure each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) override;
+  Failure find_outdated_triggers();
   Failure print_rows();
   bool picks_objects(const meta::Catalog& catalog) const;
   Failure restore_definitions();
@@ -54,6 +56,8 @@ class ClusterBackup final : public Restoration {
 
   std::vector<archive::FilePart> files_;
   feed::BackupReader reader_;
+  TriggerTables trigger_tables_;
+  bool has_outdated_triggers_ = false;  // their rows do not name their tables as they are
   bool picks_objects_ = false;
 };
 

@@ -67,6 +67,7 @@ Result<std::vector<RestoredObject>> ObjectRestorer::run(const Selection& selecti
 Failure ObjectRestorer::choose(const Selection& selection) {
   auto all = objects_in(backup_, kObjectsTable);
   if (!all) return all.failure();
+  if (Failure failure = triggers_.follow(backup_, &*all).failure()) return failure;
   Renaming renaming;
   std::map<std::pair<std::string, std::string>, const Destination*> tables;
   for (const auto& [id, t] : backup_.tables()) {

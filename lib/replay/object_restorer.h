@@ -3,13 +3,15 @@
 #pragma once
 #include "replay/object_table.h"
 #include "replay/restoration.h"
+#include "replay/trigger_tables.h"
 
 namespace ndb::restore {
 
 class ObjectRestorer {
  public:
-  ObjectRestorer(admin::Client& tool, client::Cluster& cluster, const Options& options, feed::BackupReader& backup)
-      : tool_(tool), cluster_(cluster), options_(options), backup_(backup) {}
+  ObjectRestorer(admin::Client& tool, client::Cluster& cluster, const Options& options, feed::BackupReader& backup,
+                 const TriggerTables& triggers)
+      : tool_(tool), cluster_(cluster), options_(options), backup_(backup), triggers_(triggers) {}
 
   Result<std::vector<RestoredObject>> run(const Selection& selection);
   const std::vector<std::string>& warnings() const { return warnings_; }  // of those that are restored
@@ -28,6 +30,7 @@ class ObjectRestorer {
   client::Cluster& cluster_;
   const Options& options_;
   feed::BackupReader& backup_;
+  const TriggerTables& triggers_;
   std::vector<SqlObject> chosen_;  // in their new places
   std::optional<client::Table> marks_;
   std::vector<RestoredObject> outcomes_;

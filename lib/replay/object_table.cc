@@ -26,9 +26,18 @@ std::array<store::Value, 3> object_key(const SqlObject& o) {
 
 }  // namespace
 
+bool is_object_table(const meta::Table& t, std::string_view name) {
+  return t.database == "mysql" && t.name == name && has_object_columns(t);
+}
+
+SqlObject name_of_object(const store::RowShape& shape, Bytes image) {
+  const auto text = [&](std::uint16_t column) { return std::string(shape.get(image, column).bytes); };
+  return {text(kObjectKind), text(kObjectPlace), text(kObjectName), {}, shape.get(image, kObjectWritten).u};
+}
+
 const meta::Table* object_table_in(const feed::BackupReader& backup, std::string_view name) {
   for (const auto& [id, t] : backup.tables()) {
-    if (t.database == "mysql" && t.name == name && has_object_columns(t)) return &t;
+    if (is_object_table(t, name)) return &t;
   }
   return nullptr;
 }
@@ -41,10 +50,9 @@ Result<std::vector<SqlObject>> objects_in(feed::BackupReader& backup, std::strin
   if (!parts) return parts.failure();
   const store::RowShape shape = *store::RowShape::make(*t);
   const Failure failure = backup.each_row_once(t->id, [&](Bytes image) -> Failure {
-    const auto text = [&](std::uint16_t column) { return std::string(shape.get(image, column).bytes); };
     const store::Value state = shape.get(image, kObjectState);
     if (state.is_null()) return {};
-    SqlObject object{text(kObjectKind), text(kObjectPlace), text(kObjectName), {}, shape.get(image, kObjectWritten).u};
+    SqlObject object = name_of_object(shape, image);
     if (state.reference) {
       const store::LongValue value = *store::LongValue::of(state.bytes);
       auto& own = (*parts)[value.id];

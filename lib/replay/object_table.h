@@ -11,6 +11,8 @@ namespace ndb::restore {
 inline constexpr const char *kObjectsTable = "mysql.ndb_objects", *kAccountsTable = "mysql.ndb_accounts",
                             *kMarksTable = "mysql.ndb_triggered";
 
+bool is_object_table(const meta::Table& t, std::string_view name);    // it also has the engine's columns
+SqlObject name_of_object(const store::RowShape& shape, Bytes image);  // of a row; without its state
 // Null: the backup has no such table with the engine's columns.
 const meta::Table* object_table_in(const feed::BackupReader& backup, std::string_view name);
 // Without dropped objects. The state is empty where the backup's parts hold only some of it.

@@ -51,7 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   feed::BackupReader later;
   feed::ArchiveReplay replay(head.cluster, end.since, {},
                              [&](const feed::EntryHead& h, Bytes body) { return later.replay(h, body); });
-  replay.on_earlier_event([&](Bytes event) { later.note_earlier_event(event); });
+  replay.on_earlier_entry([&](const feed::EntryHead&, Bytes body) { later.note_earlier_event(body); });
   (void)replay.read(part, {});
   return 0;
 }

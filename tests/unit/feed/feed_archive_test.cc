@@ -20,14 +20,16 @@ TEST_CASE("a replay keeps the events that its backup includes apart from the lat
 
   std::vector<std::uint64_t> earlier, later;
   const auto number_of = [](Bytes event) { return Reader(event).u64(); };
-  ArchiveReplay replay(kCluster, 2, {.epoch = 3}, [&](const EntryHead&, Bytes event) {
+  const Epoch until = GENERATE(Epoch{2}, Epoch{3});
+  ArchiveReplay replay(kCluster, 2, {.epoch = until}, [&](const EntryHead&, Bytes event) {
     later.push_back(number_of(event));
     return Failure{};
   });
-  replay.on_earlier_event([&](Bytes event) { earlier.push_back(number_of(event)); });
-  REQUIRE(!replay.read(part, {}));
+  replay.on_earlier_entry([&](const EntryHead&, Bytes event) { earlier.push_back(number_of(event)); });
+  for (int overlapping = 0; overlapping < 2; overlapping++) REQUIRE(!replay.read(part, {}));
+  CHECK(replay.reached());
   CHECK(earlier == std::vector<std::uint64_t>{1, 2});
-  CHECK(later == std::vector<std::uint64_t>{3});
+  CHECK(later == (until == 2 ? std::vector<std::uint64_t>{} : std::vector<std::uint64_t>{3}));
 }
 
 }  // namespace ndb::feed

@@ -1,0 +1,130 @@
+#!/usr/bin/env bats
+# A restore to each epoch of a history gives the tables, rows and triggers from before or after a statement.
+load ../cli/cluster
+load engine
+load engine_beside
+
+setup_file() { start_sql --nodes=1 --sql-servers=1; }
+teardown_file() { stop_sql; }
+setup() {
+  new_database
+  on 1 "CREATE TABLE IF NOT EXISTS main.clock (n INT PRIMARY KEY);
+    CREATE TABLE a (id INT PRIMARY KEY, n INT); INSERT INTO a VALUES (1, 1), (2, 2);
+    CREATE TABLE b LIKE a; INSERT INTO b VALUES (3, 3);
+    CREATE TRIGGER of_a BEFORE INSERT ON a FOR EACH ROW SET NEW.n = 10;
+    CREATE TRIGGER of_b BEFORE INSERT ON b FOR EACH ROW SET NEW.n = 20"
+  archive start
+  FIRST=$(back_up | last_epoch)
+  state_of "$DB" >"$DIR/states"
+}
+teardown() {
+  resume 1
+  archive stop || true
+  on 1 "DROP DATABASE $DB"
+  ndb-sandbox destroy --dir="$DIR/other" 2>/dev/null || true
+}
+
+archive() { ndb-mgm backup archive "$1" --to="$DIR/$DB"; }
+last_epoch() { grep -o 'epoch [0-9]*' | tail -n 1 | tr -dc 0-9 | grep .; } # that a message names
+end_epoch() { ndb-sql -e 'REPLACE INTO clock VALUES (1)' >/dev/null; }
+back_up() { ndb-mgm backup start --wait --to="$DIR/$DB"; }
+
+# state_of DATABASE: in one line.
+state_of() {
+  local table queries="SELECT trigger_name, event_object_table FROM information_schema.triggers
+                       WHERE trigger_schema = '$1' ORDER BY 1;"
+  for table in $(DB=$1 on 1 'SHOW TABLES'); do queries+="SELECT '$table:'; SELECT * FROM \`$table\` ORDER BY 1;"; done
+  DB=$1 on 1 "$queries" | tr '\t' ' ' | paste -sd ';'
+}
+
+# step STATEMENT [POINT..]: an epoch ends at each of these stop points, or $AT_POINTS runs.
+step() {
+  local point paused="SELECT count(*) FROM information_schema.processlist WHERE state LIKE 'Paused%'"
+  begin_until "${2:-change.committed}" 1 "$1"
+  "${AT_POINTS:-end_epoch}"
+  for point in "${@:3}"; do
+    on 1 "SET GLOBAL ndb_pause_at = '$point'"
+    until_true gives 1 "$paused" 1 >/dev/null
+    "${AT_POINTS:-end_epoch}"
+  done
+  resume 1
+  outcome
+  [ -z "$OUTCOME" ] || { echo "$1: $OUTCOME" && return 1; }
+  end_epoch
+  state_of "$DB" >>"$DIR/states"
+}
+
+# As with InnoDB, CREATE OR REPLACE first drops the table. may_lack TABLE ROWS TRIGGER: that state may come next.
+may_lack() { tail -n 1 "$DIR/states" | sed "s/;$1:;$2//; s/$3 $1;//" | tee -a "$DIR/states" >/dev/null; }
+
+# The states come in their order, and the last one comes. Only a table that is still being filled draws a warning.
+restores_every_epoch() {
+  local epoch last state place reached=1 copy=${DB}_copy
+  last=$(archive stop | last_epoch)
+  for ((epoch = FIRST; epoch <= last; epoch++)); do
+    echo "epoch $epoch"
+    ndb-restore --quiet "$DIR/$DB" --to-epoch=$epoch --include-databases="$DB" --rewrite-database="$DB,$copy" \
+      >/dev/null 2>"$DIR/said" || { cat "$DIR/said" && return 1; }
+    sed -i '/the archive has later commits/d' "$DIR/said"
+    state=$(state_of "$copy")
+    place=$(tail -n +$reached "$DIR/states" | grep -nxFm 1 "$state") || { echo "$state" && cat "$DIR/states" && return 1; }
+    reached=$((reached + ${place%%:*} - 1))
+    if grep -v "table '$DB.${FILLED:-}' is left out" "$DIR/said"; then return 1; fi
+    [[ ! -s $DIR/said || $state != *"$FILLED:"* ]]
+    on 1 "DROP DATABASE $copy"
+  done
+  [ "$state" = "$(tail -n 1 "$DIR/states")" ]
+}
+
+@test "triggers stay with their tables at every epoch of a swap" {
+  step 'RENAME TABLE a TO spare, b TO a, spare TO b'
+  restores_every_epoch
+}
+
+# bats test_tags=long
+@test "every epoch of copies, renames, replacements and TRUNCATE" {
+  step 'ALTER TABLE a MODIFY n VARCHAR(9), ADD CHECK (id > 0), ALGORITHM=COPY' copy.begun copy.filled alter.committed
+  step 'ALTER TABLE a RENAME c, ADD m INT DEFAULT 5, ALGORITHM=COPY' copy.begun copy.filled alter.committed
+  step 'ALTER TABLE c RENAME a, MODIFY m BIGINT' alter.committed
+  step 'RENAME TABLE a TO spare, b TO a, spare TO b'
+  step 'TRUNCATE a'
+  step 'RENAME TABLE a TO c'
+  step 'CREATE TRIGGER later AFTER DELETE ON c FOR EACH ROW SET @n = 1' objects.before_commit
+  FILLED=a
+  step 'CREATE TABLE a (PRIMARY KEY (id)) SELECT id, m AS n FROM b' change.committed create.filled
+  step 'CREATE TRIGGER of_new BEFORE UPDATE ON a FOR EACH ROW SET NEW.n = 30' objects.before_commit
+  may_lack a '1 5;2 5' of_new
+  step 'CREATE OR REPLACE TABLE a (PRIMARY KEY (id)) SELECT id + 5 AS id FROM b' change.committed create.filled
+  may_lack b '1 1 5;2 2 5' of_a
+  step 'CREATE OR REPLACE TABLE b (id INT PRIMARY KEY)'
+  step 'RENAME TABLE c TO old, b TO c'
+  step 'DROP TABLE old'
+  restores_every_epoch
+}
+
+# bats test_tags=long
+@test "every epoch after backups that were made within statements" {
+  AT_POINTS=back_up FILLED=c
+  step 'RENAME TABLE a TO spare, b TO a, spare TO b'
+  step 'ALTER TABLE a RENAME d, ADD m INT DEFAULT 5, ALGORITHM=COPY' copy.filled alter.committed
+  step 'CREATE TABLE c (PRIMARY KEY (id)) SELECT id FROM b' create.filled
+  step 'DROP TABLE b'
+  restores_every_epoch
+}
+
+# bats test_tags=long
+@test "a whole restore into an empty cluster has the triggers of a swap that is under way" {
+  begin_until change.committed 1 'RENAME TABLE a TO spare, b TO a, spare TO b'
+  end_epoch
+  archive stop
+  resume 1
+  outcome
+  state=$(state_of "$DB")
+  ndb-sandbox start --dir="$DIR/other" --nodes=1 --sql-servers=1 3>&-
+  (
+    eval "$(ndb-sandbox env --dir="$DIR/other")"
+    ndb-restore "$DIR/$DB" --to-epoch=latest
+    [ "$(state_of "$DB")" = "$state" ]
+    gives 1 'INSERT INTO b VALUES (7, 0); SELECT n FROM b WHERE id = 7' 10
+  )
+}
