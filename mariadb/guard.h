@@ -37,7 +37,7 @@ auto guarded(const Work& work, Failed... failed) -> decltype(work()) {
 }
 
 // Each puts the guard around the calls that are set.
-void guard_engine(handlerton* engine);  // the engine under each of its names
+void guard_engine(handlerton* engine);
 void guard_info_engine(handlerton* engine);
 
 template <st_mysql_audit& kPlugin>

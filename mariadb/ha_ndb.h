@@ -184,6 +184,6 @@ class ha_ndb : public CostedHandler {
   key_map clustered_keys_{0};
 };
 
-int drop_table(handlerton* engine, const char* path);
+int drop_table(const char* path);
 
 }  // namespace ndb::mariadb

@@ -189,7 +189,7 @@ int ha_ndb::start_stmt(THD* thd, thr_lock_type type) {
   const bool writes_child = type >= TL_FIRST_WRITE && !definition().foreign.empty();
   if (writes_child && !pass_gates_of_parents(thd, definition())) return kReported;
   Session& session = Session::of(thd);
-  if (const Failure failure = session.join(ht)) return report(thd, failure);
+  if (const Failure failure = session.join()) return report(thd, failure);
   if (const Failure failure = session.log_position().check_definition(definition())) return report(thd, failure);
   if (const Failure failure = type >= TL_FIRST_WRITE ? session.will_write() : Failure{}) return report(thd, failure);
   if (const Failure failure = lock_.choose(thd, cluster_table())) return report(thd, failure);

@@ -7,6 +7,7 @@
 #include "durability.h"
 #include "disk_data.h"
 #include "duty_thread.h"
+#include "engine_alias.h"
 #include "errors.h"
 #include "file_list.h"
 #include "group_handler.h"
@@ -70,8 +71,8 @@ void set_calls(handlerton* engine) {
   engine->check_version = [](handlerton*, const char*, const LEX_CUSTRING* version, ulonglong) {
     return guarded([&] { return cluster_has_definition(view_of(version->str, version->length)) ? 0 : 1; }, 1);
   };
-  engine->drop_table = [](handlerton* h, const char* path) {
-    return is_temporary_path(path) ? drop_temporary_table(path) : drop_table(h, path);
+  engine->drop_table = [](handlerton*, const char* path) {
+    return is_temporary_path(path) ? drop_temporary_table(path) : drop_table(path);
   };
   engine->drop_database = drop_database;
   engine->discover_table = discover_table;
@@ -106,6 +107,8 @@ int start_ndbcluster(void* handle) {
   set_calls(ndbcluster_hton);
   ndbcluster_hton->close_connection = transaction_call([](THD* thd) { return Session::close(thd), 0; });
   ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
+    static bool has_joined = false;
+    if (std::exchange(has_joined, true)) return 0;
     contain(durability::start);
     list_transactions(true);
     contain(log_ineffective_settings);
@@ -116,16 +119,19 @@ int start_ndbcluster(void* handle) {
   ndbcluster_hton->flush_logs = [](handlerton*) { return durability::flush(), false; };
   ndbcluster_hton->pre_shutdown = [] { contain(leave_cluster); };
   ndbcluster_hton->start_consistent_snapshot =
-      transaction_call([](THD* thd) { return Session::of(thd).begin_snapshot(ndbcluster_hton), 0; });
+      transaction_call([](THD* thd) { return Session::of(thd).begin_snapshot(), 0; });
   guard_engine(ndbcluster_hton);
+  start_aliased_engine();
+  return 0;
+}
+
+int stop_ndbcluster(void*) {
+  stop_aliased_engine();
   return 0;
 }
 
 // This plugin has the variables ndb_*, so it is the one that connects.
 int start_ndb(void* handle) {
-  ndb_hton = static_cast<handlerton*>(handle);
-  set_calls(ndb_hton);
-  guard_engine(ndb_hton);
   const auto start = [] {
     silence_new_sessions();
     add_mysql_collations();
@@ -138,7 +144,9 @@ int start_ndb(void* handle) {
     backlog().start();
     connections().start();
   };
-  return contain(start) ? 0 : 1;
+  if (!contain(start)) return 1;
+  start_alias(static_cast<handlerton*>(handle));
+  return 0;
 }
 
 int stop_ndb(void*) {
@@ -155,6 +163,7 @@ int stop_ndb(void*) {
     report_partitioned_tables(false);
     remove_mysql_collations();
   });
+  stop_alias();
   return 0;
 }
 
@@ -177,7 +186,7 @@ using namespace ndb::mariadb;  // NOLINT
 // clang-format off
 maria_declare_plugin(ndb)
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbcluster", "Tables in a replicated in-memory cluster",
-         start_ndbcluster),
+         start_ndbcluster, stop_ndbcluster),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndb", "The same as ndbcluster", start_ndb, stop_ndb,
          status_variables, settings::variables()),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",

@@ -27,8 +27,14 @@ class PositionTables {
   PositionTables& operator=(const PositionTables&) = delete;
 
   bool is_loaded() const { return state_.loaded; }
-  bool is_complete() const { return !table_of(ndbcluster_hton).empty() && !table_of(ndb_hton).empty(); }
-  std::string any_table() const { return std::string(std::max(table_of(ndbcluster_hton), table_of(ndb_hton))); }
+  // Empty: the engine has none yet.
+  std::string own_table() const {
+    for (const auto* entry = state_.gtid_pos_tables.load(); entry != nullptr; entry = entry->next) {
+      if (entry->table_hton == ndbcluster_hton && entry->state == rpl_slave_state::GTID_POS_AVAILABLE)
+        return std::string(view_of(entry->table_name));
+    }
+    return {};
+  }
 
   // If gtid_pos_auto_engines names the engine, MariaDB would create a table itself.
   void take_over_creation() {
@@ -39,26 +45,15 @@ class PositionTables {
     }
   }
 
-  // Both names of the engine share one transaction, and so one table.
   void use(const std::string& table) {
+    if (!own_table().empty()) return;
     LEX_CSTRING name{table.c_str(), table.size()};
-    for (handlerton* engine : {ndbcluster_hton, ndb_hton}) {
-      if (!table_of(engine).empty()) continue;
-      auto* entry = state_.alloc_gtid_pos_table(&name, engine, rpl_slave_state::GTID_POS_AVAILABLE);
-      if (entry == nullptr) throw std::bad_alloc();
-      state_.add_gtid_pos_table(entry);
-    }
+    auto* entry = state_.alloc_gtid_pos_table(&name, ndbcluster_hton, rpl_slave_state::GTID_POS_AVAILABLE);
+    if (entry == nullptr) throw std::bad_alloc();
+    state_.add_gtid_pos_table(entry);
   }
 
  private:
-  std::string_view table_of(const handlerton* engine) const {
-    for (const auto* entry = state_.gtid_pos_tables.load(); entry != nullptr; entry = entry->next) {
-      if (entry->table_hton == engine && entry->state == rpl_slave_state::GTID_POS_AVAILABLE)
-        return view_of(entry->table_name);
-    }
-    return {};
-  }
-
   rpl_slave_state& state_ = *rpl_global_gtid_slave_state;
 };
 
@@ -74,7 +69,7 @@ Failure create_position_table(const std::string& name) {
 }
 
 Failure adopt_position_table() {
-  std::string name = PositionTables().any_table();
+  std::string name = PositionTables().own_table();
   if (name.empty()) {  // replicas of different primaries may have the same server_id
     name = fmt::format("{}{}_{}", kPositionPrefix, global_system_variables.server_id, hex(os::random_seed()));
     if (Failure f = create_position_table(name)) return f;
@@ -99,12 +94,16 @@ Failure keep_position_in_cluster(THD* thd) {
   if (thd->rgi_slave->rli->mi->using_gtid == Master_info::USE_GTID_NO) warn_of_repeats(thd);
   static std::mutex mutex;
   const std::lock_guard lock(mutex);
-  if (PositionTables().is_complete()) return {};
+  static std::string adopted;  // the file names it
+  if (!adopted.empty() && PositionTables().own_table() == adopted) return {};
   PositionTables().take_over_creation();
   const Failure failure = adopt_position_table();
-  if (!failure) return {};
-  return {failure.error,
-          "the replica cannot create the table for its position in the database mysql: " + failure.sentence()};
+  if (failure) {
+    return {failure.error,
+            "the replica cannot create the table for its position in the database mysql: " + failure.sentence()};
+  }
+  adopted = PositionTables().own_table();
+  return {};
 }
 
 // Only scan_all_gtid_slave_pos_table() and DROP DATABASE list a database under this lock.

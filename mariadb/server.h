@@ -27,12 +27,8 @@ std::vector<std::reference_wrapper<T>> items_of(const List<T>& list) {
   return items;
 }
 
-// The engine has two names, and MariaDB takes them for two engines. Both share one state.
-inline handlerton* ndbcluster_hton = nullptr;
-inline handlerton* ndb_hton = nullptr;
-inline bool is_ours(const handlerton* engine) {
-  return engine != nullptr && (engine == ndbcluster_hton || engine == ndb_hton);
-}
+inline handlerton* ndbcluster_hton = nullptr;  // of both names (hooks/engine_alias.h)
+inline bool is_ours(const handlerton* engine) { return engine != nullptr && engine == ndbcluster_hton; }
 
 // The cluster also stores a virtual column that is in an index.
 inline bool is_stored(const Field& field) {

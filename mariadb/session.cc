@@ -75,7 +75,7 @@ void Session::will_lock() {
   listed_.will_lock();
 }
 
-Failure Session::join(handlerton* engine) {
+Failure Session::join() {
   statement_.open();
   const bool begins = !in_statement_;
   if (begins) {
@@ -95,8 +95,8 @@ Failure Session::join(handlerton* engine) {
     has_failed_statement_ = false;
   }
   if (thd_->transaction->xid_state.is_explicit_XA()) let_log_prepare_last(thd_);
-  trans_register_ha(thd_, false, engine, 0);
-  if (in_transaction()) trans_register_ha(thd_, true, engine, 0);
+  trans_register_ha(thd_, false, ndbcluster_hton, 0);
+  if (in_transaction()) trans_register_ha(thd_, true, ndbcluster_hton, 0);
   return begins ? snapshot_isolation::begin_statement(thd_, x_) : Failure{};
 }
 
@@ -115,8 +115,11 @@ handler::WriteBuffer& Session::source_buffer() {
 }
 
 // Every engine gets this call, so a failure must wait for a statement that uses a table of this one.
-void Session::begin_snapshot(handlerton* engine) {
-  trans_register_ha(thd_, true, engine, 0);
+void Session::begin_snapshot() {
+  for (const Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
+    if (is_ours(engine->ht())) return;  // under its other name
+  }
+  trans_register_ha(thd_, true, ndbcluster_hton, 0);
   if (x_.active()) return;
   snapshot_failure_ = connections().in_contact() ? connect() : Failure{Error::unreachable, connections().trouble()};
   if (snapshot_failure_) return;
@@ -312,8 +315,7 @@ Failure Session::commit_writes(bool ends_transaction) {
 int Session::prepare_xa() {
   bool has_written = x_.writes().has_changes();
   for (Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
-    const bool is_this_engine = engine->ht() == ndbcluster_hton || engine->ht() == ndb_hton;
-    if (is_this_engine && engine->is_trx_read_write()) has_written = true;
+    if (is_ours(engine->ht()) && engine->is_trx_read_write()) has_written = true;
   }
   if (has_written) return report(thd_, unsupported("XA PREPARE after a write; use XA COMMIT .. ONE PHASE"));
   return commit(true);

@@ -45,11 +45,11 @@ class Session {
   std::optional<HeldAnswer>& held_answer() { return held_answer_; }
   bool in_transaction() const;  // one of several statements
 
-  Failure join(handlerton* engine);                                                // a statement uses a table
+  Failure join();                                                                  // a statement uses a table
   bool shares_batch_with_triggers() const { return shares_batch_with_triggers_; }  // the outermost statement does
   void add_writer(TableWriter* writer) { writers_.push_back(writer); }
   void remove_writer(TableWriter* writer) noexcept { std::erase(writers_, writer); }
-  void begin_snapshot(handlerton* engine);
+  void begin_snapshot();
   LogPosition& log_position() { return log_position_; }
 
   Result<std::shared_ptr<client::Cluster>> connection();

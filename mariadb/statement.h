@@ -45,6 +45,7 @@ struct StatementNotes {
   std::shared_ptr<ObjectReport> object_report;  // made before MariaDB has changed the objects
   std::shared_ptr<void> event_pause;
   std::shared_ptr<const meta::Catalog> before_drop;  // DROP DATABASE has dropped the cluster's part at once
+  std::string refused_drop;                          // the path of its table
   bool has_claimed_names = false;
   bool is_object_change_prepared = false;
   bool has_waited_for_lease = false;  // in vain

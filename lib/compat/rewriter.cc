@@ -21,23 +21,16 @@ class DefinitionReader {
 
   struct Found {
     std::string_view reorganize, partition;  // empty: it is not that statement
-    std::vector<std::string_view> engines;
   };
   Found read() {
-    const bool alters = take({"ALTER"});
-    if (!alters && !take({"CREATE"})) return {};
-    while (take({"ONLINE", "IGNORE", "OR", "REPLACE", "TEMPORARY"})) {
+    if (!take({"ALTER"})) return {};
+    while (take({"ONLINE", "IGNORE"})) {
     }
     if (!take({"TABLE"})) return {};
-    while (take({"IF", "NOT", "EXISTS"})) {
+    while (take({"IF", "EXISTS"})) {
     }
     if (!take_name() || (take({"."}) && !take_name())) return {};
-    const std::size_t options = at_;
-    if (alters && read_reorganisation()) return found_;
-    found_ = {};
-    at_ = options;
-    read_engines();
-    return found_;
+    return read_reorganisation() ? found_ : Found{};
   }
 
  private:
@@ -68,20 +61,6 @@ class DefinitionReader {
       }
     } while (take({","}));
     return at_ == tokens_.size();
-  }
-
-  // Among the options of the table or of a partition. Elsewhere, `engine` and `ndb` may be columns.
-  void read_engines() {
-    std::vector<bool> has_options{true};  // by depth of parentheses
-    for (; at_ < tokens_.size(); at_++) {
-      if (is({"SELECT", "ORDER"}, at_) || (is({"VALUES"}, at_) && has_options.size() == 1)) return;
-      if (is({"("}, at_)) has_options.push_back(is({"PARTITION", "SUBPARTITION"}, at_ + 1));
-      if (is({")"}, at_) && has_options.size() > 1) has_options.pop_back();
-      const bool is_column = is({"CHANGE", "COLUMN", "EXISTS", ".", "@"}, at_ - 1);
-      if (!has_options.back() || !is({"ENGINE"}, at_) || is_column) continue;
-      const std::size_t name = at_ + (is({"="}, at_ + 1) ? 2 : 1);
-      if (is({"NDB"}, name)) found_.engines.push_back(tokens_[name].text);
-    }
   }
 
   const std::vector<MariaDbTokens::Token>& tokens_;
@@ -135,7 +114,6 @@ class QueryEditor {
       replace_padded(found.reorganize, "FORCE");
       replace_padded(found.partition, "");
     }
-    for (std::size_t i = 0; alone && i < found.engines.size(); i++) replace(found.engines[i], "NDBCLUSTER");
     for (const auto& [word, value] : column_clauses(statement, lexis)) {
       const std::string_view both(word.begin(), value.end());
       if (!same_name(word, "STORAGE") || same_name(value, "DEFAULT")) {

@@ -1,7 +1,6 @@
 // Gives the statements of NDB that MariaDB takes badly their plain spelling:
 //
 //   ALTER [ONLINE] TABLE t [ALGORITHM=.., LOCK=..,] REORGANIZE PARTITION   ->   the same with FORCE
-//   ENGINE [=] NDB, in CREATE TABLE and ALTER TABLE                        ->   ENGINE [=] NDBCLUSTER
 //   STORAGE DISK or MEMORY of a column; its COLUMN_FORMAT                  ->   `STORAGE`=DISK; nothing
 //   CREATE, ALTER or DROP of a TABLESPACE or a LOGFILE GROUP               ->   SET ndb_disk_data = the statement
 //   PARTITION BY KEY () of an NDB table without a key                      ->   nothing
@@ -10,8 +9,8 @@
 //
 // Literals, quoted names and comments stay as they are. In the comments that MariaDB executes, only the clauses of
 // columns change. Where the tokens of a query are in doubt, the rest of it stays, too. A query with a semicolon keeps
-// its length, because MariaDB has noted its end before a plugin sees it. The engine's name and statements about
-// tablespaces are then left alone. The exception is a query that consists of one CREATE PROCEDURE.
+// its length, because MariaDB has noted its end before a plugin sees it. Statements about tablespaces are then left
+// alone. The exception is a query that consists of one CREATE PROCEDURE.
 #pragma once
 #include <optional>
 #include <string>

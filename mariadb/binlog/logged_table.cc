@@ -29,10 +29,6 @@ Result<std::unique_ptr<LoggedTable>> LoggedTable::open(THD* thd, const meta::Tab
 
 bool LoggedTable::open_form(THD* thd) {
   const ServerImage image = current_image(definition_);
-  // As in a discovery, the share takes a reference of its own if it succeeds.
-  plugin_ref engine = ha_lock_engine(nullptr, image.short_name ? ndb_hton : ndbcluster_hton);
-  SCOPE_EXIT([&] { plugin_unlock(nullptr, engine); });
-  share_.db_plugin = engine;
   if (define_share(thd, &share_, definition_, image.frm) != 0) {
     share_.db_plugin = nullptr;
     return false;

@@ -85,7 +85,7 @@ void publish_database_of_new_object(THD* thd, const std::string& name) {
 }
 
 Failure drop_database_first(THD* thd, const std::string& name) {
-  if (!has_trait(*thd->lex, kMayDropDatabase)) return {};
+  if (!has_trait(*thd->lex, kMayDropDatabase) || notes_of(thd).before_drop) return {};
   SchemaClient schema(thd);
   if (Failure failure = is_listed_database(name) ? schema.reach() : Failure{}) return failure;
   const auto catalog = dictionary().catalog();

@@ -170,7 +170,6 @@ Result<std::shared_ptr<const KnownTable>> Dictionary::find(const TableName& name
   ServerImage image = current_image(table->definition());
   known->frm = std::move(image.frm);
   known->version = std::move(image.version);
-  known->engine = image.short_name ? ndb_hton : ndbcluster_hton;
   if (known->statistics == nullptr) known->statistics = std::make_shared<Statistics>();
   const std::lock_guard lock(mutex_);
   return known_[table->id()] = std::move(known);

@@ -37,7 +37,6 @@ struct KnownTable {
   client::Table table;
   std::string frm;      // MariaDB's own definition, if the catalog has one that is current
   std::string version;  // as TABLE_SHARE::tabledef_version
-  handlerton* engine = nullptr;
   std::shared_ptr<Statistics> statistics;
 };
 

@@ -133,10 +133,12 @@ void forget_share(THD* thd, const TableName& open) {
 }
 
 int define_share(THD* thd, TABLE_SHARE* share, const meta::Table& t, const std::string& frm) {
+  // MariaDB would insist on the plugin that it has asked, but an image may have either name of the engine.
+  share->db_plugin = frm.empty() ? plugin_int_to_ref(hton2plugin[ndbcluster_hton->slot]) : nullptr;
   return frm.empty() ? define_by_statement(thd, share, t, false) : define_by_image(thd, share, frm);
 }
 
-int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
+int discover_table(handlerton*, THD* thd, TABLE_SHARE* share) {
   if (only_counts_vector_indexes(*share)) return share->db_plugin = nullptr, 0;  // there are none
   const TableName name{share->db.str, share->table_name.str};
   if (thd->thread_id != 0 && dictionary().find(name)) {
@@ -145,7 +147,6 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   const auto known = await_image(thd, name);
   const bool exists = known.error() != Error::no_such_table;
   if (!known && exists) return report(thd, known.failure());
-  if (exists && (*known)->engine != engine) return HA_ERR_NO_SUCH_TABLE;
   remove_own_frm(share->normalized_path.str);
   if (!exists) return HA_ERR_NO_SUCH_TABLE;
   const std::string& frm = (*known)->frm;
@@ -155,8 +156,7 @@ int discover_table(handlerton* engine, THD* thd, TABLE_SHARE* share) {
   return 0;
 }
 
-int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, handlerton::discovered_list* result) {
-  if (engine != ndbcluster_hton) return 0;
+int discover_table_names(handlerton*, DatabaseToList* database, MY_DIR*, handlerton::discovered_list* result) {
   THD* thd = current_thd;
   const TableName place{std::string(view_of(*database)), {}};
   const bool for_position = looks_for_position(thd, place.database);
@@ -177,23 +177,25 @@ int discover_table_names(handlerton* engine, DatabaseToList* database, MY_DIR*, 
   return 0;
 }
 
-int discover_table_existence(handlerton* engine, const char* database, const char* table) {
+int discover_table_existence(handlerton*, const char* database, const char* table) {
   substitute_engine(current_thd, database);
   std::optional<TableName> name = TableName{database, table};
   if (const Renames* renames = Renames::pending()) name = renames->present_name(*name);
   if (!name) return 0;
-  const auto known = look_up(current_thd, *name);
-  return known && (*known)->engine == engine ? 1 : 0;
+  return look_up(current_thd, *name) ? 1 : 0;
+}
+
+bool is_own_frm(std::string file) {
+  char name[NAME_CHAR_LEN + 1];
+  LEX_CSTRING engine{name, 0};
+  const Table_type type = type_in_frm(nullptr, file.data(), &engine);
+  if (type != TABLE_TYPE_NORMAL && type != TABLE_TYPE_SEQUENCE) return false;
+  return same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb");
 }
 
 void remove_own_frm(const char* path) {
   const std::string file = std::string(path) + reg_ext;
-  if (!os::exists(file)) return;
-  char name[NAME_CHAR_LEN + 1];
-  LEX_CSTRING engine{name, 0};
-  const Table_type type = type_in_frm(current_thd, const_cast<char*>(file.c_str()), &engine);
-  if (type != TABLE_TYPE_NORMAL && type != TABLE_TYPE_SEQUENCE) return;
-  if (same_name(view_of(engine), "ndbcluster") || same_name(view_of(engine), "ndb")) (void)os::remove_file(file);
+  if (is_own_frm(file)) (void)os::remove_file(file);
 }
 
 void remove_frm_afterwards(THD* thd, const char* path) {
@@ -210,7 +212,7 @@ static bool write_frm_at(THD* thd, const std::string& path, const KnownTable& kn
   const TableName name = TableName::of_path(path.c_str());
   TABLE_SHARE share;
   name_share(thd, &share, name.database.c_str(), name.table.c_str(), path.c_str());
-  share.db_plugin = ha_lock_engine(nullptr, known.engine);
+  share.db_plugin = ha_lock_engine(nullptr, ndbcluster_hton);
   take_version(&share, known);
   const bool failed = known.frm.empty()
                           ? define_by_statement(thd, &share, known.table.definition(), true) != 0

@@ -12,6 +12,7 @@ int discover_table_existence(handlerton* engine, const char* database, const cha
 // `frm`: the image of that definition, or empty.
 int define_share(THD* thd, TABLE_SHARE* share, const meta::Table& t, const std::string& frm);
 
+bool is_own_frm(std::string file);  // it exists, and names this engine
 // MariaDB writes an .frm file in ALTER TABLE, which would hide later changes by other servers.
 void remove_own_frm(const char* path);
 void remove_frm_afterwards(THD* thd, const char* path);  // when the statement ends, unless the table is locked then

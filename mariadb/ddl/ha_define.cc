@@ -17,6 +17,8 @@
 #include "meta/declared.h"
 #include "meta/names.h"
 #include "os/files.h"
+#include "persistent_statistics.h"
+#include "rename_pairs.h"
 #include "renames.h"
 #include "meta/server_image.h"
 #include "schema_client.h"
@@ -109,20 +111,15 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   return failure ? report_change(thd, failure) : 0;
 }
 
-int drop_table(handlerton* engine, const char* path) {
+static int try_to_drop_table(const char* path) {
   THD* thd = current_thd;
-  if (is_recovering()) {
-    undo_departure(path);
-    recover_table(TableName::of_path(path), {});
-    return ENOENT;
-  }
   substitute_engine(thd);
   const TableCopy* copy = TableCopy::of(thd);
   if (notes_of(thd).are_tables_final || (copy != nullptr && copy->stays_in_cluster())) return 0;
   if (const auto& before = notes_of(thd).before_drop) return find_table(*before, TableName::of_path(path)) ? 0 : ENOENT;
   const auto known = dictionary().find(TableName::of_path(path));
   const auto catalog = dictionary().catalog();
-  if (!known || !catalog || (*known)->engine != engine) return ENOENT;
+  if (!known || !catalog) return ENOENT;
   const meta::Table& t = (*known)->table.definition();
   if (thd->lex->sql_command == SQLCOM_DROP_SEQUENCE && !schema::is_sequence(t))
     return refuse_as_no_sequence(thd, TableName::of(t));
@@ -141,7 +138,20 @@ int drop_table(handlerton* engine, const char* path) {
   return failure ? report_change(thd, failure) : 0;
 }
 
-int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(ht, path); }
+// After a failure, MariaDB tries the engine's other name, and keeps the first error.
+int drop_table(const char* path) {
+  if (is_recovering()) {
+    undo_departure(path);
+    recover_table(TableName::of_path(path), {});
+    return ENOENT;
+  }
+  if (notes_of(current_thd).refused_drop == path) return ENOENT;
+  const int status = try_to_drop_table(path);
+  if (status != 0 && status != ENOENT) notes_of(current_thd).refused_drop = path;
+  return status;
+}
+
+int ha_ndb::delete_table(const char* path) { return mariadb::drop_table(path); }
 
 int ha_ndb::rename_table(const char* from, const char* to) {
   if (is_recovering()) {
@@ -150,6 +160,9 @@ int ha_ndb::rename_table(const char* from, const char* to) {
   }
   THD* thd = ha_thd();
   remove_frm_afterwards(thd, to);
+  persistent_statistics().leave_to_statement(thd, {TableName::of_path(from), TableName::of_path(to)});
+  if (has_trait(*thd->lex, kAltersTable))  // a copy may get a new name without a call for the old one
+    persistent_statistics().leave_to_statement(thd, {name_in(*thd->lex->query_tables)});
   if (notes_of(thd).are_tables_final) return 0;
   Failure failure;
   if (TableCopy* copy = TableCopy::of(thd); copy == nullptr || !copy->stays_in_cluster()) {

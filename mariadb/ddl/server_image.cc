@@ -97,7 +97,7 @@ void append_image(Writer& w, const ServerImage& image, Bytes signature) {
   std::string packed(size, '\0');
   ::compress(reinterpret_cast<Bytef*>(packed.data()), &size, reinterpret_cast<const Bytef*>(frm.data()), frm.size());
   packed.resize(size);
-  schema::append(w, {image.short_name, signature, image.version, static_cast<std::uint32_t>(frm.size()), packed});
+  schema::append(w, {false, signature, image.version, static_cast<std::uint32_t>(frm.size()), packed});
 }
 
 }  // namespace
@@ -118,7 +118,7 @@ ServerImage current_image(const meta::Table& t) {
     return {{}, schema::signature_of(t, false)};
   std::string version(e->version);
   if (e->signature != schema::signature_of(t, false)) version = version_during_build(version);
-  return {std::move(frm), std::move(version), e->short_name};
+  return {std::move(frm), std::move(version)};
 }
 
 // Servers of release 1.1 use the old image while an index is being built, and so does any server between two steps.
@@ -127,7 +127,7 @@ Result<std::string> stored_image(const meta::Table& definition, TABLE& form, con
   if (!frm) return frm;
   Writer w;
   const std::string version(view_of(form.s->tabledef_version.str, MY_UUID_SIZE));
-  append_image(w, {*frm, version, form.s->db_type() == ndb_hton}, schema::signature_of(definition, true));
+  append_image(w, {*frm, version}, schema::signature_of(definition, true));
   schema::append_server_knowledge(w, knowledge_in(form));
   if (w.size() > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
   Writer notes;

@@ -9,7 +9,6 @@ namespace ndb::mariadb {
 struct ServerImage {
   std::string frm;      // empty: none is current
   std::string version;  // of the image, but another one while an index is being built; without one, of the definition
-  bool short_name = false;
 };
 
 ServerImage current_image(const meta::Table& t);

@@ -5,6 +5,7 @@
 #include "backlog.h"
 #include "database_folders.h"
 #include "dictionary.h"
+#include "discovery.h"
 #include "local_objects.h"
 #include "meta/names.h"
 #include "os/files.h"
@@ -173,8 +174,8 @@ bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {
 bool is_local_table(const TableName& name) {
   const std::optional<int> type = local_engine_type(name);
   if (!type) return false;
-  const auto is_of = [&](const handlerton* engine) { return engine != nullptr && *type == engine->db_type; };
-  return !is_of(ndbcluster_hton) && !is_of(ndb_hton);
+  // MariaDB gives out the higher numbers anew at each start.
+  return *type < DB_TYPE_FIRST_DYNAMIC || !is_own_frm(path_of(name.database, name.table, reg_ext));
 }
 
 bool may_choose_cluster_engine(THD* thd) {

@@ -6,6 +6,7 @@
 #include "connections.h"
 #include "guard.h"
 #include "schema_table_hook.h"
+#include "whole_rows.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -88,37 +89,27 @@ class TransactionRecord {
   TABLE& result_;
 };
 
-// Takes those out of `rows` that InnoDB has listed.
-int merge_with_innodb(TABLE& result, TransactionRows& rows) {
-  if (const int status = result.file->ha_rnd_init_with_error(true)) return status;
-  SCOPE_EXIT([&] { result.file->ha_rnd_end(); });
-  TransactionRecord record(result);
-  while (result.file->ha_rnd_next(result.record[0]) == 0) {
-    const auto own = rows.extract(record.number("trx_mysql_thread_id"));
-    if (own.empty()) continue;
-    store_record(&result, record[1]);
-    record.add_work(own.mapped());
-    if (const int status = result.file->ha_update_tmp_row(result.record[1], result.record[0])) return status;
-  }
-  return 0;
-}
-
-int add_transactions(THD* thd, TABLE& result) {
-  if (check_global_access(thd, PROCESS_ACL, true)) return 0;
+int list_all_transactions(THD* thd, TABLE_LIST& list, COND* condition) {
+  const auto list_innodb = [&] { return transactions_hook.call_original(thd, &list, condition); };
+  if (check_global_access(thd, PROCESS_ACL, true)) return list_innodb();
   TransactionRows rows = find_transactions();
-  if (merge_with_innodb(result, rows) != 0) return 1;
-  TransactionRecord record(result);
+  const auto merge = [&rows](TABLE& of_innodb) {
+    TransactionRecord record(of_innodb);
+    if (const auto own = rows.extract(record.number("trx_mysql_thread_id"))) record.add_work(own.mapped());
+    return true;
+  };
+  if (edit_whole_rows(thd, list, list_innodb, merge) != 0) return 1;
+  TransactionRecord record(*list.table);
   for (const auto& [session, row] : rows) {
     record.describe(session, row);
     record.add_work(row);
-    if (schema_table_store_record(thd, &result)) return 1;
+    if (schema_table_store_record(thd, list.table)) return 1;
   }
   return 0;
 }
 
 int fill_transactions(THD* thd, TABLE_LIST* list, COND* condition) {
-  if (const int status = transactions_hook.call_original(thd, list, condition)) return status;
-  return guarded([&] { return add_transactions(thd, *list->table); }, 1);
+  return guarded([&] { return list_all_transactions(thd, *list, condition); }, 1);
 }
 
 }  // namespace

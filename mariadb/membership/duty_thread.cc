@@ -6,6 +6,7 @@
 #include "index_flushes.h"
 #include "local_census.h"
 #include "object_thread.h"
+#include "persistent_statistics.h"
 #include "proxy_locks.h"
 #include "write_gate.h"
 
@@ -49,6 +50,7 @@ void DutyThread::run() {
   while (is_running_) {
     Time rest = kDutyBeat;
     session.run(0, [&] { rest = carry_out(session.thd(), proxies); });
+    if (rest == kDutyBeat) session.run(0, [&] { persistent_statistics().follow_catalog(session.thd()); });
     if (rest == kDutyBeat) contain([] { local_census().tend(); });
     membership().wait(rest, [this] { return agent_ != nullptr && agent_->duty().number != duty_.number; });
   }
@@ -57,6 +59,7 @@ void DutyThread::run() {
 bool DutyThread::apply(THD* thd) {
   if (dictionary().advance(duty_.version)) return false;
   forget_old_definitions(thd);
+  persistent_statistics().follow_catalog(thd);
   const std::uint64_t pull = object_thread().request_pull(applied_objects_ != duty_.objects);
   while (!object_thread().settle(pull, kDutyBeat)) {
     if (!is_running_) return false;

@@ -1,6 +1,7 @@
 // What the handler tells the optimiser and SHOW TABLE STATUS.
 #include "ha_ndb.h"
 #include "partitions.h"
+#include "persistent_statistics.h"
 #include "plan.h"
 #include "statement.h"
 #include "table_facts.h"
@@ -264,7 +265,10 @@ double ha_ndb::index_cost(uint key, uint ranges, ha_rows rows) {
   return bytes * kKeyByteCost + (ranges == 0 ? 0 : ranges * kRoundTripCost + static_cast<double>(rows) * kRowCost);
 }
 
-int ha_ndb::analyze(THD*, HA_CHECK_OPT*) { return info(HA_STATUS_VARIABLE | HA_STATUS_TIME); }
+int ha_ndb::analyze(THD*, HA_CHECK_OPT*) {
+  persistent_statistics().note_owner(definition());
+  return info(HA_STATUS_VARIABLE | HA_STATUS_TIME);
+}
 
 void ha_ndb::update_create_info(HA_CREATE_INFO* create) {
   if (show_partitions()) ha_thd()->work_part_info = table->part_info->get_clone(ha_thd());

@@ -168,6 +168,8 @@ begin_waiting() {
   says "UPDATE t SET v = 0 WHERE k <= 20; INSERT INTO here VALUES (1)" ''
   begin_waiting 1 "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; $(row 15);"
   until_true listed "LOCK WAIT 0 READ COMMITTED $(row 15);RUNNING 3 REPEATABLE READ NULL"
+  gives 1 'SELECT count(*) FROM information_schema.innodb_trx' \
+    "$(on 1 'SELECT count(trx_mysql_thread_id) FROM information_schema.innodb_trx')"
   says COMMIT ''
   outcome
   until_true listed ''

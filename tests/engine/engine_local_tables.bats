@@ -137,6 +137,67 @@ engines() { gives 1 "SELECT table_name, engine FROM information_schema.tables WH
   gives 1 'DROP VIEW t; DROP TABLE v; SELECT * FROM t, v; SELECT count(*) FROM w' '3 4;0'
 }
 
+@test "a local table is known by the name of its engine, whatever number its file has" {
+  on 1 'CREATE TABLE mysql.own (n INT) ENGINE=MyISAM'
+  file=$(on 1 'SELECT @@datadir')mysql/own.frm
+  for number in {45..52}; do
+    printf '%b' "\\x$(printf %x "$number")" | dd of="$file" bs=1 seek=3 conv=notrunc status=none
+    refused 'FLUSH LOCAL TABLES mysql.own; RENAME TABLE mysql.own TO t'
+  done
+}
+
+@test "NDB and NDBCLUSTER are one engine" {
+  on 1 "SET default_storage_engine = NDB; CREATE TABLE a (id INT PRIMARY KEY); CREATE SEQUENCE s;
+        CREATE TABLE b (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES a (id)) ENGINE=NDBCLUSTER;
+        EXECUTE IMMEDIATE 'CREATE TABLE c (id INT PRIMARY KEY) ENGINE=NDB PARTITION BY RANGE (id)
+          (PARTITION p VALUES LESS THAN (5) ENGINE=NDBCLUSTER, PARTITION q VALUES LESS THAN (9) ENGINE=NDB)'"
+  engines 'a ndbcluster;b ndbcluster;c ndbcluster;s ndbcluster'
+  on 2 "SET ndb_allow_copying_alter_table = OFF; ALTER TABLE a ENGINE=NDBCLUSTER, ADD m INT;
+        EXECUTE IMMEDIATE 'ALTER TABLE a ENGINE=NDB, ADD n INT'; EXECUTE IMMEDIATE 'ALTER TABLE b ENGINE=NDB, ADD n INT'"
+  mariadb-dump --no-defaults --socket="$(socket_of 2)" "$DB" >"$DIR/dump"
+  [ "$(grep -oi 'ENGINE *= *ndb[a-z]*' "$DIR/dump" | tr -d ' ' | sort -u)" = ENGINE=ndbcluster ]
+  gives 1 "SET default_storage_engine = NDB; SELECT count(*) FROM information_schema.engines WHERE support = 'DEFAULT';
+           SHOW TABLES" '1;a;b;c;s'
+  fails 1 'DROP TABLE a' 1451
+}
+
+ANALYSED="CREATE TABLE a (id INT PRIMARY KEY, n INT, KEY (n)); CREATE TABLE b LIKE a; CREATE TABLE c LIKE a;
+  INSERT INTO a VALUES (1, 1); INSERT INTO b VALUES (1, 1), (2, 2); INSERT INTO c VALUES (1, 1), (2, 2), (3, 3)"
+# has_statistics SERVER EXPECTED: each table with its number of rows, its highest value and its number of indexes.
+has_statistics() {
+  gives "$1" "SELECT table_name, max(cardinality), max(high), sum(is_index) FROM (
+      SELECT db_name, table_name, cardinality, NULL high, 0 is_index FROM mysql.table_stats
+      UNION ALL SELECT db_name, table_name, NULL, max_value, 0 FROM mysql.column_stats WHERE histogram IS NOT NULL
+      UNION ALL SELECT db_name, table_name, NULL, NULL, 1 FROM mysql.index_stats WHERE prefix_arity = 1
+    ) s WHERE db_name = '$DB' GROUP BY 1" "$2"
+}
+
+@test "persistent statistics follow their tables on every server" {
+  all_have() { has_statistics 1 "$1" && has_statistics 2 "$1"; }
+  on 1 "$ANALYSED"
+  for server in 1 2; do on $server 'ANALYZE TABLE a, b, c PERSISTENT FOR ALL'; done
+  all_have 'a 1 1 2;b 2 2 2;c 3 3 2'
+  on 2 'RENAME TABLE a TO spare, b TO a, spare TO b'
+  all_have 'a 2 2 2;b 1 1 2;c 3 3 2'
+  gives 1 'EXPLAIN SELECT * FROM a IGNORE INDEX (n, PRIMARY)' '1 SIMPLE a ALL NULL NULL NULL NULL 2 '
+  on 1 'ALTER TABLE a RENAME d, ADD m INT, ALGORITHM=COPY; TRUNCATE b; ALTER TABLE c RENAME e, ADD m INT'
+  all_have 'b 1 1 2;d 2 2 2;e 3 3 2'
+  on 2 'CREATE OR REPLACE TABLE b (id INT PRIMARY KEY); DROP TABLE d'
+  all_have 'e 3 3 2'
+  ndb-sql -e "DROP TABLE $DB.e"
+  until_true all_have ''
+}
+
+@test "persistent statistics follow their tables on a server that was away" {
+  on 1 "$ANALYSED; ANALYZE TABLE a, b, c PERSISTENT FOR ALL"
+  kill_server sql/1
+  on 2 'TRUNCATE a; RENAME TABLE a TO spare, b TO a, spare TO b; DROP TABLE c;
+        CREATE TABLE c (id INT PRIMARY KEY) SELECT seq AS id FROM seq_1_to_9'
+  start_again
+  until_true gives 1 'SELECT count(*) FROM c' 9
+  has_statistics 1 'a 2 2 2;b 1 1 2'
+}
+
 mix_tables() {
   on 1 "$ALLOW; CREATE TABLE own (id INT PRIMARY KEY) ENGINE=InnoDB; CREATE TABLE aria (n INT) ENGINE=Aria;
         CREATE TABLE t (id INT PRIMARY KEY, n INT, KEY (n)); INSERT INTO t VALUES (1, 1)"

@@ -36,9 +36,8 @@ as_one_query() { on "$1" "$2" --delimiter='$$' --comments "${@:3}"; }
   gives 2 'SELECT status FROM ndbinfo.nodes' STARTED
 }
 
-@test "the rewriter gives the engine one name, and leaves literals alone" {
+@test "the rewriter leaves literals alone" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, text VARCHAR(99) DEFAULT 'ENGINE=NDB') ENGINE NDB"
-  gives 2 "SELECT engine FROM information_schema.tables WHERE table_schema = '$DB'" ndbcluster
   text='; ALTER TABLE t REORGANIZE PARTITION;'
   as_one_query 1 "INSERT INTO t VALUES (1, 'it\\'s$text'); ALTER TABLE t REORGANIZE PARTITION; /* ' */
                   CREATE TABLE u (id INT PRIMARY KEY) ENGINE=NDB; INSERT INTO t (id) VALUES (2)"

@@ -27,18 +27,6 @@ TEST_CASE("REORGANIZE PARTITION becomes FORCE") {
     CHECK(rewritten(other) == "unchanged");
 }
 
-TEST_CASE("the engine NDB becomes NDBCLUSTER among the options of tables and partitions") {
-  CHECK(rewritten("CREATE TABLE t (a INT) ROW_FORMAT=DEFAULT ENGINE ndb AS SELECT engine ndb FROM u") ==
-        "CREATE TABLE t (a INT) ROW_FORMAT=DEFAULT ENGINE NDBCLUSTER AS SELECT engine ndb FROM u");
-  CHECK(rewritten("ALTER TABLE t ENGINE = NDB PARTITION BY KEY (a) (PARTITION p ENGINE=NDB)") ==
-        "ALTER TABLE t ENGINE = NDBCLUSTER PARTITION BY KEY (a) (PARTITION p ENGINE=NDBCLUSTER)");
-  for (const char* other :
-       {"ALTER TABLE t CHANGE engine ndb INT", "CREATE TABLE t (engine INT, ndb INT, CHECK (engine = ndb))",
-        "UPDATE t SET engine = ndb", "CREATE VIEW v AS SELECT engine ndb FROM t", "CREATE TABLE t (a INT) ENGINE=ndb2",
-        "CREATE TABLE t (a INT) ENGINE='NDB'", "ALTER TABLE engine ndb", "CREATE TABLE t (a INT) COMMENT 'ENGINE=NDB'"})
-    CHECK(rewritten(other) == "unchanged");
-}
-
 TEST_CASE("a query of several statements keeps its length") {
   const std::string query =
       "CREATE TABLE t (a INT) ENGINE=NDB; ALTER TABLE t REORGANIZE PARTITION;SELECT ';'; "
