@@ -46,6 +46,7 @@ enum CommandTrait : std::uint32_t {
   kCreatesName = 1U << 22,
   kChangesAllNamed = 1U << 23,  // and not only the first of its tables
   kDefinesDatabase = 1U << 24,
+  kDropsObject = 1U << 25,  // a view, a trigger, a routine or an event
 };
 
 struct CommandKind {

@@ -4,7 +4,7 @@
 #include "ignored_settings.h"
 #include "innodb_settings.h"
 #include "log_settings.h"
-#include "object_statements.h"
+#include "database_statements.h"
 #include "snapshot_isolation.h"
 #include "stop_points.h"
 #include "table_copy.h"
@@ -76,8 +76,9 @@ MYSQL_THDVAR_ENUM(local_tables, PLUGIN_VAR_RQCMDARG,
 MYSQL_THDVAR_BOOL(allow_mixed_commits, PLUGIN_VAR_OPCMDARG,
                   "A transaction may write to the cluster and to another engine, although a failure can divide it",
                   nullptr, nullptr, FALSE);
-MYSQL_THDVAR_BOOL(share_objects, PLUGIN_VAR_OPCMDARG, "New views, triggers, routines and events hold on all servers",
-                  nullptr, nullptr, TRUE);
+MYSQL_THDVAR_BOOL(share_objects, PLUGIN_VAR_OPCMDARG,
+                  "New databases hold on all servers, with their views, triggers, routines and events", nullptr,
+                  nullptr, TRUE);
 MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
                   "New accounts and roles hold on all servers, as if they were granted NDB_STORED_USER", nullptr,
                   nullptr, FALSE);
@@ -89,10 +90,9 @@ MYSQL_THDVAR_BOOL(share_read_lock, PLUGIN_VAR_OPCMDARG,
                   "FLUSH TABLES WITH READ LOCK and BACKUP STAGE stop the commits of all servers", nullptr, nullptr,
                   TRUE);
 MYSQL_THDVAR_BOOL(share_locks, PLUGIN_VAR_OPCMDARG, "GET_LOCK() holds on all servers", nullptr, nullptr, TRUE);
-MYSQL_SYSVAR_STR(
-    share_existing, share_existing_value, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
-    "Setting it to a database, or to *, shares the views, triggers, routines and events that this server has there",
-    share_existing_objects, nullptr, nullptr);
+MYSQL_SYSVAR_STR(share_existing, share_existing_value, PLUGIN_VAR_NOCMDOPT | PLUGIN_VAR_MEMALLOC,
+                 "Setting it to a database shares that and its local objects; * stands for all shared databases",
+                 share_existing_objects, nullptr, nullptr);
 // NOLINTEND
 
 const InnodbSetting innodb_rollback_on_timeout("innodb_rollback_on_timeout");

@@ -58,7 +58,7 @@ bool has_statement(const THD& thd) {
   return thd.spcont != nullptr || thd.slave_thread || thd.bootstrap;
 }
 
-bool may_define(const LEX& lex) { return may_commit_implicitly(lex) || may_change_objects(lex); }
+bool may_define(const LEX& lex) { return may_commit_implicitly(lex) || families_of(lex) != 0; }
 
 Statement::Statement(THD* thd) : thd_(thd) {}
 Statement::~Statement() = default;
@@ -152,12 +152,11 @@ void Statement::after_publication(Action action) {
 void Statement::share_definitions() {
   if (!may_define(*thd_->lex)) return;
   if (change_.is_open) pause_point(thd_, "statement.executed");
+  finish_object_change(thd_);  // a database that is replaced loses its objects first
   if (!thd_->bootstrap) publish_defined_database(thd_);
   warn_of_new_local_table(thd_);
   if (kind_of(*thd_->lex).claims_with != NO_ACL) local_census().outdate();
   note_replaced_collation(thd_);
-  share_changed_objects(thd_);
-  settle_own_rename(thd_);
 }
 
 void Statement::end(Frame& ending) {

@@ -18,7 +18,6 @@
 
 #include "admission.h"
 #include "late_error.h"
-#include "objects/report.h"
 #include "repetition.h"
 #include "shortcuts.h"
 #include "statement_change.h"
@@ -31,6 +30,7 @@ struct AlterPlan;
 namespace ndb::mariadb {
 
 class HeldLock;
+class ObjectClaim;
 class Renames;
 class TableCopy;
 
@@ -42,12 +42,10 @@ struct StatementNotes {
   std::optional<std::string> arrival;        // the held copy of a table from another engine
   std::shared_ptr<const schema::AlterPlan> alter_plan;
   std::shared_ptr<Renames> renames;
-  std::shared_ptr<ObjectReport> object_report;  // made before MariaDB has changed the objects
-  std::shared_ptr<void> event_pause;
+  std::shared_ptr<ObjectClaim> object_claim;
   std::shared_ptr<const meta::Catalog> before_drop;  // DROP DATABASE has dropped the cluster's part at once
   std::string refused_drop;                          // the path of its table
   bool has_claimed_names = false;
-  bool is_object_change_prepared = false;
   bool has_waited_for_lease = false;  // in vain
   bool is_engine_substituted = false;
   bool claims_auto_partitioning = false;

@@ -20,7 +20,10 @@ inline std::optional<std::string> state_in(const Objects& objects, const ObjectN
 class LocalFamily {
  public:
   virtual ~LocalFamily() = default;
-  virtual Result<Objects> read(const meta::Catalog& catalog) = 0;  // all that could be shared
+  // All that could be shared. Accounts belong to no database.
+  virtual Result<ObjectNames> list(const std::vector<std::string>& databases, const meta::Catalog& catalog) = 0;
+  virtual ObjectName key_of(const ObjectName& name) const { return name; }  // the same for all spellings of a name
+  virtual Result<Objects> read(const ObjectNames& names) = 0;               // in the spellings that they have here
   virtual Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) = 0;
   // False: its database or its table does not exist.
   virtual bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const = 0;
@@ -29,8 +32,10 @@ class LocalFamily {
   virtual ObjectChanges following(const Objects&, const meta::Catalog&) { return {}; }
   // The part of a state that other servers must get.
   virtual std::string essence(Bytes state) const { return std::string(state); }
-  // ... and the part whose change makes a local object a new one.
+  // ... and the part whose change makes an object a new one.
   virtual std::string version(Bytes state) const { return essence(state); }
+  // As the statement has left it. `before`: the states of all that it has claimed.
+  virtual std::string as_defined(Bytes state, const Objects& /*before*/) const { return std::string(state); }
   virtual std::vector<ObjectName> needs(Bytes) const { return {}; }  // these are shared with it
   virtual std::string body(Bytes) const { return {}; }               // the SQL that names what it uses
 
@@ -43,13 +48,10 @@ class LocalFamily {
 class Scheduler {
  public:
   virtual ~Scheduler() = default;
-  virtual void note_change(const ObjectName&) {
-  }                         // it was written, or has become shared or local; it need not be an event
-  virtual void follow() {}  // those changes
+  virtual void note_change(const ObjectName&) {}  // of any object
+  virtual void follow() {}                        // those changes
   virtual void run_due_events() {}
-  virtual bool admit(const ObjectName&) { return true; }  // a run that the server's own scheduler has started
-  virtual std::uint64_t take_last_local_run(const ObjectName&) { return 0; }  // its due time, or 0
-  virtual ObjectNames ending() const { return {}; }  // their last run was here, so the server disables or drops them
+  virtual ObjectChanges take_ends() { return {}; }  // of the events whose last run was here
 };
 
 struct LocalFamilies {

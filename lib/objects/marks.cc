@@ -25,7 +25,7 @@ Failure TriggerMarks::add(const ObjectStore::Entries& objects, const meta::Catal
   for (const ObjectName& table : tables) {
     if (!store_.state_of(table)) missing[table].state = "";
   }
-  return missing.empty() ? Failure{} : store_.write(missing, false);
+  return missing.empty() ? Failure{} : ObjectStore::write({{&store_, missing}}, false);
 }
 
 Failure TriggerMarks::remove_unused(const ObjectNames& tables, const ObjectStore::Entries& objects,
@@ -36,7 +36,7 @@ Failure TriggerMarks::remove_unused(const ObjectNames& tables, const ObjectStore
   for (const ObjectName& table : tables) {
     if (!used.contains(table)) unused.try_emplace(table);
   }
-  return unused.empty() ? Failure{} : store_.write(unused, false);
+  return unused.empty() ? Failure{} : ObjectStore::write({{&store_, unused}}, false);
 }
 
 ObjectNames TriggerMarks::marked(const meta::Catalog& catalog) {

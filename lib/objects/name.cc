@@ -35,6 +35,14 @@ std::string ObjectName::table_in_cluster() const {
   return meta::full_name(database == meta::kDefaultDatabase ? "" : database, name);
 }
 
+ObjectNames of_family(const ObjectNames& names, unsigned family) {
+  ObjectNames own;
+  for (const ObjectName& name : names) {
+    if (name.family() == family) own.insert(own.end(), name);
+  }
+  return own;
+}
+
 std::string table_in_trigger(Bytes state) {
   Reader r(state);
   return compat::take_row(r)["table"];
@@ -52,10 +60,6 @@ bool PlainWords::has(std::string_view name) const { return text_.find(PlainWords
 
 bool PlainWords::has(const ObjectName& object, std::string_view current_database) const {
   return has(object.name) && (same_name(current_database, object.database) || has(object.database));
-}
-
-bool PlainWords::may_have(std::string_view name) const {
-  return name.empty() || std::ranges::any_of(name, divides_words) || has(name);
 }
 
 std::string_view PlainWords::first() const {

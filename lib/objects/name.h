@@ -25,7 +25,7 @@ struct ObjectName {
 };
 
 using ObjectNames = std::set<ObjectName>;
-using ObjectUses = std::map<ObjectName, ObjectNames>;  // a table counts as a VIEW, with which it shares its names
+using ObjectUses = std::map<ObjectName, ObjectNames>;
 
 template <class T>
 ObjectNames names_of(const std::map<ObjectName, T>& objects) {
@@ -34,6 +34,7 @@ ObjectNames names_of(const std::map<ObjectName, T>& objects) {
   return names;
 }
 
+ObjectNames of_family(const ObjectNames& names, unsigned family);
 std::string table_in_trigger(Bytes state);
 // What a statement uses: of a trigger, the triggers of its table; else the object itself.
 ObjectName subject_of(const ObjectName& name, Bytes state);
@@ -43,7 +44,6 @@ class PlainWords {
  public:
   explicit PlainWords(std::string_view text);
   bool has(std::string_view name) const;
-  bool may_have(std::string_view name) const;  // also true if the name is no plain word
   bool has(const ObjectName& object, std::string_view current_database) const;
   std::string_view first() const;
 

@@ -71,8 +71,8 @@ std::pair<ObjectName, Value> ObjectStore::object_in(const store::RowShape& shape
   return {{text(kKindColumn), text(kPlaceColumn), text(kNameColumn)}, shape.get(image, kStateColumn)};
 }
 
-Result<ObjectStore::Opened> ObjectStore::open() const {
-  const auto cluster = member_.connection();
+Result<ObjectStore::Opened> ObjectStore::open(const std::shared_ptr<client::Cluster>& given) const {
+  const auto cluster = given ? Result<std::shared_ptr<client::Cluster>>(given) : member_.connection();
   if (!cluster) return cluster.failure();
   const meta::Table wanted = definition(what_);
   const auto table = (*cluster)->known_table(wanted.name);
@@ -159,36 +159,49 @@ Failure ObjectStore::put(client::Transaction& x, const client::Table& table, con
                           entry.state ? Value::of_bytes(*entry.state) : Value::null()}});
 }
 
-Failure ObjectStore::write(std::map<ObjectName, Entry> entries, bool if_unchanged) {
-  constexpr Time kPatience = 5 * kSecond;
-  const meta::LeaseId lease = member_.lease();
-  if (!member_.is_current()) if_unchanged = true;
-  if (Failure failure = create_if_missing()) return failure;
-  const Result<Opened> opened = open();
-  if (!opened) return opened.failure();
-  const client::Table& table = opened->table;
+void ObjectStore::stamp(Entries* entries) const {
   const std::uint64_t now_s = member_.unix_now_s();
-  for (auto& [name, entry] : entries) {
+  for (auto& [name, entry] : *entries) {
     entry.stamp = std::uint64_t{member_.random()} + 1;
     if (!name.is_event() || !entry.state) entry.written_s = now_s;
   }
   for (const auto& [name, old] : entries_) {
-    if (!old.state && old.written_s + kDropRemembered_s < now_s) entries.try_emplace(name);  // its row goes
+    if (!old.state && old.written_s + kDropRemembered_s < now_s) entries->try_emplace(name);  // its row goes
   }
-  Failure failure = client::Retry(*opened->cluster, kPatience).also(client::Remedy::restart_snapshot).run([&] {
-    client::Transaction x = opened->cluster->begin({client::Isolation::repeatable_read, kPatience});
-    for (auto& [name, entry] : entries) {
-      if (Failure refused = put(x, table, name, entry, if_unchanged)) return refused;
+}
+
+Failure ObjectStore::write(std::map<ObjectStore*, Entries> parts, bool if_unchanged) {
+  constexpr Time kPatience = 5 * kSecond;
+  Member& member = parts.begin()->first->member_;
+  const meta::LeaseId lease = member.lease();
+  std::map<ObjectStore*, client::Table> tables;
+  std::shared_ptr<client::Cluster> cluster;
+  for (auto& [store, entries] : parts) {
+    if (Failure failure = store->create_if_missing()) return failure;
+    const Result<Opened> opened = store->open(cluster);
+    if (!opened) return opened.failure();
+    cluster = opened->cluster;
+    tables.emplace(store, opened->table);
+    store->stamp(&entries);
+  }
+  Failure failure = client::Retry(*cluster, kPatience).also(client::Remedy::restart_snapshot).run([&] {
+    client::Transaction x = cluster->begin({client::Isolation::repeatable_read, kPatience});
+    for (const auto& [store, entries] : parts) {
+      for (const auto& [name, entry] : entries) {
+        if (Failure refused = store->put(x, tables.at(store), name, entry, if_unchanged)) return refused;
+      }
     }
     // Without the lease, the statement has lost its lock, and the rows may hold a later change.
-    if (Failure lapse = member_.await_current()) return lapse;
-    if (member_.lease() != lease && lease != 0) return Failure{Error::fenced, {}};
+    if (Failure lapse = member.await_current()) return lapse;
+    if (member.lease() != lease) return Failure{Error::fenced, {}};
     return x.commit(true);
   });
   if (failure) return failure;
-  (void)opened->cluster->wait_for_record(kPatience);  // the objects have changed in any case
-  for (auto& [name, entry] : entries)
-    entry.stamp == 0 ? void(entries_.erase(name)) : void(entries_[name] = std::move(entry));
+  (void)cluster->wait_for_record(kPatience);  // the objects have changed in any case
+  for (auto& [store, entries] : parts) {
+    for (auto& [name, entry] : entries)
+      entry.stamp == 0 ? void(store->entries_.erase(name)) : void(store->entries_[name] = std::move(entry));
+  }
   return {};
 }
 

@@ -9,6 +9,8 @@
 namespace ndb::objects {
 
 inline constexpr std::string_view kObjectTables[] = {"ndb_objects", "ndb_accounts", "ndb_triggered"};
+// Release 1.4 has a row of this kind during a RENAME TABLE. It has no database, so no server installs it.
+inline constexpr std::string_view kRenameKind = "RENAME";
 
 bool is_lack_of_right(Error e);
 
@@ -36,7 +38,7 @@ class ObjectStore {
   std::optional<std::string> state_of(const ObjectName& name) const;
 
   // All or nothing, and durably. `if_unchanged`: version_moved if another server has written one since refresh().
-  Failure write(std::map<ObjectName, Entry> entries, bool if_unchanged);
+  static Failure write(std::map<ObjectStore*, Entries> parts, bool if_unchanged);
   // False: this run or a later one is taken. version_moved: the event has changed since refresh().
   Result<bool> claim_run(const ObjectName& event, std::uint64_t due_s) const;
 
@@ -45,8 +47,9 @@ class ObjectStore {
     std::shared_ptr<client::Cluster> cluster;
     client::Table table;
   };
-  Result<Opened> open() const;
+  Result<Opened> open(const std::shared_ptr<client::Cluster>& given = {}) const;
   Failure create_if_missing() const;
+  void stamp(Entries* entries) const;
   Result<bool> has_changed(client::Cluster& cluster, const client::Table& table) const;
   Result<std::set<ObjectName>> read(client::Snapshot& snapshot, const client::Table& table);
   Failure put(client::Transaction& x, const client::Table& table, const ObjectName& name, const Entry& entry,

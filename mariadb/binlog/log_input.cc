@@ -2,7 +2,6 @@
 
 #include "log_gate.h"
 #include "object_store.h"
-#include "objects/rename_intent.h"
 
 namespace ndb::mariadb {
 

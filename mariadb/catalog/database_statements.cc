@@ -6,13 +6,15 @@
 #include "database_folders.h"
 #include "definition.h"
 #include "errors.h"
+#include "guard.h"
+#include "local_tables.h"
 #include "meta/names.h"
 #include "schema_client.h"
 #include "statement.h"
 #include "discovery.h"
 #include "local_objects.h"
 #include "name_claims.h"
-#include "objects/store.h"
+#include "object_statements.h"
 #include "os/files.h"
 #include "settings.h"
 
@@ -63,7 +65,8 @@ void publish_defined_database(THD* thd) {
   const std::string name = decoded_name(folder_name(std::string(view_of(lex.name))));
   if (same_name(name, "performance_schema") || same_in_mariadb(name, "sys")) return;  // mariadb-upgrade creates them
   const bool built_in = name == meta::kDefaultDatabase || name == meta::kInfoDatabase;
-  if (creates && (built_in || (lex.create_info.if_not_exists() && is_listed_database(name)))) return;
+  const bool has_found_it = lex.create_info.if_not_exists() && thd->get_stmt_da()->affected_rows() == 0;
+  if (creates ? built_in || has_found_it || !settings::shares_objects(thd) : !counts_as_shared(name)) return;
   const Failure failure = backlog().publish_database(thd, local_database(thd, name));
   if (!failure) return;
   if (must_be_undone(thd, name, failure.error)) {
@@ -77,11 +80,36 @@ void publish_defined_database(THD* thd) {
                 failure.sentence());
 }
 
-void publish_database_of_new_object(THD* thd, const std::string& name) {
-  if (is_listed_database(name)) return;
-  if (const Failure failure = backlog().retry_database(name))
-    warn(thd, "this object may stay local, because the cluster lacks its database; set ndb_share_existing later: " +
-                  failure.sentence());
+static Failure share_database(THD* thd, const std::string& name) {
+  if (!is_system_database(name) && check_db_dir_existence(name.c_str()))
+    return server_error(ER_BAD_DB_ERROR, name.c_str());
+  SchemaClient schema(thd);
+  if (Failure failure = schema.reach()) return failure;
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  if (is_system_database(name)) return unsupported("sharing a system database");
+  if (!is_shared_database(**catalog, name)) {
+    const OwnDefinitions own(name);
+    if (Failure failure = schema.publish_database(local_database(thd, name))) return failure;
+  }
+  return share_objects_in(thd, {name});
+}
+
+int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value* value) {
+  *static_cast<const char**>(result) = nullptr;
+  char buffer[STRING_BUFFER_USUAL_SIZE];
+  int length = sizeof buffer;
+  const char* text = value->val_str(value, buffer, &length);
+  const auto share = [&] {
+    const std::string name(text, static_cast<std::size_t>(length));
+    const auto catalog = dictionary().catalog();
+    Failure failure = catalog.failure();
+    if (catalog && name == "*") failure = share_objects_in(thd, shared_databases(**catalog));
+    if (catalog && name != "*") failure = share_database(thd, lower_case_table_names == 1 ? lowered(name) : name);
+    if (failure) report_change(thd, failure);
+    return failure ? 1 : 0;
+  };
+  return text == nullptr ? 0 : guarded(share, 1);
 }
 
 Failure drop_database_first(THD* thd, const std::string& name) {

@@ -11,10 +11,11 @@ namespace ndb::mariadb {
 
 meta::Database local_database(THD* thd, const std::string& name);  // with the options that it has on this server
 
-// Call it after any statement, once or more often. It acts on a CREATE or ALTER DATABASE that has succeeded.
+// Call it after any statement, once or more often. It acts on a CREATE or ALTER DATABASE that has succeeded,
+// unless the database is local.
 void publish_defined_database(THD* thd);
-// Call it before a statement creates an object that is to be shared. It warns if the database stays in the backlog.
-void publish_database_of_new_object(THD* thd, const std::string& name);
+// ndb_share_existing: shares a database and its local objects.
+int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value* value);
 // Call it when MariaDB lists the tables of a database. A DROP DATABASE commits there, with all of the cluster's
 // tables, because MariaDB has removed nothing yet and still takes an error.
 Failure drop_database_first(THD* thd, const std::string& name);

@@ -5,6 +5,7 @@
 #include "local_objects.h"
 #include "local_tables.h"
 #include "os/files.h"
+#include "standing.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -46,17 +47,27 @@ void LocalCensus::tend() {
   const auto catalog = dictionary().catalog();
   if (!catalog) return;  // the first one outdates the count
   const std::set<std::string> tables = local_tables_in(**catalog);
+  std::set<std::string> objects;
+  for (const ObjectName& name : standing().local_objects()) objects.insert(name.title());
   next_count_ = began + kCensusPause + kCensusPausePerWork * (os::monotonic_now() - began);
   const std::lock_guard lock(mutex_);
   count_ = tables.size();
   examples_ = first_few_of(tables);
+  object_count_ = objects.size();
+  object_examples_ = first_few_of(objects);
 }
 
 std::string LocalCensus::notice(const std::string& server) const {
   const std::lock_guard lock(mutex_);
-  if (count_ == 0) return {};
-  return fmt::format("no backup has the {} local table{} that {} keeps in shared databases{}", count_,
-                     count_ == 1 ? "" : "s", server, examples_);
+  std::string tables;
+  if (count_ != 0) {
+    tables = fmt::format("no backup has the {} local table{} that {} keeps in shared databases{}", count_,
+                         count_ == 1 ? "" : "s", server, examples_);
+  }
+  if (object_count_ == 0) return tables;
+  return fmt::format("{}{}{} keeps {} local object{} in shared databases (drop, or set ndb_share_existing){}", tables,
+                     tables.empty() ? "" : "; ", server, object_count_, object_count_ == 1 ? "" : "s",
+                     object_examples_);
 }
 
 }  // namespace ndb::mariadb

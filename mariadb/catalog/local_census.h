@@ -1,4 +1,4 @@
-// Counts the tables of other engines in the shared databases, so that `ndb-mgm check` can say that no backup has them.
+// Counts the tables of other engines and the local objects in the shared databases, for `ndb-mgm check`.
 #pragma once
 #include "server.h"
 
@@ -13,14 +13,14 @@ class LocalCensus {
  public:
   void outdate() { is_outdated_ = true; }  // a statement or the cluster may have changed tables or databases
   void tend();                             // often, from one thread; it reads the folders if that is due
-  std::string notice(const std::string& server) const;  // a sentence; empty: the server has no such table
+  std::string notice(const std::string& server) const;  // a sentence; empty: the server has none
 
  private:
   std::atomic<bool> is_outdated_{true};
   Time next_count_ = 0;
   mutable std::mutex mutex_;
-  std::size_t count_ = 0;
-  std::string examples_;
+  std::size_t count_ = 0, object_count_ = 0;
+  std::string examples_, object_examples_;
 };
 
 LocalCensus& local_census();

@@ -16,6 +16,7 @@
 #include "local_tables.h"
 #include "meta/declared.h"
 #include "meta/names.h"
+#include "object_statements.h"
 #include "os/files.h"
 #include "persistent_statistics.h"
 #include "rename_pairs.h"
@@ -107,6 +108,7 @@ int ha_ndb::create(const char* path, TABLE* form, HA_CREATE_INFO* info) {
   if (!image) return report(thd, image.failure());
   t->server_image = std::move(*image);
   failure = prepare_to_fill(*form, *t);
+  if (!failure && alters) failure = bring_triggers(thd, TableName::of_path(source->table->s->normalized_path.str));
   if (!failure) failure = alters ? begin_arrival(*source->table, *t) : create_new_table(thd, *form, *t);
   return failure ? report_change(thd, failure) : 0;
 }

@@ -12,8 +12,12 @@ namespace ndb::mariadb {
 TableName name_in(const TABLE_LIST& named);
 
 // The sources that are no temporary tables; `next_local` is each one's target.
-// `has_run`: the temporary tables may have their new names.
-std::vector<const TABLE_LIST*> lasting_renames(THD* thd, bool has_run);
+std::vector<const TABLE_LIST*> lasting_renames(THD* thd);
+
+// The cluster commits tables and views separately, and knows nothing of local things. So a statement that renames
+// something shared may rename nothing of another kind. The exception is the swap of two tables with which
+// pt-online-schema-change and gh-ost move one into or out of the cluster.
+Failure check_renames_one_kind(THD* thd);
 
 // MariaDB is renaming a table `from` one name `to` another. True if it will refuse `rest` or a pair behind that.
 bool is_bound_to_fail(THD* thd, const TABLE_LIST* rest, const TableName& from, const TableName& to);

@@ -8,8 +8,10 @@
 #include "innodb_promises.h"
 #include "database_statements.h"
 #include "definition.h"
+#include "local_tables.h"
 #include "membership.h"
 #include "meta/names.h"
+#include "object_statements.h"
 #include "object_store.h"
 #include "os/files.h"
 #include "parent_names.h"
@@ -134,7 +136,11 @@ Failure SchemaClient::prepare_name(const TableName& name) {
     return {Error::no_such_database, {}};
   }
   const meta::Database database = thd_ != nullptr ? local_database(thd_, name.database) : meta::Database{name.database};
-  return publish_database(database);
+  if (Failure f = publish_database(database)) return f;
+  if (thd_ == nullptr || opt_bootstrap || is_system_database(name.database)) return {};
+  if (const Failure f = share_objects_in(thd_, {name.database}))
+    warn(thd_, "the database's objects stay local until you set ndb_share_existing: " + f.sentence());
+  return {};
 }
 
 Failure SchemaClient::create(const meta::Table& t) {

@@ -87,6 +87,10 @@ bool is_listed_database(const std::string& name) {
   return name != meta::kDefaultDatabase && list.find("\n" + folder_name(name) + " ") != list.npos;
 }
 
+bool is_unsettled_database(const std::string& name) {
+  return os::exists(in_data_directory(kUnsettledMark) + folder_name(name));
+}
+
 SparedFolder::SparedFolder(const std::string& database) : folder_(folder_name(database)) {
   const std::lock_guard lock(spared_mutex);
   spared_folders.insert(folder_);

@@ -9,7 +9,8 @@ namespace ndb::mariadb {
 // A folder that holds tables or views of this server's own stays. The file `ndb_databases` in the data directory lists
 // the cluster's databases, so that a server finds out which were dropped while it was down.
 void match_database_folders(const meta::Catalog& catalog);
-bool is_listed_database(const std::string& name);  // in that file
+bool is_listed_database(const std::string& name);     // in that file
+bool is_unsettled_database(const std::string& name);  // see UnsettledFolder
 
 void remove_empty_folder(const std::string& database);     // a dropped one, which has stayed for its views
 void remove_unlisted_folder(const std::string& database);  // the same, unless the database has returned meanwhile

@@ -42,7 +42,7 @@ void consider_excuse(THD* thd, uint error) {
   if (thd->system_thread == SYSTEM_THREAD_EVENT_WORKER) return;
   if (error == ER_PARTITION_MGMT_ON_NONPARTITIONED && adds_fragments(*thd->lex))
     excuse(thd, error, "the cluster chooses the number of fragments; REORGANIZE PARTITION spreads a table");
-  if (says_it_is_done(error) && may_change_objects(*thd->lex))
+  if (says_it_is_done(error) && families_of(*thd->lex) != 0)
     excuse(thd, error, "another server has run this statement for all servers", repeats_another_server);
 }
 

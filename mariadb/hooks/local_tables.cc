@@ -42,14 +42,6 @@ handlerton* requested_engine(THD* thd) {
   return model != nullptr && model->table != nullptr ? model->table->file->partition_ht() : nullptr;
 }
 
-// It need not be in the catalog: the server may be cut off, now or when it created the database.
-bool counts_as_shared(const std::string& database) {
-  if (is_system_database(database)) return false;
-  const auto catalog = dictionary().catalog();
-  if (database == meta::kDefaultDatabase || (catalog && is_shared_database(**catalog, database))) return true;
-  return is_listed_database(database) || backlog().has_database(database);
-}
-
 bool refuses_local_tables(THD* thd) {
   return settings::local_tables(thd) == settings::LocalTables::refuse && !opt_bootstrap;
 }
@@ -135,7 +127,7 @@ std::vector<TableName> local_names_of_alter(THD* thd) {
 
 std::vector<TableName> local_names_of_rename(THD* thd) {
   std::vector<TableName> touched, local;
-  for (const TABLE_LIST* pair : lasting_renames(thd, false)) {
+  for (const TABLE_LIST* pair : lasting_renames(thd)) {
     const TableName source = name_in(*pair), target = name_in(*pair->next_local);
     const auto is_source = [&](const TableName& name) { return name.is(source); };
     const bool is_original = std::ranges::none_of(touched, is_source);
@@ -169,6 +161,17 @@ bool is_system_database(std::string_view name) {
 
 bool is_shared_database(const meta::Catalog& catalog, std::string_view name) {
   return !is_system_database(name) && (name == meta::kDefaultDatabase || find_database(catalog, name) != nullptr);
+}
+
+bool counts_as_shared(const std::string& database) {
+  if (is_system_database(database)) return false;
+  const auto catalog = dictionary().catalog();
+  if (database == meta::kDefaultDatabase || (catalog && is_shared_database(**catalog, database))) return true;
+  return is_listed_database(database) || backlog().has_database(database) || is_unsettled_database(database);
+}
+
+bool is_local_database(const std::string& name) {
+  return !counts_as_shared(name) && os::exists(in_data_directory(folder_name(name)));
 }
 
 bool is_local_table(const TableName& name) {

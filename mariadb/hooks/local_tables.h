@@ -9,6 +9,9 @@ namespace ndb::mariadb {
 bool is_system_database(std::string_view name);
 bool is_shared_database(const meta::Catalog& catalog, std::string_view name);  // and no system database
 bool is_local_table(const TableName& name);                                    // this server has it in another engine
+// It need not be in the catalog: the server may be cut off, now or when it created the database.
+bool counts_as_shared(const std::string& database);
+bool is_local_database(const std::string& name);  // it exists, but only on this server
 
 bool may_choose_cluster_engine(THD* thd);  // the present CREATE or ALTER TABLE may
 

@@ -4,11 +4,13 @@
 
 #include "commands.h"
 #include "errors.h"
+#include "event_runner.h"
 #include "guard.h"
 #include "hiding_tables.h"
 #include "local_tables.h"
 #include "mixed_commit.h"
 #include "name_claims.h"
+#include "object_statements.h"
 #include "statement.h"
 
 namespace ndb::mariadb {
@@ -16,11 +18,15 @@ namespace {
 
 decltype(PSI::start_stage) own_start_stage = nullptr;
 
+bool is_running_statement(const THD& thd) {
+  if (thd.last_sql_command != thd.lex->sql_command || thd.m_parser_state != nullptr) return false;
+  return !thd.stmt_arena->is_stmt_prepare() && has_statement(thd);
+}
+
 // CREATE VIEW takes its view off the list of tables while it checks privileges.
 bool is_about_to_lock(const THD& thd) {
   const LEX& lex = *thd.lex;
-  if (kind_of(lex).claims_with == NO_ACL || thd.last_sql_command != lex.sql_command) return false;
-  if (thd.m_parser_state != nullptr || thd.stmt_arena->is_stmt_prepare() || !has_statement(thd)) return false;
+  if (kind_of(lex).claims_with == NO_ACL || !is_running_statement(thd)) return false;
   return (thd.proc_info == stage_opening_tables.m_name) == (lex.sql_command == SQLCOM_CREATE_VIEW);
 }
 
@@ -55,6 +61,12 @@ void on_stage(THD* thd) {
   const bool checks_permissions = thd->proc_info == stage_checking_permissions.m_name;
   if (!checks_permissions && thd->proc_info != stage_opening_tables.m_name) return;
   if (is_about_to_lock(*thd)) contain([thd] { claim_or_refuse(thd); });
+  if (!checks_permissions) {
+    contain([thd] {
+      admit_event_run(thd);
+      if (kind_of(*thd->lex).families != 0 && is_running_statement(*thd)) prepare_program_or_account(thd);
+    });
+  }
   // MariaDB skips the stage while the session shows that very string, as it would in the first statement of a CALL.
   if (checks_permissions) thd->proc_info = "checking permissions";
 }

@@ -57,7 +57,7 @@ void on_table_lock(THD* thd, const mysql_event_table& event) {
   } else if (event.read_only == 0) {
     refuse_to_uninstall(thd);
     note_write_to_system_table(thd, view_of(event.table));
-    prepare_object_change(thd, view_of(event.table));
+    warn_of_direct_write(thd, view_of(event.table));
   }
 }
 
@@ -69,7 +69,7 @@ void on_general_event(THD* thd, const mysql_event_general& event) {
   if (logs_cluster() && has_statement(*thd))
     Session::of(thd).log_position().begin_query({event.general_query, event.general_query_length});
   if (thd->spcont != nullptr) {
-    if (thd->system_thread == SYSTEM_THREAD_EVENT_WORKER) admit_event_run(thd);
+    admit_event_run(thd);
     return admit_parsed(thd);
   }
   const std::string_view command(event.general_command, event.general_command_length);

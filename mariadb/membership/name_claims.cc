@@ -21,7 +21,6 @@
 #include "statement.h"
 #include "stop_points.h"
 #include "trigger_files.h"
-#include "used_tables.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -101,6 +100,9 @@ bool has_waited_in_vain(const Failure& failure) {
 Failure claim_database(THD* thd) {
   const std::string name = name_for_lock(thd->lex->name);
   if (is_system_database(name) || !connections().in_contact() || thd->locked_tables_mode != LTM_NONE) return {};
+  const bool creates = thd->lex->sql_command == SQLCOM_CREATE_DB;
+  const bool stays_local = creates && !settings::shares_objects(thd);
+  if (!counts_as_shared(name) && (stays_local || (!creates && is_local_database(name)))) return {};
   if (check_access(thd, kind_of(*thd->lex).claims_with, name.c_str(), nullptr, nullptr, true, true)) return {};
   if (lock_schema_name(thd, database_to_lock(name))) return refused_by_mariadb();
   if (Failure failure = claim_and_catch_up(thd, {resource_named({name, {}}, servers::Mode::upgradable)}))
@@ -134,8 +136,6 @@ class NameClaim {
   bool is_about_trigger() const { return is(SQLCOM_CREATE_TRIGGER) || is(SQLCOM_DROP_TRIGGER); }
   bool creates_table() const { return is(SQLCOM_CREATE_TABLE) || is(SQLCOM_CREATE_SEQUENCE); }
   bool replaces_table() const;
-  bool replaces_view() const;
-  bool makes_shared_view() const;
   bool is_temporary(const TABLE_LIST& named) const;
   void add(const LEX_CSTRING& database, const LEX_CSTRING& table, privilege_t any_of, TableNames* role);
   bool concerns_cluster() const;
@@ -143,8 +143,10 @@ class NameClaim {
   servers::Mode mode() const;
   ClusterLock::Resources with_trigger(ClusterLock::Resources resources) const;
   Failure lock_everywhere();
-  ObjectNames new_objects() const;
-  Failure expect_unclaimed() const;
+  ObjectChange object_change() const;
+  Result<bool> changes_shared_objects() const;
+  Failure take_under_table_locks(const Result<bool>& changes_objects);
+  Failure prepare_change();
   Failure follow_trigger(const std::string& table);
 
   THD* thd_;
@@ -155,7 +157,7 @@ class NameClaim {
 NameClaim::NameClaim(THD* thd) : thd_(thd), lex_(*thd->lex) {
   const privilege_t needed = replaces_table() ? DROP_ACL : kind_of(lex_).claims_with;
   if (is(SQLCOM_RENAME_TABLE)) {
-    for (const TABLE_LIST* source : lasting_renames(thd, false)) {
+    for (const TABLE_LIST* source : lasting_renames(thd)) {
       add(source->db, source->table_name, needed, &subjects_);
       add(source->next_local->db, source->next_local->table_name, CREATE_ACL, &new_names_);
     }
@@ -198,21 +200,14 @@ bool NameClaim::replaces_table() const {
   return lex_.create_info.or_replace() || thd_->slave_thread;
 }
 
-bool NameClaim::replaces_view() const { return is(SQLCOM_CREATE_VIEW) && lex_.create_view->mode != VIEW_CREATE_NEW; }
-
-bool NameClaim::makes_shared_view() const {
-  if (!is(SQLCOM_CREATE_VIEW) || !settings::shares_objects(thd_)) return false;
-  return !is_system_database(subjects_.front().database) && ties_of(lex_.query_tables->next_global).empty();
-}
-
 // An absent name counts, since another server may be creating it.
 bool NameClaim::concerns_cluster() const {
   if (std::ranges::any_of(all_, is_shared_name)) return true;
   if (!connections().in_contact()) return false;
-  if (is(SQLCOM_CREATE_VIEW)) return makes_shared_view();
+  if (is(SQLCOM_CREATE_VIEW)) return false;
   if (may_choose_cluster_engine(thd_)) return true;
   const auto is_absent = [](const TableName& name) {
-    return !is_system_database(name.database) && !has_frm_file(name);
+    return !is_system_database(name.database) && !is_local_database(name.database) && !has_frm_file(name);
   };
   return !creates_table() && std::ranges::any_of(subjects_, is_absent);
 }
@@ -262,26 +257,29 @@ Failure NameClaim::lock_everywhere() {
       resources.push_back(resource_named({name.database, {}}, servers::Mode::intent));
   }
   if (Failure failure = claim_and_catch_up(thd_, std::move(resources))) return failure;
-  await_objects_of(thd_, all_);
+  if (Failure failure = prepare_tables(thd_, all_)) return failure;
   return lock_for_change(thd_, resources_named(all_, mode()));  // the last holder may have created one
 }
 
-ObjectNames NameClaim::new_objects() const {
+ObjectChange NameClaim::object_change() const {
   const TableName& first = subjects_.front();
-  if (makes_shared_view()) return {{"VIEW", first.database, first.table}};
-  if (is(SQLCOM_CREATE_TRIGGER) && settings::shares_objects(thd_) && is_cluster_table(first))
-    return {{"TRIGGER", first.database, std::string(view_of(lex_.spname->m_name))}};
-  ObjectNames views;
-  if (!is(SQLCOM_RENAME_TABLE) || std::ranges::none_of(subjects_, is_shared_view)) return views;
-  for (const TableName& name : all_) views.insert({"VIEW", name.database, name.table});
-  return views;
+  const bool drops = has_trait(lex_, kDropsObject);
+  ObjectChange change{.statement = hash_of_statement(*thd_), .drops = drops, .shares_new = !drops};
+  if (is_about_trigger() && is_cluster_table(first)) {
+    change.names = {{"TRIGGER", first.database, std::string(view_of(lex_.spname->m_name))}};
+    change.table = first.table;
+  }
+  const auto is_view = [](const TableName& name) { return is_view_file(path_of(name.database, name.table, reg_ext)); };
+  if (is(SQLCOM_CREATE_VIEW) || is(SQLCOM_DROP_VIEW) ||
+      (is(SQLCOM_RENAME_TABLE) && std::ranges::any_of(subjects_, is_view))) {
+    for (const TableName& name : all_) change.names.insert({"VIEW", name.database, name.table});
+  }
+  return change;
 }
 
-// The statement goes on without its claim. The object thread will undo a new view in one of the cluster's databases.
-Failure NameClaim::expect_unclaimed() const {
-  const auto catalog = dictionary().catalog();
-  if (!catalog || !is_shared_database(**catalog, subjects_.front().database)) return {};
-  return expect_objects(thd_, new_objects());
+Result<bool> NameClaim::changes_shared_objects() const {
+  if (Failure failure = is(SQLCOM_RENAME_TABLE) ? check_renames_one_kind(thd_) : Failure{}) return failure;
+  return is_shared_change(thd_, object_change());
 }
 
 // DROP TRIGGER has looked its table up before the claim.
@@ -295,41 +293,53 @@ Failure NameClaim::follow_trigger(const std::string& table) {
   return NameClaim(thd_).take();
 }
 
+// The statement has its subjects, or MariaDB refuses it. Nothing stops it for certain here. So it claims a trigger even
+// after a failure, and the release undoes MariaDB's change.
+Failure NameClaim::take_under_table_locks(const Result<bool>& changes_objects) {
+  const auto resources = with_trigger(resources_named(new_names_, servers::Mode::upgradable));
+  const bool has_trigger = is_about_trigger() && (!changes_objects || *changes_objects);
+  Failure failure = changes_objects.failure();
+  if (!failure && !resources.empty() && concerns_cluster()) {
+    const Failure refusal = claim_and_catch_up(thd_, resources);  // a change of a table gets it again at its commit
+    if (has_trigger) failure = refusal;
+  }
+  return has_trigger ? claim_objects(thd_, object_change(), failure) : failure;
+}
+
 Failure NameClaim::take() {
   if (subjects_.empty()) return {};
-  if (makes_shared_view()) publish_database_of_new_object(thd_, subjects_.front().database);
-  if (!concerns_cluster()) return expect_unclaimed();
-  if (thd_->locked_tables_mode != LTM_NONE) {
-    // It has its subjects, or MariaDB refuses it. Nothing else stops it here, so a failure waits for its commit.
-    const auto resources = with_trigger(resources_named(new_names_, servers::Mode::upgradable));
-    if (!resources.empty() && !claim_and_catch_up(thd_, resources)) (void)expect_objects(thd_, new_objects());
-    return {};
-  }
+  const Result<bool> changes_objects = changes_shared_objects();
+  if (thd_->locked_tables_mode != LTM_NONE) return take_under_table_locks(changes_objects);
+  if (!changes_objects) return changes_objects.failure();
+  if (!*changes_objects && !concerns_cluster()) return {};
   if (const Result<bool> is_taken = finds_name_taken(); !is_taken || *is_taken) return is_taken.failure();
   if (Failure failure = lock_everywhere()) {
-    const bool must_fail = has_waited_in_vain(failure) || std::ranges::any_of(all_, is_cluster_table);
-    return must_fail ? failure : expect_unclaimed();
+    const bool needs_cluster = *changes_objects || std::ranges::any_of(all_, is_cluster_table);
+    return needs_cluster || has_waited_in_vain(failure) ? failure : Failure{};
   }
+  return prepare_change();
+}
+
+// The last holder of the names may have changed what they stand for.
+Failure NameClaim::prepare_change() {
   const TableName& first = subjects_.front();
   if (is(SQLCOM_DROP_TRIGGER)) {
     const auto table = table_of_trigger(first.database, std::string(view_of(lex_.spname->m_name)));
     if (!table && !lex_.if_exists()) return server_error(ER_TRG_DOES_NOT_EXIST);
     if (table && !same_in_mariadb(*table, first.table)) return follow_trigger(*table);
   }
-  if (replaces_view() && is_cluster_table(first) && !has_frm_file(first))  // MariaDB would complain about that file
+  if (replaces_view(lex_) && is_cluster_table(first) && !has_frm_file(first))  // MariaDB would complain about that file
     return server_error(ER_WRONG_OBJECT, first.database.c_str(), first.table.c_str(), "VIEW");
   if (is(SQLCOM_DROP_TABLE) || is(SQLCOM_DROP_SEQUENCE) || replaces_table()) {
     if (Failure failure = protect_triggers(thd_, subjects_)) return failure;
   }
-  if (is(SQLCOM_RENAME_TABLE) && std::ranges::any_of(subjects_, is_shared_view)) {
-    if (Failure failure = std::ranges::any_of(subjects_, is_cluster_table) ? intend_rename(thd_) : Failure{})
-      return failure;
-  }
-  if (is(SQLCOM_CREATE_TRIGGER) && !new_objects().empty()) {
+  const Result<bool> changes_objects = changes_shared_objects();
+  if (!changes_objects) return changes_objects.failure();
+  if (is(SQLCOM_CREATE_TRIGGER) && *changes_objects) {
     if (Failure failure = await_other_programs(thd_, first)) return failure;
   }
-  if (Failure failure = expect_objects(thd_, new_objects())) return failure;
-  return stop_point(thd_, "names.claimed");
+  if (Failure failure = stop_point(thd_, "names.claimed")) return failure;
+  return *changes_objects ? claim_objects(thd_, object_change()) : Failure{};
 }
 
 }  // namespace

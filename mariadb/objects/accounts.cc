@@ -1,6 +1,8 @@
 // The state of an account or a role is its rows in the tables of privileges, each behind the name of its table.
 #include <sql_acl.h>
 
+#include <ranges>
+
 #include "local_objects.h"
 #include "meta/sql_servers.h"
 #include "password_errors.h"
@@ -77,7 +79,13 @@ class Accounts final : public LocalObjects {
     return std::string(state.substr(0, bytes));
   }
 
-  Result<Objects> read(const meta::Catalog&) override {
+  Result<ObjectNames> list(const std::vector<std::string>&, const meta::Catalog&) override {
+    const auto rows = SystemTable(thd_, kGrantTables.front()).read();
+    if (!rows) return rows.failure();
+    return *rows | std::views::transform(account_in) | std::ranges::to<ObjectNames>();
+  }
+
+  Result<Objects> read(const ObjectNames& names) override {
     Objects accounts, administrators;
     for (const char* table : kGrantTables) {
       auto rows = SystemTable(thd_, table).read();
@@ -93,6 +101,7 @@ class Accounts final : public LocalObjects {
     for (const auto& [role, rows] : administrators) {
       if (accounts.contains(role)) accounts[role] += rows;
     }
+    std::erase_if(accounts, [&](const auto& account) { return !names.contains(account.first); });
     return accounts;
   }
 

@@ -37,6 +37,7 @@ ObjectNames accounts_of(const THD& thd) {
 }
 
 ObjectNames objects_used_by(THD* thd) {
+  if (notes_of(thd).object_claim || has_trait(*thd->lex, kDropsObject)) return {};
   ObjectNames names = routines_in(thd->lex->sroutines);
   const auto catalog = dictionary().catalog();
   const bool may_have_triggers = catalog && object_thread().may_have_triggers(**catalog);
@@ -62,11 +63,8 @@ bool has_old_triggers(const THD& thd, const ObjectName& triggers) {
 Failure await_unchanged(THD* thd, const ObjectNames& subjects) {
   if (mysqld_server_started == 0 && standing().check(subjects)) object_thread().begin_early();
   if (Failure failure = standing().await(thd, subjects)) return failure;
-  const auto is_subject = [&](const ObjectName& name) {
-    return std::ranges::any_of(subjects, [&](const ObjectName& subject) { return subject.folded() == name; });
-  };
-  for (const auto& [name, touch] : standing().touched_since(statement_began(thd), is_subject)) {
-    if (touch.cause == Standing::Touch::Cause::pushed) continue;
+  for (const ObjectName& name : subjects) {
+    if (!standing().was_touched(name, statement_began(thd))) continue;
     if (name.family() != kTriggers || has_old_triggers(*thd, name))
       return {Error::version_moved, fmt::format("another server has changed {}; try again", name.title())};
   }

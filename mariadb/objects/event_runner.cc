@@ -5,11 +5,16 @@
 #include <event_queue.h>
 #include <event_scheduler.h>
 #include <events.h>
+#include <sp_head.h>
+#include <sp_rcontext.h>
 
 #include "event_fitness.h"
+#include "local_tables.h"
 #include "membership.h"
+#include "object_thread.h"
 #include "os/files.h"
-#include "standing.h"
+#include "session.h"
+#include "stop_points.h"
 #include "system_table.h"
 
 extern "C" void* event_worker_thread(void* run);
@@ -26,16 +31,12 @@ constexpr Time kDelayOfOthers = 400 * kMillisecond, kDelayIfDoubtful = 3 * kSeco
 constexpr my_time_t kLookBack_s = 60;              // for a due time that has passed while the event was being shared
 constexpr char kHostOfClaimedRun[] = "localhost";  // its address marks the worker
 
-std::atomic<bool> scheduler_is_held{false};
-std::atomic<int> event_statements{0};
-
 bool has_scheduler() { return Events::opt_event_scheduler == Events::EVENTS_ON; }
 my_time_t event_clock_s() { return static_cast<my_time_t>(os::unix_now_ns() / kSecond); }
 
 my_time_t modified_at_s(Bytes state) {
-  Reader r(state);
   std::tm utc{};
-  if (::strptime(take_row(r)["modified"].c_str(), "%Y-%m-%d %H:%M:%S", &utc) == nullptr) return 0;
+  if (::strptime(row_in_state(state)["modified"].c_str(), "%Y-%m-%d %H:%M:%S", &utc) == nullptr) return 0;
   return static_cast<my_time_t>(::timegm(&utc));
 }
 
@@ -63,23 +64,33 @@ void start_event_worker(const Event_timed& event) {
 
 }  // namespace
 
-void EventRunner::hold_scheduler() {
-  scheduler_is_held = has_scheduler();
-  if (scheduler_is_held) Events::opt_event_scheduler = Events::EVENTS_OFF;
+// The worker may have loaded the event just before the cluster's state removed it here.
+//
+// A statement overlooks the kill if it opens no table. MariaDB refuses all but SET to an expired account, and SET GLOBAL
+// takes a privilege. The security context ends with the run.
+void admit_event_run(THD* thd) {
+  if (thd->system_thread != SYSTEM_THREAD_EVENT_WORKER || thd->spcont == nullptr) return;
+  const sp_head& program = *thd->spcont->m_sp;
+  if ((program.m_flags & sp_head::LOG_GENERAL_LOG) == 0 || thd->main_security_ctx.host_or_ip == kHostOfClaimedRun)
+    return;
+  if (std::exchange(Session::of(thd).notes().is_event_run_decided, true)) return;
+  const ObjectName event = object_name("EVENT", program.m_db, program.m_name);
+  pause_point(thd, "event.started");
+  const bool was_shared = standing().was_touched(event, 0) && !is_local_database(event.database);
+  if (!standing().is_shared(event) && !was_shared && !standing().check({event})) return;
+  object_thread().post([event](ObjectCache& cache) { cache.invalidate({event}); });  // MariaDB has noted the run
+  thd->set_killed(KILL_CONNECTION, static_cast<int>(ER_QUERY_INTERRUPTED), "the cluster has this event");
+  thd->variables.max_error_count = 0;  // the server's log would get those refusals
+  thd->security_ctx->password_expired = true;
+  thd->security_ctx->master_access = NO_ACL;
 }
 
-std::shared_ptr<void> EventRunner::begin_statement() {
-  event_statements++;
-  return {nullptr, [](void*) { event_statements--; }};
-}
-
-bool EventRunner::has_statement() { return event_statements != 0; }
-bool EventRunner::has_started(const THD& worker) { return worker.main_security_ctx.host_or_ip == kHostOfClaimedRun; }
-
-EventRunner::EventRunner(THD* thd, ObjectStore& store, const Ledger& ledger)
-    : thd_(thd), store_(store), ledger_(ledger), idle_until_s_(event_clock_s()) {
-  for (const ObjectName& name : ledger.shared()) note_change(name);
-}
+EventRunner::EventRunner(THD* thd, ObjectStore& store, const NameList& listed)
+    : thd_(thd),
+      store_(store),
+      listed_(listed),
+      changed_(of_family(listed.names(), kEvents)),
+      idle_until_s_(event_clock_s()) {}
 
 void EventRunner::note_change(const ObjectName& name) {
   if (name.is_event()) changed_.insert(name);
@@ -99,14 +110,9 @@ void EventRunner::follow() {
     due_s_.erase(name);
     unfit_.erase(name);
     queue_of_scheduler->drop_event(thd_, &database, &own_name);
-    if (ledger_.is_shared(name)) continue;
-    ending_.erase(name);
+    if (listed_.contains(name)) continue;
     if (auto event = std::make_unique<Event_timed>(); load(name, event.get()))
       queue_of_scheduler->update_event(thd_, &database, &own_name, event.release());
-  }
-  if (int error = 0; scheduler_is_held.exchange(false)) {
-    Events::opt_event_scheduler = Events::EVENTS_ON;
-    if (Events::start(&error)) sql_print_error("NDB: cannot start the event scheduler: error %d", error);
   }
 }
 
@@ -130,7 +136,7 @@ void EventRunner::plan(const ObjectName& name) {
 
 void EventRunner::try_run(const ObjectName& name, my_time_t due_s) {
   const Time late = os::unix_now_ns() - static_cast<Time>(due_s) * kSecond;
-  if (!store_.state_of(name) || standing().check({name})) return;
+  if (!store_.state_of(name)) return;
   if (store_.entries().at(name).server != own_server() && late < kDelayOfOthers) return;
   Event_timed event;
   if (!load(name, &event)) return;
@@ -151,7 +157,7 @@ void EventRunner::try_run(const ObjectName& name, my_time_t due_s) {
   // The end of an event comes from the server that has run it.
   const bool is_run_elsewhere = !*is_claimed && fitness != Fitness::unfit && due_s_[name] != 0;
   if (!*is_claimed && !is_run_elsewhere) return;
-  if (due_s_[name] == 0) ending_.insert(name);
+  if (due_s_[name] == 0) ends_[name] = {store_.entries().at(name).stamp, event.dropped};
   Events::get_db_repository()->update_timing_fields_for_event(thd_, &event.dbname, &event.name, event.last_executed,
                                                               static_cast<ulonglong>(event.status));
   thd_->clear_error();
@@ -164,53 +170,34 @@ bool EventRunner::may_run_events() {
     idle_until_s_ = event_clock_s();
     return false;
   }
-  if (!membership().is_active() || !membership().is_current()) return false;
-  return std::ranges::any_of(ledger_.shared(), &ObjectName::is_event);
+  return membership().is_active() && membership().is_current();
 }
 
 void EventRunner::run_due_events() {
-  if (Events::inited == 0 || !may_run_events() || has_statement()) return;
-  local_runs_s_.clear();
-  for (const ObjectName& name : ledger_.shared()) {
-    if (!name.is_event()) continue;
+  if (Events::inited == 0 || !may_run_events()) return;
+  for (const ObjectName& name : of_family(listed_.names(), kEvents)) {
+    if (standing().check({name})) continue;
     if (!due_s_.contains(name)) plan(name);
     const auto due = due_s_.find(name);
     if (due != due_s_.end() && due->second != 0 && due->second <= event_clock_s()) try_run(name, due->second);
   }
 }
 
-bool EventRunner::admit(const ObjectName& name) {
-  const my_time_t now_s = event_clock_s();
-  Event_timed event;
-  if (!load(name, &event) || ledger_.of(name).is_dirty) return false;
-  if (!ledger_.is_shared(name)) {
-    if (ledger_.is_orphan(name)) return false;
-    // MariaDB has already noted a last run as done, and the event's statement may still succeed.
-    const bool runs_again = event.status == Event_parse_data::ENABLED && event.expression != 0;
-    if (runs_again && standing().may_be_shared(name) && !membership().is_current()) return false;
-    local_runs_s_[name] = now_s;
+// The worker drops its event here when it has run it. Until then, that is disabled, unless the cache was overwritten.
+ObjectChanges EventRunner::take_ends() {
+  ObjectChanges changes;
+  std::erase_if(ends_, [&](const auto& entry) {
+    const auto& [name, end] = entry;
+    const std::optional<std::string> state = store_.state_of(name);
+    if (!state || store_.entries().at(name).stamp != end.stamp) return true;
+    if (Event_timed event; end.drops && load(name, &event) && event.status != Event_parse_data::ENABLED) return false;
+    SystemRow row = row_in_state(*state);
+    row["status"] = "DISABLED";
+    if (row.contains("execute_at")) row["last_executed"] = row["execute_at"];
+    changes[name] = end.drops ? std::nullopt : std::optional(state_of_row(row));
     return true;
-  }
-  if (event.status != Event_parse_data::ENABLED) ending_.insert(name);
-  my_time_t due_s = event.expression == 0 ? event.execute_at : now_s - kLookBack_s;
-  for (event.status = Event_parse_data::ENABLED; event.expression != 0;) {
-    event.last_executed = due_s;
-    const my_time_t next_s = next_due(event, due_s);
-    if (next_s <= due_s || next_s > now_s) break;
-    due_s = next_s;
-  }
-  const Result<bool> is_claimed = store_.claim_run(name, static_cast<std::uint64_t>(due_s));
-  return is_claimed && *is_claimed;
+  });
+  return changes;
 }
-
-std::uint64_t EventRunner::take_last_local_run(const ObjectName& name) {
-  const auto run = local_runs_s_.extract(name);
-  if (!run) return 0;
-  if (Event_timed event; !load(name, &event) || event.status != Event_parse_data::ENABLED || event.expression == 0)
-    ending_.insert(name);
-  return static_cast<std::uint64_t>(run.mapped());
-}
-
-ObjectNames EventRunner::ending() const { return has_statement() ? ObjectNames() : ending_; }
 
 }  // namespace ndb::mariadb

@@ -3,31 +3,30 @@
 // less fit for an event claim it later, so they get it only if no other one has.
 #pragma once
 #include "object_store.h"
-#include "objects/ledger.h"
+#include "objects/name_list.h"
 
 class Event_timed;
 
 namespace ndb::mariadb {
 
+// Before an event's program does anything. MariaDB queues a shared event at its start and in each statement about it,
+// until follow() takes it out. Such a run ends here.
+void admit_event_run(THD* thd);
+
 class EventRunner final : public objects::Scheduler {
  public:
-  // Before the server loads its events: its scheduler then starts only with the first call of follow().
-  static void hold_scheduler();
-  // While the result exists, a statement changes an event, and MariaDB's own scheduler may start it.
-  static std::shared_ptr<void> begin_statement();
-  static bool has_statement();
-  static bool has_started(const THD& worker);  // and not MariaDB's scheduler
-
-  EventRunner(THD* thd, ObjectStore& store, const Ledger& ledger);
+  EventRunner(THD* thd, ObjectStore& store, const NameList& listed);
 
   void note_change(const ObjectName& name) override;
   void follow() override;
   void run_due_events() override;
-  bool admit(const ObjectName& name) override;
-  std::uint64_t take_last_local_run(const ObjectName& name) override;
-  ObjectNames ending() const override;
+  ObjectChanges take_ends() override;
 
  private:
+  struct End {
+    std::uint64_t stamp = 0;  // of the row
+    bool drops = false;
+  };
   bool may_run_events();
   bool load(const ObjectName& name, Event_timed* event);
   my_time_t next_due(Event_timed& event, my_time_t after_s);  // 0: never
@@ -36,9 +35,10 @@ class EventRunner final : public objects::Scheduler {
 
   THD* thd_;
   ObjectStore& store_;
-  const Ledger& ledger_;
-  ObjectNames changed_, ending_, unfit_;
-  std::map<ObjectName, my_time_t> due_s_, local_runs_s_;
+  const NameList& listed_;
+  ObjectNames changed_, unfit_;
+  std::map<ObjectName, my_time_t> due_s_;
+  std::map<ObjectName, End> ends_;
   my_time_t idle_until_s_ = 0;
 };
 

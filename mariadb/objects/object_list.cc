@@ -18,9 +18,9 @@ ST_FIELD_INFO object_list_columns[] = {Show::Column("OBJECT_TYPE", Show::Varchar
 // As for mysql.proc and mysql.global_priv, one needs the right to read that database.
 int fill_object_list(THD* thd, TABLE& table) {
   if (check_access(thd, SELECT_ACL, "mysql", nullptr, nullptr, true, true)) return 0;
-  const auto objects = std::make_shared<std::map<ObjectName, bool>>();
-  const auto list = [objects](ObjectSharer& sharer) { *objects = sharer.list(); };
-  if (const Failure failure = object_thread().run(thd, list)) return report_change(thd, failure);
+  const auto list = [](ObjectCache& cache) { return cache.list(); };
+  const auto objects = object_thread().ask<std::map<ObjectName, bool>>(thd, list);
+  if (!objects) return report_change(thd, objects.failure());
   for (const auto& [object, is_shared] : *objects) {
     const bool has_host = object.is_account() && !object.database.empty();
     const std::string cells[] = {object.kind, object.database,

@@ -1,30 +1,28 @@
-// Statements that change views, triggers, routines, events and accounts.
+// Statements that change shared views, triggers, routines, events and accounts (lib/objects/cache.h).
 //
-//   lock the family  ->  MariaDB changes this server  ->  commit in the cluster  ->  publish  ->  unlock
+//   lock  ->  claim  ->  MariaDB changes this server  ->  commit  ->  release  ->  publish  ->  unlock
 //
-// A failure before the commit undoes the local change. A view or a trigger has the claim on its name
-// first (name_claims.h), and only a view then locks its family, too.
+// A view or a trigger is locked by its name (name_claims.h), and any other object with its whole family.
 #pragma once
 #include "server.h"
 
 #include "dictionary.h"
-#include "local_objects.h"
+#include "object_changes.h"
 
 namespace ndb::mariadb {
 
-bool may_change_objects(const LEX& lex);
-// The statement has passed its checks of privileges, and is about to lock this table of `mysql` for writing.
-void prepare_object_change(THD* thd, std::string_view system_table);
+// Before the locks. False: the change only concerns this server. A replica waits here for the cluster.
+Result<bool> is_shared_change(THD* thd, const ObjectChange& change);
+// After the locks. The end of the statement commits, unless this fails or is given a refusal.
+Failure claim_objects(THD* thd, const ObjectChange& change, const Failure& refusal = {});
+void prepare_program_or_account(THD* thd);  // both, before the statement opens its first table
+void finish_object_change(THD* thd);        // after any statement
+bool repeats_another_server(THD* thd);      // as a script does that runs on each server
+void warn_of_direct_write(THD* thd, std::string_view system_table);
+
 // The statement has claimed these names. It waits a bounded time for their views and triggers to be current.
-void await_objects_of(THD* thd, const std::vector<TableName>& names);
-// Until they are shared, sessions use them only with the lease. If the server dies before that, they go again.
-Failure expect_objects(THD* thd, const ObjectNames& names);
-// Before a RENAME TABLE of both tables and shared views (objects/rename_intent.h), and after any statement.
-Failure intend_rename(THD* thd);
-void settle_own_rename(THD* thd);
-void share_changed_objects(THD* thd);   // after the statement
-bool repeats_another_server(THD* thd);  // as a script does that runs on each server
-void admit_event_run(THD* thd);         // before a statement of an event
-int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value* value);  // ndb_share_existing
+Failure prepare_tables(THD* thd, const std::vector<TableName>& names);
+Failure bring_triggers(THD* thd, const TableName& table);  // before ALTER TABLE moves it into the cluster
+Failure share_objects_in(THD* thd, const std::vector<std::string>& databases);  // the local ones
 
 }  // namespace ndb::mariadb

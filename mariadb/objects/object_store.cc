@@ -20,6 +20,7 @@ class ObjectMember final : public objects::Member {
   std::uint64_t unix_now_s() const override { return static_cast<std::uint64_t>(os::unix_now_ns() / kSecond); }
   std::uint32_t random() override { return std::random_device()(); }
   Result<std::shared_ptr<const meta::Catalog>> catalog() const override { return dictionary().catalog(); }
+  bool refresh_catalog() override { return dictionary().refresh_if_in_contact(os::monotonic_now()); }
   Version catalog_version() const override { return dictionary().catalog_version(); }
   std::uint64_t generation() const override { return dictionary().generation(); }
   Failure check_contact() const override { return mariadb::check_contact(); }

@@ -7,7 +7,6 @@
 #include "object_home.h"
 #include "os/files.h"
 #include "triggers.h"
-#include "cluster_lock.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -16,29 +15,23 @@ constexpr std::chrono::milliseconds kObjectBeat{100};
 constexpr Time kPatienceWithThread = 60 * kSecond, kShortPatienceWithThread = 3 * kSecond;
 constexpr Time kTroubleLasts = 2 * kSecond;
 
-bool has_rename_ended(const std::string& claim) {
-  if (!membership().is_active() || !connections().in_contact()) return false;
-  const auto verdict = ClusterLock::ask(current_thd, {{.space = servers::Space::objects, .name = claim}});
-  return verdict && verdict->state == servers::Verdict::State::granted && dictionary().refresh(os::monotonic_now());
-}
-
-struct SharerWithParts {
-  SharerWithParts(THD* thd, const StartupFiles& startup)
+struct CacheWithParts {
+  explicit CacheWithParts(THD* thd)
       : views(local_views(thd)),
         routines(local_routines(thd)),
         events(local_events(thd)),
         accounts(local_accounts(thd)),
         triggers(thd),
-        runner(thd, store, ledger),
-        sharer(object_member(), object_home(), {triggers, *views, *routines, *events, *accounts, runner}, ledger, store,
-               startup) {}
+        runner(thd, store, listed),
+        cache(object_member(), object_home(), {triggers, *views, *routines, *events, *accounts, runner}, listed,
+              store) {}
 
   std::unique_ptr<LocalObjects> views, routines, events, accounts;
   Triggers triggers;
-  Ledger ledger{object_home()};
+  NameList listed{object_home()};
   ObjectStore store{ObjectStore::Of::objects, object_member()};
   EventRunner runner;
-  ObjectSharer sharer;
+  ObjectCache cache;
 };
 
 }  // namespace
@@ -50,14 +43,11 @@ ObjectThread& object_thread() {
 
 void ObjectThread::start() {
   if (opt_bootstrap) return;
-  const ObjectNames shared = Ledger(object_home()).shared();
-  const bool awaits_init_file = opt_init_file != nullptr && mysqld_server_started == 0;
-  const StartupFiles startup = awaits_init_file ? StartupFiles(object_home(), shared) : StartupFiles();
-  if (std::ranges::any_of(shared, &ObjectName::is_event)) EventRunner::hold_scheduler();
+  const NameList shared(object_home());  // the sessions know the names from now on
   const std::lock_guard lock(mutex_);
   standing().set_awaited(kAllFamilies);
   is_running_ = true;
-  thread_ = std::thread([this, startup] { serve(startup); });
+  thread_ = std::thread([this] { serve(); });
 }
 
 void ObjectThread::begin_early() {
@@ -98,15 +88,14 @@ bool ObjectThread::settle(std::uint64_t ticket, Time most) {
   return true;
 }
 
-void ObjectThread::pull_requested(ObjectSharer& sharer) {
+void ObjectThread::pull_requested(ObjectCache& cache) {
   std::unique_lock lock(mutex_);
   const std::uint64_t ticket = pulls_.newest();
   const bool reads_stores = pulls_.reads_stores();
   lock.unlock();
   const Time began = os::monotonic_now();
-  sharer.pull(reads_stores ? ObjectSharer::Pull::announced : ObjectSharer::Pull::tables);
-  sharer.settle_renames(has_rename_ended);
-  has_triggers_ = sharer.has_triggers();
+  cache.pull(reads_stores ? ObjectCache::Pull::announced : ObjectCache::Pull::tables);
+  has_triggers_ = cache.has_triggers();
   lock.lock();
   pulls_.finish(ticket, began);
   standing().set_awaited(pulls_.awaited());
@@ -140,12 +129,6 @@ Failure ObjectThread::run(THD* thd, Work work) {
   return {Error::timed_out, "the thread that shares objects is waiting for the cluster or for a lock"};
 }
 
-void ObjectThread::beat(ObjectSharer& sharer) {
-  sharer.tend();
-  if (membership().is_current()) sharer.settle_renames(has_rename_ended);
-  tell_of_trouble(sharer.trouble());
-}
-
 void ObjectThread::tell_of_trouble(const std::string& trouble) {
   const Time now = os::monotonic_now();
   trouble_since_ = trouble.empty() ? kNever : std::min(trouble_since_, now);
@@ -165,40 +148,36 @@ bool ObjectThread::await_server() {
   return is_running_;
 }
 
-void ObjectThread::serve(const StartupFiles& startup) {
+void ObjectThread::serve() {
   if (!await_server()) return;
   BackgroundSession session;
-  std::unique_ptr<SharerWithParts> parts;
-  while (!contain([&] { parts = std::make_unique<SharerWithParts>(session.thd(), startup); }))
+  std::unique_ptr<CacheWithParts> parts;
+  while (!contain([&] { parts = std::make_unique<CacheWithParts>(session.thd()); }))
     std::this_thread::sleep_for(kObjectBeat);
-  ObjectSharer* const sharer = &parts->sharer;
+  ObjectCache* const cache = &parts->cache;
   // Statements wait for this thread. So what has failed before must not wait for a lock again.
   const auto in_session = [&](const auto& work) {
-    session.run(sharer->is_behind() ? 0 : 1, work);
-    has_triggers_ = sharer->has_triggers();
+    session.run(cache->is_behind() ? 0 : 1, work);
+    has_triggers_ = cache->has_triggers();
   };
-  bool is_early = mysqld_server_started == 0;
   auto next_beat = std::chrono::steady_clock::now();
   for (std::unique_lock lock(mutex_); is_running_ || !queue_.empty();) {
     changed_.wait_until(lock, next_beat, [&] { return !is_running_ || !queue_.empty() || pulls_.has_work(); });
     const bool has_pull = pulls_.has_work();
     const Work* work = queue_.empty() ? nullptr : &queue_.front();
     lock.unlock();
-    if (is_early && mysqld_server_started != 0) {
-      in_session([&] { sharer->read_anew(); });  // most statements of init_file reach no hook
-      is_early = false;
-    }
-    if (has_pull) in_session([&] { pull_requested(*sharer); });
+    if (has_pull) in_session([&] { pull_requested(*cache); });
     if (work != nullptr) {
-      in_session([&] { (*work)(*sharer); });
+      in_session([&] { (*work)(*cache); });
       const std::lock_guard done(mutex_);
       queue_.pop_front();
       worked_++;
       changed_.notify_all();
     }
     if (std::chrono::steady_clock::now() >= next_beat) {
-      if (!abort_loop) in_session([&] { beat(*sharer); });
-      next_beat = std::chrono::steady_clock::now() + (is_early ? kObjectBeat / 10 : kObjectBeat);
+      if (!abort_loop) in_session([&] { cache->tend(); });
+      tell_of_trouble(cache->trouble());
+      next_beat = std::chrono::steady_clock::now() + (mysqld_server_started == 0 ? kObjectBeat / 10 : kObjectBeat);
     }
     lock.lock();
   }

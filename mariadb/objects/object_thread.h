@@ -1,4 +1,4 @@
-// The thread that runs the ObjectSharer, in a background session.
+// The thread that runs the ObjectCache, in a background session.
 //
 // The cluster tells each member of a change, and the thread pulls it before the member acknowledges. If that fails or
 // takes too long, the doubt is recorded instead (standing.h). So statements wait for the thread only if they change
@@ -11,18 +11,17 @@
 #include <thread>
 
 #include "event_runner.h"
-#include "object_report.h"
+#include "objects/cache.h"
 #include "objects/pull_queue.h"
-#include "objects/sharer.h"
 #include "standing.h"
 
 namespace ndb::mariadb {
 
 class ObjectThread {
  public:
-  using Work = std::function<void(ObjectSharer&)>;  // it owns its data, since it may outlast its caller
+  using Work = std::function<void(ObjectCache&)>;  // it owns its data, since it may outlast its caller
 
-  void start();        // before MariaDB loads its events; the work begins when the server is ready
+  void start();        // the work begins when the server is ready
   void begin_early();  // ... or when init_file or a replica needs it
   void stop();
 
@@ -34,13 +33,24 @@ class ObjectThread {
   // The wait is bounded, and KILL ends it. The work then runs later. REQUIRES: the session has locked no system table.
   Failure run(THD* thd, Work work);
   void post(Work work);
+  // As run(), but work that has not begun by then never does.
+  template <class T>
+  Result<T> ask(THD* thd, std::function<Result<T>(ObjectCache&)> work) {
+    const auto answer = std::make_shared<Result<T>>(Failure{Error::os_failed, "the engine has had a fault"});
+    const auto is_taken = std::make_shared<std::atomic<bool>>(false);
+    const Failure failure = run(thd, [=](ObjectCache& cache) {
+      if (!is_taken->exchange(true)) *answer = work(cache);
+    });
+    if (!failure) return *answer;
+    if (!is_taken->exchange(true)) return failure;
+    return Failure{Error::outcome_unknown, "check whether the change has been made: " + failure.sentence()};
+  }
   bool may_have_triggers(const meta::Catalog& catalog) const;
 
  private:
-  void serve(const StartupFiles& startup);
+  void serve();
   bool await_server();
-  void pull_requested(ObjectSharer& sharer);
-  void beat(ObjectSharer& sharer);
+  void pull_requested(ObjectCache& cache);
   void tell_of_trouble(const std::string& trouble);
   std::uint64_t enqueue(Work work);  // 0: the thread does not run
 

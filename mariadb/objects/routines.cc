@@ -13,18 +13,37 @@ class RowObjects : public LocalObjects {
  public:
   RowObjects(THD* thd, const char* table) : table_(thd, table) {}
 
-  Result<Objects> read(const meta::Catalog& catalog) override {
-    const auto rows = table_.read([&](const SystemRow& row) { return is_shared_database(catalog, row.at("db")); });
+  Result<ObjectNames> list(const std::vector<std::string>& databases, const meta::Catalog&) override {
+    ObjectNames names;
+    const auto rows = table_.read([&](const SystemRow& row) {
+      if (std::ranges::contains(databases, row.at("db"))) names.insert(name_in(row));
+      return false;
+    });
+    return rows ? Result<ObjectNames>(names) : rows.failure();
+  }
+
+  ObjectName key_of(const ObjectName& name) const override {
+    std::string weights(2 * name.name.size(), '\0');
+    weights.resize(my_charset_utf8mb3_general_ci.strnxfrm(
+        reinterpret_cast<uchar*>(weights.data()), weights.size(), static_cast<uint>(name.name.size()),
+        reinterpret_cast<const uchar*>(name.name.data()), name.name.size(), 0));
+    return {name.kind, name.database, weights};
+  }
+
+  Result<Objects> read(const ObjectNames& names) override {
+    ObjectNames keys;
+    for (const ObjectName& name : names) keys.insert(key_of(name));
+    const auto rows = table_.read([&](const SystemRow& row) { return keys.contains(key_of(name_in(row))); });
     if (!rows) return rows.failure();
     Objects objects;
-    for (const SystemRow& row : *rows) objects[name_in(row)] = state_of(row);
+    for (const SystemRow& row : *rows) objects[name_in(row)] = state_of_row(row);
     return objects;
   }
 
   Failure write(const ObjectChanges& changes, const meta::Catalog&) override {
     std::vector<SystemRow> rows;
     for (const auto& [name, state] : changes) {
-      if (state) rows.push_back(row_of(*state));
+      if (state) rows.push_back(row_in_state(*state));
     }
     SCOPE_EXIT([] { sp_cache_invalidate(); });
     return table_.replace(
@@ -35,23 +54,13 @@ class RowObjects : public LocalObjects {
         rows);
   }
 
-  std::string body(Bytes state) const override { return row_of(state)["body_utf8"]; }
+  std::string body(Bytes state) const override { return row_in_state(state)["body_utf8"]; }
 
- protected:
+ private:
   static ObjectName name_in(const SystemRow& row) {
     return {row.contains("type") ? row.at("type") : "EVENT", row.at("db"), row.at("name")};
   }
-  static std::string state_of(const SystemRow& row) {
-    Writer w;
-    put_row(row, w);
-    return std::string(w.view());
-  }
-  static SystemRow row_of(Bytes state) {
-    Reader r(state);
-    return take_row(r);
-  }
 
- private:
   SystemTable table_;
 };
 
@@ -89,15 +98,23 @@ class ScheduledEvents final : public RowObjects {
  public:
   explicit ScheduledEvents(THD* thd) : RowObjects(thd, "event") {}
   std::string essence(Bytes state) const override {
-    SystemRow row = row_of(state);
+    SystemRow row = row_in_state(state);
     if (!row.contains("execute_at")) row.erase("last_executed");
-    return state_of(row);
+    return state_of_row(row);
   }
   std::string version(Bytes state) const override {
-    SystemRow row = row_of(state);
+    SystemRow row = row_in_state(state);
     row.erase("last_executed");
     row.erase("status");
-    return state_of(row);
+    return state_of_row(row);
+  }
+  // MariaDB's scheduler may have noted a run before the statement has ended. That run is refused.
+  std::string as_defined(Bytes state, const Objects& before) const override {
+    SystemRow row = row_in_state(state), old = row_in_state(before.empty() ? "" : before.begin()->second);
+    if (!row.contains("last_executed") || row["last_executed"] == old["last_executed"]) return std::string(state);
+    row.erase("last_executed");
+    row["status"] = "ENABLED";
+    return state_of_row(row);
   }
 };
 

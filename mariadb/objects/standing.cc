@@ -1,5 +1,6 @@
 #include "standing.h"
 
+#include "local_census.h"
 #include "membership.h"
 #include "os/files.h"
 
@@ -10,9 +11,9 @@ constexpr Time kPatienceWithPull = 15 * kSecond, kPatienceWithDoubt = 5 * kSecon
 constexpr Time kTimeForRetry = 500 * kMillisecond;  // the cause of an old doubt may just have ended
 constexpr Time kTouchRemembered = 3600 * kSecond;
 
-ObjectNames all_folded(const ObjectNames& names) {
-  ObjectNames folded;
-  for (const ObjectName& name : names) folded.insert(name.folded());
+Doubts all_folded(const Doubts& doubts) {
+  Doubts folded;
+  for (const auto& [name, reason] : doubts) folded[name.folded()] = reason;
   return folded;
 }
 
@@ -27,10 +28,17 @@ Standing& standing() {
   return instance;
 }
 
-void Standing::set_names(const Names& names) {
-  Names folded{all_folded(names.shared), all_folded(names.tied), all_folded(names.expected)};
+void Standing::set_shared(const ObjectNames& names) {
+  ObjectNames folded;
+  for (const ObjectName& name : names) folded.insert(name.folded());
   const std::lock_guard lock(mutex_);
-  std::swap(names_, folded);
+  shared_.swap(folded);
+}
+
+void Standing::set_local(ObjectNames names) {
+  const std::lock_guard lock(mutex_);
+  local_.swap(names);
+  if (names != local_) local_census().outdate();
 }
 
 void Standing::set_roles(ObjectUses roles) {
@@ -38,60 +46,66 @@ void Standing::set_roles(ObjectUses roles) {
   roles_.swap(roles);
 }
 
-void Standing::set_doubts(Doubt passing, Doubt lasting) {
-  passing.objects = all_folded(passing.objects);
-  lasting.objects = all_folded(lasting.objects);
+void Standing::set_doubts(unsigned families, const std::string& reason, Doubts passing, Doubts lasting) {
   const std::lock_guard lock(mutex_);
-  if (!passing_.any()) passing_since_ = os::monotonic_now();
-  passing_ = std::move(passing);
-  lasting_ = std::move(lasting);
+  if (doubted_ == 0 && passing_.empty()) passing_since_ = os::monotonic_now();
+  doubted_ = families;
+  reason_ = reason;
+  passing_ = all_folded(passing);
+  lasting_ = all_folded(lasting);
   note_certainty();
 }
 
 void Standing::set_awaited(unsigned families) {
   const std::lock_guard lock(mutex_);
-  if (!awaited_.any() || mysqld_server_started == 0) awaited_since_ = os::monotonic_now();
-  awaited_.families = families;
+  if (awaited_ == 0 || mysqld_server_started == 0) awaited_since_ = os::monotonic_now();
+  awaited_ = families;
   note_certainty();
 }
 
 void Standing::note_certainty() {
-  const bool has_doubt = awaited_.any() || passing_.any() || lasting_.any();
+  const bool has_doubt = (awaited_ | doubted_) != 0 || !passing_.empty() || !lasting_.empty();
   certain_since_ = has_doubt ? kNever : std::min(certain_since_.load(), os::monotonic_now());
 }
 
-void Standing::touch(const ObjectName& name, Touch::Cause cause, std::uint64_t statement) {
+void Standing::touch(const ObjectName& name) {
   const Time now = os::monotonic_now();
   const std::lock_guard lock(mutex_);
-  touched_[name.folded()] = {cause, statement, now};
+  touched_[name.folded()] = now;
   if (now < next_pruning_) return;
-  std::erase_if(touched_, [&](const auto& entry) { return entry.second.at < now - kTouchRemembered; });
+  std::erase_if(touched_, [&](const auto& entry) { return entry.second < now - kTouchRemembered; });
   next_pruning_ = now + kTouchRemembered;
 }
 
 bool Standing::is_shared(const ObjectName& name) const {
   const std::lock_guard lock(mutex_);
-  return names_.shared.contains(name.folded());
+  return shared_.contains(name.folded());
 }
 
-bool Standing::may_be_shared(const ObjectName& name) const {
+bool Standing::is_local(const ObjectName& name) const {
   const std::lock_guard lock(mutex_);
-  return names_.may_be_shared(name.folded());
+  return local_.contains(name);
 }
 
-bool Standing::is_tied(const ObjectName& name) const {
+ObjectNames Standing::local_objects() const {
   const std::lock_guard lock(mutex_);
-  return names_.tied.contains(name.folded());
+  return local_;
 }
 
-bool Standing::was_touched(const ObjectName& name) const {
+bool Standing::has_conflicts() const {
   const std::lock_guard lock(mutex_);
-  return touched_.contains(name.folded());
+  return !lasting_.empty();
+}
+
+bool Standing::was_touched(const ObjectName& name, Time since) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = touched_.find(name.folded());
+  return found != touched_.end() && found->second >= since;
 }
 
 bool Standing::is_due(const ObjectName& name) const {
   const std::lock_guard lock(mutex_);
-  return passing_.objects.contains(name.folded()) && os::monotonic_now() < passing_since_ + kPatienceWithDoubt;
+  return passing_.contains(name.folded()) && os::monotonic_now() < passing_since_ + kPatienceWithDoubt;
 }
 
 ObjectNames Standing::with_granted_roles(ObjectNames roles) const {
@@ -107,34 +121,30 @@ ObjectNames Standing::with_granted_roles(ObjectNames roles) const {
 ObjectNames Standing::select(const Filter& filter) const {
   ObjectNames names;
   const std::lock_guard lock(mutex_);
-  for (const ObjectNames* all : {&names_.shared, &names_.expected, &passing_.objects})
-    std::ranges::copy_if(*all, std::inserter(names, names.end()), filter);
+  std::ranges::copy_if(shared_, std::inserter(names, names.end()), filter);
+  std::ranges::copy_if(names_of(passing_), std::inserter(names, names.end()), filter);
   return names;
 }
 
-std::map<ObjectName, Standing::Touch> Standing::touched_since(Time time, const Filter& filter) const {
-  std::map<ObjectName, Touch> found;
-  const std::lock_guard lock(mutex_);
-  for (const auto& [name, touch] : touched_) {
-    if (touch.at >= time && filter(name)) found.emplace(name, touch);
-  }
-  return found;
-}
-
-Failure Standing::check(const Doubt& doubt, const ObjectNames& subjects) const {
+Failure Standing::check_passing(const ObjectNames& subjects) const {
   for (const ObjectName& subject : subjects) {
     const ObjectName name = subject.folded();
-    if (doubt.covers(name, names_.may_be_shared(name))) return may_be_outdated(subject, doubt.reason);
+    if (passing_.contains(name)) return may_be_outdated(subject, passing_.at(name));
+    if (!shared_.contains(name) && name.family() != kTriggers) continue;
+    if ((doubted_ & name.family()) != 0) return may_be_outdated(subject, reason_);
+    if ((awaited_ & name.family()) != 0)
+      return may_be_outdated(subject, "the server is still reading the shared objects");
   }
   return {};
 }
 
 Failure Standing::check(const ObjectNames& subjects) const {
   const std::lock_guard lock(mutex_);
-  for (const Doubt* doubt : {&lasting_, &passing_, &awaited_}) {
-    if (Failure failure = check(*doubt, subjects)) return failure;
+  for (const ObjectName& subject : subjects) {
+    if (const auto doubt = lasting_.find(subject.folded()); doubt != lasting_.end())
+      return {Error::not_ready, fmt::format("this server cannot use {}: {}", subject.title(), doubt->second)};
   }
-  return {};
+  return check_passing(subjects);
 }
 
 void Standing::wait_while(THD* thd, const std::function<bool()>& condition) const {
@@ -154,13 +164,13 @@ void Standing::wait_while(THD* thd, const std::function<bool()>& condition) cons
 void Standing::await_pull(THD* thd) const {
   const Time began = os::monotonic_now();
   wait_while(
-      thd, [&] { return awaited_.any() && os::monotonic_now() < std::min(began, awaited_since_) + kPatienceWithPull; });
+      thd, [&] { return awaited_ != 0 && os::monotonic_now() < std::min(began, awaited_since_) + kPatienceWithPull; });
 }
 
 // Without the lease, the engine refuses the cluster's tables anyway, and so their triggers.
 Failure Standing::await(THD* thd, const ObjectNames& subjects) const {
   if (!membership().is_current()) {
-    const auto shared = std::ranges::find_if(subjects, [&](const ObjectName& name) { return may_be_shared(name); });
+    const auto shared = std::ranges::find_if(subjects, [&](const ObjectName& name) { return is_shared(name); });
     if (shared != subjects.end()) {
       if (const Failure failure = membership().await_current(thd)) return may_be_outdated(*shared, failure.sentence());
     }
@@ -170,7 +180,7 @@ Failure Standing::await(THD* thd, const ObjectNames& subjects) const {
   const Time began = os::monotonic_now();
   wait_while(thd, [&] {
     const Time deadline = std::max(std::min(began, passing_since_) + kPatienceWithDoubt, began + kTimeForRetry);
-    return check(passing_, subjects) && os::monotonic_now() < deadline;
+    return check_passing(subjects) && os::monotonic_now() < deadline;
   });
   return check(subjects);
 }

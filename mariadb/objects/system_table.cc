@@ -46,6 +46,17 @@ int put_into(TABLE& table, const SystemRow& row) {
 
 }  // namespace
 
+std::string state_of_row(const SystemRow& row) {
+  Writer w;
+  put_row(row, w);
+  return std::string(w.view());
+}
+
+SystemRow row_in_state(Bytes state) {
+  Reader r(state);
+  return take_row(r);
+}
+
 Failure SystemTable::with_table(thr_lock_type lock, const std::function<int(TABLE&)>& work) {
   const LEX_CSTRING name{name_, std::strlen(name_)};
   TABLE_LIST list;

@@ -9,6 +9,8 @@ namespace ndb::mariadb {
 // The values that are not NULL, as text, by the names of their columns. Other versions of MariaDB have other columns.
 using SystemRow = compat::NamedValues;
 using compat::put_row, compat::take_row;
+std::string state_of_row(const SystemRow& row);
+SystemRow row_in_state(Bytes state);
 
 class SystemTable {
  public:

@@ -78,7 +78,7 @@ Failure write_triggers(THD* thd, const TableName& table, const TableTriggers& dr
     return f;
   forget_share(thd, table);
   sp_cache_invalidate();  // a stored program remembers the tables of its statements' triggers
-  standing().touch(ObjectName::triggers_of(table.database, table.table), Standing::Touch::Cause::pulled, 0);
+  standing().touch(ObjectName::triggers_of(table.database, table.table));
   for (const auto& [name, parts] : dropped) {
     const bool is_stale = table_of_trigger(table.database, name) == table.table;
     if (Failure f = is_stale ? os::remove_file(path_of(table.database, name, TRN_EXT)) : Failure{}) return f;

@@ -9,22 +9,6 @@
 namespace ndb::mariadb {
 namespace {
 
-TriggerParts parts_in(Bytes state) {
-  Reader r(state);
-  return take_row(r);
-}
-
-std::string state_of_trigger(const TriggerParts& parts) {
-  Writer w;
-  put_row(parts, w);
-  return std::string(w.view());
-}
-
-// ALTER TABLE has moved it to another engine of this server, where its triggers go on as local ones.
-bool has_left_cluster(const TableName& table, const meta::Catalog& catalog) {
-  return find_table(catalog, table) == nullptr && is_local_table(table);
-}
-
 // Empty: there are no more, or this server may not read them.
 std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Catalog& catalog) {
   Writer request;
@@ -47,43 +31,48 @@ std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Cat
 
 }  // namespace
 
-std::string Triggers::version(Bytes state) const { return parts_in(state)["created"]; }
-std::string Triggers::body(Bytes state) const { return parts_in(state)["tail"]; }
+std::string Triggers::version(Bytes state) const { return row_in_state(state)["created"]; }
+
+// MariaDB has several ways to spell the table after a rename.
+std::string Triggers::essence(Bytes state) const {
+  TriggerParts parts = row_in_state(state);
+  parts.erase("written");
+  return state_of_row(parts);
+}
 
 bool Triggers::has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const {
   const TableName table{name.database, table_in_trigger(state)};
   if (lower_case_table_names == 1 && table.in_cluster() != lowered(table.in_cluster())) return false;
-  return find_table(catalog, table) != nullptr;
+  return find_table(catalog, table) != nullptr && !is_local_table(table);
 }
 
-void Triggers::note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
-  if (const meta::Table* t = find_table(catalog, {trigger.database, table_in_trigger(state)}))
-    subjects_[trigger] = {t->id, version(state)};
-}
-
-// One whose table has gone or has another name still counts, until it has followed.
-Result<Objects> Triggers::read(const meta::Catalog& catalog) {
-  Objects all;
-  for (const std::string& database : shared_databases(catalog)) {
-    for (const std::string& table : names_in(database, TRG_EXT)) {
-      const auto triggers = read_triggers(thd_, {database, table});
-      if (!triggers && find_table(catalog, {database, table}) == nullptr) continue;  // a local table's damaged file
-      if (!triggers) return triggers.failure();
-      for (const auto& [name, parts] : *triggers) {
-        const ObjectName trigger{"TRIGGER", database, name};
-        const std::string state = state_of_trigger(parts);
-        const auto known = subjects_.find(trigger);
-        if (known != subjects_.end() && known->second.version != version(state)) subjects_.erase(known);
-        if (!subjects_.contains(trigger)) note_subject(trigger, state, catalog);
-        if (subjects_.contains(trigger)) all[trigger] = state;
-      }
+Result<ObjectNames> Triggers::list(const std::vector<std::string>& databases, const meta::Catalog&) {
+  ObjectNames names;
+  for (const std::string& database : databases) {
+    for (const std::string& name : names_in(database, TRN_EXT)) {
+      const auto table = table_of_trigger(database, name);
+      if (table && !is_local_table({database, *table})) names.insert({"TRIGGER", database, name});
     }
   }
-  std::erase_if(subjects_, [&](const auto& subject) { return !all.contains(subject.first); });
-  return all;
+  return names;
 }
 
-Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catalog) {
+Result<Objects> Triggers::read(const ObjectNames& names) {
+  Objects found;
+  for (const ObjectName& trigger : names) {
+    const auto table = found.contains(trigger) ? std::nullopt : table_of_trigger(trigger.database, trigger.name);
+    if (!table) continue;
+    const auto siblings = read_triggers(thd_, {trigger.database, *table});
+    if (!siblings) return siblings.failure();
+    for (const auto& [name, parts] : *siblings) {
+      const ObjectName sibling{"TRIGGER", trigger.database, name};
+      if (names.contains(sibling)) found[sibling] = state_of_row(parts);
+    }
+  }
+  return found;
+}
+
+Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog&) {
   std::map<std::pair<std::string, std::string>, ObjectChanges> by_table;
   for (const auto& [trigger, state] : changes) {
     if (const auto old = table_of_trigger(trigger.database, trigger.name))
@@ -94,21 +83,22 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog& catal
     if (Failure f = keep_definition_still(thd_, table.first, table.second)) return f;
   }
   for (const auto& [table, own] : by_table) {
-    if (has_left_cluster({table.first, table.second}, catalog)) continue;
+    if (is_local_table({table.first, table.second})) continue;  // it has left the cluster, with its triggers
     const auto before = read_triggers(thd_, {table.first, table.second});
     if (!before) return before.failure();
     TableTriggers now = *before;
     TableTriggers dropped;  // one that moves keeps the file of its name, which DROP TRIGGER reads without a lock
     for (const auto& [trigger, state] : own) {
       auto old = now.extract(trigger.name);
-      if (state) now[trigger.name] = parts_in(*state);
+      if (state) now[trigger.name] = row_in_state(*state);
       if (!changes.at(trigger)) dropped.insert(std::move(old));
     }
     if (Failure f = now != *before ? write_triggers(thd_, {table.first, table.second}, dropped, now) : Failure{})
       return f;
   }
-  for (const auto& [trigger, state] : changes)
-    state ? note_subject(trigger, *state, catalog) : void(subjects_.erase(trigger));
+  for (const auto& [trigger, state] : changes) {
+    if (!state) subjects_.erase(trigger);
+  }
   return {};
 }
 
@@ -118,6 +108,7 @@ void Triggers::read_journal(const meta::Catalog& catalog) {
       const bool drops = e.before && !e.after && !is_copy(*e.before.table);
       const bool is_guess = e.origin.cluster != 0 && e.origin.event == 0;
       if (drops) is_guess ? void(remade_.insert(e.before->id)) : void(dropped_[e.before->id] = e.before->name);
+      if (e.before) last_named_[e.before->name] = e.before->id;
       if (e.replaces()) replaced_by_[e.before->id] = e.after->id;
       if (e.before && e.after && is_copy(*e.before.table)) {
         const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
@@ -129,6 +120,13 @@ void Triggers::read_journal(const meta::Catalog& catalog) {
     }
     next_event_ = events.back().number + 1;
   }
+}
+
+// The table may have lost that name while the server was down.
+TableId Triggers::table_named(const TableName& name, const meta::Catalog& catalog) {
+  if (const meta::Table* t = find_table(catalog, name)) return t->id;
+  read_journal(catalog);
+  return last_named_.contains(name.in_cluster()) ? last_named_.at(name.in_cluster()) : TableId{0};
 }
 
 // TRUNCATE, a rebuild and a copy replace the table with one of another id, which may have another name by now.
@@ -143,24 +141,26 @@ const meta::Table* Triggers::successor_of(TableId table, const TableName& name, 
 
 ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& catalog) {
   ObjectChanges changes;
+  std::erase_if(subjects_, [&](const auto& subject) { return !triggers.contains(subject.first); });
   for (const auto& [trigger, state] : triggers) {
-    const auto subject = subjects_.find(trigger);
-    if (subject == subjects_.end()) continue;
     const TableName was{trigger.database, table_in_trigger(state)};
-    const meta::Table* t = catalog.table(subject->second.table);
+    Subject& subject = subjects_[trigger];
+    if (subject.table == 0 || subject.version != version(state)) subject = {table_named(was, catalog), version(state)};
+    if (subject.table == 0) continue;
+    const meta::Table* t = catalog.table(subject.table);
     if (t == nullptr || t->owner != 0) {
       if (catalog.table(was.in_cluster() + std::string(meta::kCopySuffix)) != nullptr)
         continue;  // it may take the name
-      t = successor_of(subject->second.table, was, catalog);
-      if (t == nullptr && remade_.contains(subject->second.table)) continue;
-      if (t != nullptr) subject->second.table = t->id;
+      t = successor_of(subject.table, was, catalog);
+      if (t == nullptr && remade_.contains(subject.table)) continue;
+      if (t != nullptr) subject.table = t->id;
     }
     if (t == nullptr || TableName::of(*t).database != trigger.database) {
       changes[trigger].reset();
     } else if (!TableName::of(*t).is(was)) {
-      TriggerParts parts = parts_in(state);
+      TriggerParts parts = row_in_state(state);
       move_trigger(&parts, TableName::of(*t).table);
-      changes[trigger] = state_of_trigger(parts);
+      changes[trigger] = state_of_row(parts);
     }
   }
   return changes;

@@ -1,4 +1,5 @@
-// The triggers on the cluster's tables. Shared or not, they follow their table, whoever renames or drops it.
+// The triggers on the cluster's tables. They follow their table, whoever renames or drops it. Those of a local table
+// are never written, even if the cluster has a table of that name.
 #pragma once
 #include "local_objects.h"
 #include "trigger_files.h"
@@ -9,11 +10,12 @@ class Triggers final : public LocalObjects {
  public:
   explicit Triggers(THD* thd) : thd_(thd) {}
 
-  Result<Objects> read(const meta::Catalog& catalog) override;
+  Result<ObjectNames> list(const std::vector<std::string>& databases, const meta::Catalog& catalog) override;
+  Result<Objects> read(const ObjectNames& names) override;
   Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) override;
   bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const override;
+  std::string essence(Bytes state) const override;
   std::string version(Bytes state) const override;
-  std::string body(Bytes state) const override;
   ObjectChanges following(const Objects& triggers, const meta::Catalog& catalog) override;
 
  private:
@@ -21,7 +23,7 @@ class Triggers final : public LocalObjects {
     TableId table = 0;
     std::string version;  // of the trigger
   };
-  void note_subject(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog);
+  TableId table_named(const TableName& name, const meta::Catalog& catalog);
   void read_journal(const meta::Catalog& catalog);
   const meta::Table* successor_of(TableId table, const TableName& name, const meta::Catalog& catalog);
 
@@ -29,6 +31,7 @@ class Triggers final : public LocalObjects {
   std::map<ObjectName, Subject> subjects_;
   std::uint64_t next_event_ = 1;            // of the journal of definitions
   std::map<TableId, std::string> dropped_;  // with their names
+  std::map<std::string, TableId> last_named_;
   std::map<TableId, TableId> replaced_by_;
   // Without --definitions, ndb-apply drops a table to make its successor. The source says whether the triggers go.
   std::set<TableId> remade_;

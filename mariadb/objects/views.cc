@@ -18,21 +18,26 @@ class Views final : public LocalObjects {
  public:
   explicit Views(THD* thd) : thd_(thd) {}
 
-  Result<Objects> read(const meta::Catalog& catalog) override {
-    Objects views;
-    for (const std::string& database : shared_databases(catalog)) {
+  Result<ObjectNames> list(const std::vector<std::string>& databases, const meta::Catalog&) override {
+    ObjectNames views;
+    for (const std::string& database : databases) {
       for (const std::string& name : names_in(database, reg_ext)) {
-        const std::string path = path_of(database, name, reg_ext);
-        if (auto text = is_view_file(path) ? os::read_file(path) : Error::no_such_table)
-          views[{"VIEW", database, name}] = std::move(*text);
+        if (is_view_file(path_of(database, name, reg_ext))) views.insert({"VIEW", database, name});
       }
     }
     return views;
   }
 
-  std::string body(Bytes state) const override {
-    const Bytes query = state.substr(state.find('=', kViewHead.size()) + 1);
-    return std::string(query.substr(0, query.find('\n')));
+  Result<Objects> read(const ObjectNames& names) override {
+    Objects views;
+    for (const ObjectName& view : names) {
+      const std::string path = path_of(view.database, view.name, reg_ext);
+      if (!is_view_file(path)) continue;
+      Result<std::string> text = os::read_file(path);
+      if (!text) return text.failure();
+      views[view] = std::move(*text);
+    }
+    return views;
   }
 
   // A local table of the same name stays.

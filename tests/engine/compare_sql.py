@@ -20,7 +20,7 @@ import pymysql
 import sql_orders
 import sql_stops
 from sql_file import Malformed, read_cases
-from sql_outcome import DATABASE, Stopped, execute, shown, stored_rows
+from sql_outcome import DATABASE, Stopped, execute, new_database, shown, stored_rows
 from sql_session import Session
 
 DIFFERENCES_SHOWN, LINES_SHOWN, COLUMNS_SHOWN = 5, 14, 200
@@ -41,7 +41,7 @@ def ways_on(sockets):
         session = Session(socket)
         servers.setdefault(session.run("SELECT if(@@log_bin, ', binary log', '')")[0][0].decode(), socket)
         session.close()
-    ways = [Way("InnoDB", sockets[0], "default_storage_engine = InnoDB, ndb_share_objects = OFF")]
+    ways = [Way("InnoDB", sockets[0], "default_storage_engine = InnoDB")]
     for log, socket in servers.items():
         ways.append(Way(f"NDB (shortcuts ON{log})", socket, "default_storage_engine = NDB"))
         ways.append(Way(f"NDB (shortcuts OFF{log})", socket, "default_storage_engine = NDB", shortcuts=False))
@@ -58,7 +58,7 @@ def run(case, way, timeout_s):
     try:
         signal.alarm(timeout_s)
         owner = Session(way.socket)
-        owner.run(f"CREATE OR REPLACE DATABASE {DATABASE}")
+        owner.run(new_database(way.name != "InnoDB"))
         session = Session(way.socket, DATABASE)
         session.run(f"SET ndb_local_tables = ALLOW, ndb_shortcuts = {way.shortcuts}, {way.settings}")
         with tempfile.TemporaryDirectory() as folder:

@@ -170,10 +170,11 @@ END
 @test "RENAME TABLE makes all of its pairs or none, beside local tables" {
   like innodb <<'END'
 CREATE TABLE a (n INT) SELECT 1 n; CREATE TABLE b (n INT) SELECT 2 n; CREATE TABLE l (n INT) ENGINE=MyISAM SELECT 3 n;
-RENAME TABLE a TO x, b TO a, l TO b, x TO l; SELECT * FROM a; SELECT * FROM b; SELECT * FROM l;
-RENAME TABLE a TO y, missing TO z, l TO a;
-RENAME TABLE a TO y, l TO b;
-RENAME TABLE a TO y, l TO a, missing TO z;
+RENAME TABLE a TO x, b TO a, x TO b; RENAME TABLE a TO x, l TO a; RENAME TABLE a TO l, x TO a; SELECT * FROM a; SELECT * FROM b; SELECT * FROM l;
+RENAME TABLE a TO y, missing TO z, b TO a;
+RENAME TABLE a TO y, b TO l;
+RENAME TABLE l TO b, a TO l;
+RENAME TABLE a TO y, b TO a, missing TO z;
 RENAME TABLE IF EXISTS a TO y, y TO a, missing TO z; SHOW TABLES; SELECT * FROM a; SELECT * FROM l;
 END
 }

@@ -81,17 +81,18 @@ restart_with() {
 
 @test "without the cluster, shared things are neither used nor changed, and local ones are" {
   on 1 'CREATE USER clerk; GRANT NDB_STORED_USER ON *.* TO clerk; CREATE VIEW v AS SELECT 1'
-  on 2 'CREATE TABLE own ENGINE=InnoDB SELECT 5'
+  on 2 'SET ndb_share_objects = OFF; CREATE DATABASE own; CREATE TABLE own.t ENGINE=InnoDB SELECT 5'
   signal_cluster STOP
   PATIENCE=90 until_true fails 2 'SELECT * FROM v' 1296
   fails 2 'DROP USER clerk' 1296
-  fails 2 'DROP VIEW v' 1296
+  for change in 'DROP VIEW v' 'CREATE VIEW w AS SELECT 1' 'CREATE PROCEDURE p() DO 1'; do fails 2 "$change" 1296; done
   [[ $(as clerk 'SELECT 1') == *'may have changed'* ]]
-  gives 2 'CREATE USER guest; CREATE VIEW w AS SELECT * FROM own; SELECT * FROM w' 5
+  gives 2 'CREATE USER guest; CREATE VIEW own.w AS SELECT * FROM own.t; SELECT * FROM own.w' 5
   [ "$(as guest 'SELECT 1')" = 1 ]
   signal_cluster CONT
   for server in 1 2; do PATIENCE=90 until_true gives $server 'SELECT * FROM v' 1; done
   until_true as clerk 'SELECT 1'
+  for server in 1 2; do gives $server "SHOW TABLES; SHOW PROCEDURE STATUS WHERE db = '$DB'" v; done
 }
 
 @test "without the cluster, no session uses a new routine or account whose statement has not ended" {
@@ -109,22 +110,10 @@ restart_with() {
   done
 }
 
-@test "a statement beside a CREATE does not make the new object local" {
-  begin_until objects.before_commit 2 'CREATE FUNCTION f() RETURNS INT RETURN 1'
-  fails 2 'SET ndb_share_objects = OFF; CREATE FUNCTION f() RETURNS INT RETURN 2' 1304
-  resume 2
-  outcome
-  gives 1 'SELECT f()' 1
-  begin_until objects.before_commit 2 'SET ndb_share_accounts = ON; CREATE USER granted'
-  on 2 'GRANT SELECT ON beside.* TO granted'
-  resume 2
-  outcome
-  gives 1 "SELECT db FROM mysql.db WHERE user = 'granted'" beside
-}
-
 @test "without the cluster, a new event does not run before its statement has ended" {
   on 2 'CREATE VIEW v AS SELECT 1; CREATE TABLE runs (n INT) ENGINE=MyISAM; SET GLOBAL event_scheduler = ON;
-        SET ndb_share_objects = OFF; CREATE EVENT own ON SCHEDULE EVERY 1 SECOND DO INSERT INTO runs VALUES (1)'
+        SET ndb_share_objects = OFF; CREATE DATABASE clock'
+  on 2 "CREATE EVENT clock.own ON SCHEDULE EVERY 1 SECOND DO INSERT INTO $DB.runs VALUES (1)"
   local effects="SELECT @@global.max_error_count; SHOW GLOBAL STATUS LIKE 'Com_flush'"
   for body in 'SET GLOBAL max_error_count = 77' 'FLUSH QUERY CACHE'; do
     begin_until objects.before_commit 2 "CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO $body"
@@ -142,107 +131,30 @@ restart_with() {
     PATIENCE=90 until_true gives 2 'SELECT * FROM v' 1
     on 2 'DROP EVENT IF EXISTS e'
   done
-  on 2 'SET GLOBAL event_scheduler = OFF, GLOBAL max_error_count = DEFAULT; DROP EVENT own'
-}
-
-@test "a server that dies while it renames shared and local views has them all under their old names" {
-  # Each number is one case: new names, a swap, a local view behind a shared one and the reverse, and two local views.
-  for n in 1 2 3 4 5; do on 2 "CREATE VIEW v$n AS SELECT 1 n; SET ndb_share_objects = OFF; CREATE VIEW own$n AS SELECT 2 n"; done
-  on 2 'SET ndb_share_objects = OFF; CREATE VIEW other AS SELECT 3 n; CREATE VIEW ousted AS SELECT 4 n;
-        CREATE TABLE t ENGINE=MyISAM SELECT 5 n; CREATE VIEW lower AS SELECT 6'
-  begin_until statement.executed 2 'RENAME TABLE v1 TO x1, own1 TO y1, v2 TO x2, own2 TO v2, x2 TO own2, v3 TO x3, own3 TO v3,
-    own4 TO x4, v4 TO own4, own5 TO x5, other TO own5, x5 TO other, ousted TO x6, t TO ousted, lower TO LOWER'
-  kill_server sql/2
-  outcome
-  start_again
-  for n in 1 2 3 4; do PATIENCE=90 until_true gives 2 "SELECT * FROM v$n, own$n" '1 2'; done
-  gives 2 'SELECT * FROM own5, other, ousted' '2 3 5'
-  gives 2 "SHOW TABLES WHERE Tables_in_$DB RLIKE '^[xyl]|LOWER'" lower
-  gives 1 'SHOW TABLES' 'v1;v2;v3;v4;v5'
-  grep -A2 "^## VIEW $DB.ousted" "$DIR/box/sql/2/ndb_replaced_objects" | grep 'select 4'
-  on 2 'SET ndb_share_objects = OFF; DROP VIEW own1; RENAME TABLE v2 TO x2, own2 TO v2, x2 TO own2'
-  kill_server sql/2
-  start_again
-  PATIENCE=90 until_true gives 2 'SELECT * FROM v2, own2' '2 1'
-  fails 2 'SELECT * FROM own1' 1146
-}
-
-@test "after a crash in a RENAME, no view hides the cluster's table that has taken its name" {
-  on 2 'CREATE VIEW v AS SELECT 1; CREATE TABLE t SELECT 3 n; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2'
-  begin_until statement.executed 2 'RENAME TABLE v TO w, own TO old, t TO own'
-  kill_server sql/2
-  outcome
-  start_again
-  PATIENCE=90 until_true gives 2 'SELECT * FROM w, own' '1 3'
-  grep -A2 "^## VIEW $DB.own" "$DIR/box/sql/2/ndb_replaced_objects" | grep 'select 2'
-}
-
-@test "a RENAME that fails after it has swapped a shared and a local view changes neither" {
-  on 2 'CREATE VIEW v AS SELECT 1; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2'
-  fails 2 'RENAME TABLE v TO x, own TO v, x TO own, missing TO y' 1146
-  gives 1 'SHOW TABLES; SELECT * FROM v' 'v;1'
-  gives 2 'SELECT * FROM v, own' '1 2'
+  on 2 'SET GLOBAL event_scheduler = OFF, GLOBAL max_error_count = DEFAULT; DROP DATABASE clock'
 }
 
 @test "a RENAME that fails gives the cluster none of its pairs, however they look like MariaDB's way back" {
   on 2 'CREATE TABLE t SELECT 1 n; CREATE TABLE s SELECT 2 n; CREATE TABLE u SELECT 3 n; CREATE VIEW v AS SELECT 4 n'
   on 2 "SET GLOBAL ndb_pause_at = 'change.committed'" # a commit would never return
-  for pairs in 't TO x, x TO t, v TO x, t TO w, u TO y, missing TO z' 't TO x, s TO w, u TO y, missing TO z, y TO u' \
-    't TO x, u TO y, v TO u, t TO z'; do
+  for pairs in 't TO x, x TO t, s TO x, t TO w, u TO y, missing TO z' 't TO x, s TO w, u TO y, missing TO z, y TO u' \
+    't TO x, u TO y, s TO u, t TO z'; do
     run timeout 60 mariadb --no-defaults --socket="$(socket_of 2)" "$DB" -e "RENAME TABLE $pairs"
     [[ $output == *'ERROR 1146'* ]]
   done
-  on 2 "CREATE TABLE plain (n INT) ENGINE=MyISAM; CREATE TABLE fired LIKE plain; SET ndb_share_objects = OFF;
-        CREATE VIEW own AS SELECT 1; CREATE TRIGGER g BEFORE INSERT ON fired FOR EACH ROW DO 1"
-  for pair in 'a TO b' 'plain TO missing.plain' 'own TO main.own' 'fired TO main.fired'; do
-    run timeout 60 mariadb --no-defaults --socket="$(socket_of 2)" "$DB" \
-      -e "CREATE TEMPORARY TABLE a (n INT) ENGINE=MyISAM; CREATE TEMPORARY TABLE b LIKE a; RENAME TABLE t TO x, $pair"
-    [[ $output == *'RENAME TABLE'*ERROR* ]]
-  done
   resume 2
-  fails 2 'CREATE TEMPORARY TABLE t (n INT); RENAME TABLE t TO S, t TO S' 1050
   for server in 1 2; do gives $server 'SELECT * FROM t, s, u, v' '1 2 3 4'; done
 }
 
-@test "views stay shared or local in a RENAME that also moves their temporary namesakes" {
-  for n in 1 2 3 4; do on 2 "CREATE VIEW v$n AS SELECT 1 n; SET ndb_share_objects = OFF; CREATE VIEW own$n AS SELECT 2 n"; done
-  on 2 'CREATE TEMPORARY TABLE own1 (n INT); RENAME TABLE own1 TO a, v1 TO a'
-  on 2 'CREATE TEMPORARY TABLE v2 (n INT); RENAME TABLE v2 TO x, v2 TO b'
-  on 2 'CREATE TEMPORARY TABLE v3 (n INT); RENAME TABLE v3 TO c, own3 TO c'
-  on 2 'CREATE TEMPORARY TABLE t (n INT); RENAME TABLE t TO v4, v4 TO d, own4 TO d'
-  gives 1 'SHOW TABLES' 'a;b;v3;v4'
-  gives 2 'SELECT * FROM a, b, c, d, own1, own2, v3, v4' '1 1 2 2 2 2 1 1'
-}
-
-@test "an object in a database that was created in an outage is shared, or draws a warning" {
+@test "an object in a database that was created in an outage is refused until the cluster has that" {
   on 2 'CREATE VIEW witness AS SELECT 1'
   signal_cluster STOP
   PATIENCE=90 until_true fails 2 'SELECT * FROM witness' 1296
   on 2 'CREATE DATABASE Late'
-  for object in 'VIEW Late.away AS SELECT 1' 'PROCEDURE Late.away() DO 1'; do
-    on 2 "CREATE $object" --show-warnings | grep 'may stay local'
-  done
+  fails 2 'CREATE VIEW Late.v AS SELECT 1' 1296
   signal_cluster CONT
-  run on 2 'CREATE VIEW Late.v AS SELECT 1; CREATE FUNCTION Late.f() RETURNS INT RETURN 1' --show-warnings
-  [ -n "$output" ] || gives 1 'SELECT *, Late.f() FROM Late.v' '1 1'
-  PATIENCE=90 until_true on 2 "SET GLOBAL ndb_share_existing = 'Late'"
-  gives 1 'CALL Late.away(); SELECT * FROM Late.away' 1
-}
-
-@test "a local view that takes a shared one's name stays local if the cluster learns of the RENAME only after a restart" {
-  on 2 'CREATE VIEW v AS SELECT 1 n; CREATE VIEW witness AS SELECT 1; SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 2 n'
-  begin_until statement.executed 2 'RENAME TABLE v TO w, own TO v; SHOW WARNINGS'
-  signal_cluster STOP
-  PATIENCE=90 until_true fails 2 'SELECT * FROM witness' 1296
-  resume 2
-  outcome
-  PATIENCE=90 until_true grep -aq "$DB" "$DIR/box/sql/2/ndb_unsent_objects"
-  kill_server sql/2
-  signal_cluster CONT
-  start_again
-  PATIENCE=90 until_true gives 1 'SELECT * FROM w' 1
-  fails 1 'SELECT * FROM v' 1146
-  PATIENCE=90 until_true gives 2 'SELECT * FROM v, w' '2 1'
+  PATIENCE=90 until_true on 2 'CREATE VIEW Late.v AS SELECT 1'
+  gives 1 'SELECT * FROM Late.v' 1
 }
 
 @test "init_file changes shared accounts, views and triggers on all servers, and undoes no change that its server has missed" {

@@ -30,6 +30,8 @@ has_objects() {
 # as USER SERVER STATEMENTS
 as() { mariadb --no-defaults --socket="$(socket_of "$2")" --batch --skip-column-names --user="$1" --password=sesame -e "$3"; }
 is_denied() { [[ $(as "$@" 2>&1) == *denied* ]]; }
+# keeps_locally SERVER STATEMENTS: they make $DB anew, as a local database of that server.
+keeps_locally() { on "$1" "SET ndb_share_objects = OFF; CREATE OR REPLACE DATABASE $DB; USE $DB; $2"; }
 shown() {
   on "$1" 'SHOW CREATE VIEW v; SHOW CREATE TRIGGER logging; SHOW CREATE PROCEDURE p; SHOW CREATE FUNCTION f; SHOW CREATE EVENT e'
 }
@@ -144,13 +146,58 @@ shown() {
   has_objects 3 1 1
 }
 
-@test "local objects stay local until they are shared, and a script may create the same object on every server" {
-  on 1 'SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 1'
-  on 1 'CREATE VIEW other AS SELECT 2'
-  fails 2 'SELECT * FROM own' 1146
-  gives 1 "SELECT object_name, is_shared FROM information_schema.ndb_objects WHERE object_schema = '$DB' ORDER BY 1" 'other YES;own NO'
-  on 1 "SET GLOBAL ndb_share_existing = '$DB'"
-  gives 2 'SELECT * FROM own' 1
+@test "a database stays local until it is shared or gets a table of the cluster" {
+  for step in "SET GLOBAL ndb_share_existing = '$DB'" 'CREATE TABLE first (n INT) ENGINE=NDB'; do
+    keeps_locally 1 "SET ndb_share_objects = ON; ${OBJECTS//INT);/INT) ENGINE=InnoDB;}"
+    on 1 "ALTER DATABASE $DB COMMENT 'own'; CREATE DATABASE IF NOT EXISTS $DB"
+    DB='' gives 2 "SHOW DATABASES LIKE '$DB'" ''
+    on 1 "$step"
+    gives 2 "SELECT f(2); SHOW TRIGGERS; SELECT object_name, is_shared FROM information_schema.ndb_objects
+             WHERE object_schema = '$DB' ORDER BY 1" '4;e YES;f YES;p YES;v YES'
+    on 1 'ALTER TABLE t ENGINE=NDB; ALTER TABLE log ENGINE=NDB'
+    has_objects 2 1 1
+  done
+  fails 1 'SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 1' 1296 'local database'
+  fails 1 "SET GLOBAL ndb_share_existing = 'mysql'" 1235
+}
+
+@test "a local object in a shared database works until the cluster has its name, and can be dropped or shared" {
+  keeps_locally 1 'CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS INT RETURN 1; CREATE PROCEDURE p() SELECT f()'
+  DB='' on 2 "CREATE DATABASE $DB"
+  mentions() { ndb-mgm check | grep "keeps 3 local objects.*function '$DB.f'"; }
+  until_true mentions
+  gives 1 'SELECT * FROM v; CALL p()' '1;1'
+  for change in 'ALTER VIEW v AS SELECT 2' 'RENAME TABLE v TO w' "ALTER FUNCTION F COMMENT 'new'"; do
+    fails 1 "$change" 1296 'is local in a shared database'
+  done
+  on 2 'CREATE VIEW v AS SELECT 2; CREATE FUNCTION F() RETURNS INT RETURN 2'
+  for use in 'SELECT * FROM v' 'SELECT f()' 'CALL p()'; do fails 1 "$use" 1296 'the cluster has another one'; done
+  fails 1 "SET GLOBAL ndb_share_existing = '$DB'" 1296 'another object'
+  on 2 'DROP VIEW v'
+  gives 1 'SELECT * FROM v; DROP FUNCTION f; CALL p()' '1;2'
+  on 1 "SET GLOBAL ndb_share_existing = '*'"
+  gives 2 'SELECT * FROM v; CALL p()' '1;2'
+}
+
+@test "the triggers of a local table and of the cluster's table of that name stay apart" {
+  keeps_locally 1 'CREATE TABLE t (n INT) ENGINE=InnoDB; CREATE TRIGGER own BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 1'
+  DB='' on 2 "CREATE DATABASE $DB"
+  on 2 'CREATE TABLE t (n INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 10; RENAME TABLE t TO u'
+  gives 1 'INSERT INTO t VALUES (0) RETURNING n; INSERT INTO u VALUES (0) RETURNING n' '1;10'
+  on 2 'RENAME TABLE u TO t'
+  gives 1 'RENAME TABLE t TO old; INSERT INTO old VALUES (0) RETURNING n; INSERT INTO t VALUES (0) RETURNING n' '1;10'
+}
+
+@test "a RENAME of things with several owners is refused, apart from the swap that moves a table into the cluster" {
+  on 1 'CREATE TABLE t SELECT 1 n; CREATE VIEW v AS SELECT 2 n; CREATE TABLE own ENGINE=InnoDB SELECT 3 n'
+  for pairs in 't TO x, v TO t' 'v TO x, own TO v' 't TO x, own TO y' 't TO x, temp TO y' 'temp TO x, v TO y'; do
+    fails 1 "CREATE TEMPORARY TABLE temp (n INT); RENAME TABLE $pairs" 1296 'separate statements'
+  done
+  on 1 'RENAME TABLE own TO old, t TO own'
+  gives 2 'SELECT * FROM own, v' '1 2'
+}
+
+@test "a script may create the same object on every server" {
   on 1 'CREATE TABLE t (n INT)'
   for script in 'CREATE VIEW v AS SELECT 3; CREATE PROCEDURE p() SELECT 4; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 5' \
     'DROP VIEW v; DROP PROCEDURE p; DROP TRIGGER g'; do
@@ -160,14 +207,6 @@ shown() {
   on 1 'CREATE VIEW v AS SELECT 3'
   fails 1 'CREATE VIEW v AS SELECT 3' 1050
   fails 2 'CREATE VIEW v AS SELECT 4' 1050
-}
-
-@test "sessions that create objects at the same time each keep their own setting" {
-  on 1 "SET ndb_share_objects = OFF; $(seq -f 'CREATE VIEW own%g AS SELECT 1;' 300)" 3>&- &
-  on 1 "$(seq -f 'CREATE VIEW shared%g AS SELECT 1;' 20)"
-  wait $!
-  gives 1 "SELECT left(object_name, 3), is_shared, count(*) FROM information_schema.ndb_objects WHERE object_schema = '$DB'
-           GROUP BY 1, 2" 'own NO 300;sha YES 20'
 }
 
 has_runs() { [ "$(on "$1" "SELECT count(*) FROM runs WHERE $2")" -ge "$3" ]; }
@@ -203,57 +242,32 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
 }
 
 @test "a run that MariaDB's scheduler has started ends if the event is meanwhile shared and dropped" {
-  on 1 "CREATE TABLE runs (n INT); SET GLOBAL ndb_pause_at = 'event.started'; SET GLOBAL event_scheduler = ON;
-    SET ndb_share_objects = OFF; CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO INSERT INTO runs VALUES (1)"
+  keeps_locally 1 "CREATE TABLE runs (n INT) ENGINE=InnoDB; SET GLOBAL ndb_pause_at = 'event.started';
+    SET GLOBAL event_scheduler = ON; CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO INSERT INTO runs VALUES (1)"
   workers="SELECT count(*) FROM information_schema.processlist WHERE db = '$DB' AND command = 'Connect'"
   until_true gives 1 "$workers AND state LIKE 'Paused%'" 1
   on 1 "SET GLOBAL ndb_share_existing = '$DB'"
-  on 2 'DROP EVENT e; DELETE FROM runs'
+  on 2 'DROP EVENT e'
   resume 1
   until_true gives 1 "$workers" 0
-  gives 2 'SELECT count(*) FROM runs' 0
+  gives 1 'SELECT count(*) FROM runs' 0
 }
 
-@test "objects become shared when a shared view replaces the table that stood in for it, and rows of mysql.proc draw a warning" {
+@test "objects are shared although a local table stands in for their view, and rows of mysql.proc draw a warning" {
   on 1 "CREATE TABLE t (id INT); INSERT INTO t VALUES (1); CREATE TABLE v (id INT) ENGINE=MyISAM;
         CREATE PROCEDURE p() SELECT * FROM v; CREATE VIEW w AS SELECT * FROM v; DROP TABLE v; CREATE VIEW v AS SELECT * FROM t"
   gives 2 'CALL p(); SELECT * FROM w' '1;1'
   on 1 'DELETE FROM mysql.proc WHERE db = "none"; SHOW WARNINGS' | grep 'on this server only'
 }
 
-@test "objects of local tables differ between servers, until their table moves into the cluster" {
+@test "an event of a local database runs on each server that has it" {
   start_schedulers
   for server in 1 2; do
-    on $server "CREATE TABLE runs (n INT) ENGINE=InnoDB; CREATE VIEW v AS SELECT DISTINCT n + $server FROM runs;
-      CREATE PROCEDURE p() INSERT INTO runs VALUES ($server); CREATE EVENT e ON SCHEDULE EVERY 1 SECOND DO CALL p()"
+    DB='' on $server "SET ndb_share_objects = OFF; CREATE DATABASE own; CREATE TABLE own.runs (n INT) ENGINE=InnoDB;
+      CREATE EVENT own.e ON SCHEDULE AT now() DO INSERT INTO runs VALUES ($server)"
   done
-  for server in 1 2; do until_true gives $server 'SELECT * FROM v' $((2 * server)); done
-  for server in 1 2; do on $server 'DROP EVENT e'; done
-  on 1 'CREATE TABLE t ENGINE=InnoDB SELECT 7 AS n; CREATE VIEW a AS SELECT n FROM t; CREATE VIEW b AS SELECT n FROM a;
-        CREATE PROCEDURE q() SELECT n FROM b'
-  fails 2 'CALL q()' 1305
-  on 1 'ALTER TABLE t ENGINE=NDB'
-  gives 2 'CALL q()' 7
-}
-
-@test "a local object follows its table through renames, and no table that is named like its column" {
-  on 2 'CREATE TABLE t (status INT) ENGINE=InnoDB; CREATE VIEW v0 AS SELECT count(status) FROM t; RENAME TABLE v0 TO v;
-        CREATE FUNCTION F() RETURNS INT RETURN (SELECT count(status) FROM t); CREATE PROCEDURE p() SELECT f();
-        CREATE TABLE status (status INT)'
-  fails 1 'SELECT * FROM v' 1146
-  fails 1 'SELECT f()' 1305
-  kill_server sql/2
-  start_again
-  on 2 'RENAME TABLE t TO old, status TO t'
-  gives 1 'SELECT * FROM v; CALL p()' '0;0'
-}
-
-@test "a shared object that uses a local one draws a warning, whichever comes first" {
-  local create='CREATE FUNCTION f() RETURNS INT RETURN (SELECT count(*) FROM own)'
-  on 1 "CREATE TABLE own (n INT) ENGINE=InnoDB; CREATE TABLE t (n INT); $create"
-  for change in 'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = f()' "DROP FUNCTION f; $create"; do
-    [[ $(on 1 "$change" --show-warnings) == *"seems to use function '$DB.f'"* ]]
-  done
+  for server in 1 2; do until_true gives $server 'SELECT * FROM own.runs' $server; done
+  for server in 1 2; do on $server 'DROP DATABASE own'; done
 }
 
 @test "a change of a view waits for another server's transaction that has used it" {
@@ -310,8 +324,9 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   on 2 "CREATE USER caller IDENTIFIED BY 'sesame'; GRANT EXECUTE ON PROCEDURE p TO caller"
   on 1 'DROP PROCEDURE p; CREATE PROCEDURE p() DO 2'
   is_denied caller 2 "CALL $DB.p()"
-  on 1 'CREATE ROLE clerk; CREATE USER x1, x2; GRANT clerk TO x1; GRANT NDB_STORED_USER ON *.* TO x1;
-        RENAME USER x1 TO x3, x2 TO x1, x3 TO x2'
+  on 1 'CREATE ROLE clerk; CREATE USER x1, x2; GRANT clerk TO x1; GRANT NDB_STORED_USER ON *.* TO x1'
+  fails 1 'RENAME USER x1 TO x3, x2 TO x1, x3 TO x2' 1296 'separate statements'
+  on 1 'RENAME USER x1 TO x3; RENAME USER x2 TO x1; RENAME USER x3 TO x2'
   gives 2 "REVOKE clerk FROM x2; SELECT user FROM mysql.user WHERE user LIKE 'x_'" x2
   gives 1 "SELECT user FROM mysql.user WHERE user LIKE 'x_' ORDER BY 1" 'x1;x2'
 }
@@ -335,14 +350,23 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   gives 2 "SELECT *, f() FROM a, b; SELECT count(*) FROM mysql.user WHERE user LIKE 'made_'" '1 2 3;2'
 }
 
-# The INSERT stands for a CREATE EVENT that has written its row, but has not ended yet.
-@test "a new event is shared, although the server has looked for expired ones during its statement" {
-  on 1 "$OBJECTS; SET GLOBAL event_scheduler = ON; SET sql_mode = '';
-        INSERT INTO mysql.event SET db = '$DB', name = 'late', body = 'DO 1', body_utf8 = 'DO 1', definer = current_user(),
-          status = 'DISABLED', interval_value = 1, interval_field = 'DAY', starts = now(), originator = 1;
-        DO sleep(1); CREATE EVENT IF NOT EXISTS late ON SCHEDULE EVERY 1 DAY DO DO 1"
-  gives 2 "SELECT name FROM mysql.event WHERE db = '$DB' ORDER BY name" 'e;late'
-  on 1 'DROP EVENT late'
+@test "a new event waits for its commit, also if it begins with an expression, and then runs once" {
+  on 1 'CREATE TABLE runs (n INT) ENGINE=MyISAM; SET GLOBAL event_scheduler = ON;
+        CREATE FUNCTION f() RETURNS INT BEGIN INSERT INTO runs VALUES (1); RETURN 1; END' --delimiter=//
+  on 1 "SET GLOBAL ndb_pause_at = 'objects.before_commit'"
+  begin 1 'CREATE EVENT e ON SCHEDULE AT now() DO IF f() THEN INSERT INTO runs VALUES (2); END IF' --delimiter=//
+  until_true gives 1 "SELECT status FROM mysql.event WHERE db = '$DB'" DISABLED # by MariaDB's scheduler
+  gives 1 'DO sleep(0.5); SELECT * FROM runs' ''
+  resume 1
+  outcome
+  for server in 1 2; do until_true gives $server 'SHOW EVENTS' ''; done
+  gives 1 'SELECT * FROM runs' '1;2'
+}
+
+@test "FLUSH PRIVILEGES shares what was written into the rows of a shared account" {
+  on 1 "CREATE USER edited; GRANT NDB_STORED_USER, SELECT ON *.* TO edited; GRANT SELECT ON $DB.* TO edited;
+        UPDATE mysql.db SET insert_priv = 'Y' WHERE user = 'edited'; FLUSH PRIVILEGES"
+  gives 2 "SELECT insert_priv FROM mysql.db WHERE user = 'edited'; DROP USER edited" Y
 }
 
 @test "marked accounts are shared with their grants, a revocation holds at once, and no log has a password" {
@@ -400,6 +424,29 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
 @test "DROP DATABASE succeeds while the server forgets the database's objects" {
   on 1 "$(for _ in {1..60}; do echo "CREATE VIEW $DB.v AS SELECT 1; DROP DATABASE $DB; CREATE DATABASE $DB;"; done)"
   gives 2 'SHOW TABLES' ''
+}
+
+# bats test_tags=long
+@test "a server that dies while it changes an account or brings a table's triggers has done so everywhere or nowhere" {
+  state="SELECT user, select_priv FROM mysql.db WHERE db = '$DB'; SELECT user FROM mysql.user WHERE user LIKE 'mortal%';
+         SELECT trigger_name FROM information_schema.triggers JOIN information_schema.tables
+           ON table_schema = trigger_schema AND table_name = event_object_table WHERE table_schema = '$DB' AND engine LIKE 'ndb%'"
+  dies_in() {
+    on 1 "DROP USER IF EXISTS mortal, mortal2; SET ndb_share_accounts = ON; CREATE USER mortal; DROP TABLE IF EXISTS t;
+          CREATE TABLE t (n INT) ENGINE=InnoDB; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO 1"
+    begin_until "$1" 1 "SET ndb_share_accounts = ON; $2"
+    kill_server sql/1
+    outcome
+    start_again
+    for server in 1 2; do PATIENCE=90 until_true gives $server "$state" "$3"; done
+  }
+  for change in 'CREATE USER mortal2:mortal;mortal2' "GRANT SELECT ON $DB.* TO mortal:mortal Y;mortal" \
+    'RENAME USER mortal TO mortal2:mortal2' 'DROP USER mortal:'; do
+    for point in statement.executed objects.before_commit; do dies_in $point "${change%:*}" mortal; done
+    dies_in statement.shared "${change%:*}" "${change#*:}"
+  done
+  for point in names.claimed rename.before_commit; do dies_in $point 'ALTER TABLE t ENGINE=NDB' mortal; done
+  for point in statement.executed statement.shared; do dies_in $point 'ALTER TABLE t ENGINE=NDB' 'mortal;g'; done
 }
 
 @test "a statement about one routine or event shares no other difference of its server" {

@@ -44,8 +44,8 @@ survives() {
 --kill a at change.committed
 --session a on 1: CREATE DATABASE ${db}_2
 --kill a at change.before_commit
---before CREATE TABLE x (id INT PRIMARY KEY); CREATE VIEW v AS SELECT 1
---session a on 1: RENAME TABLE x TO y, v TO x
+--before CREATE TABLE x (id INT PRIMARY KEY); CREATE TABLE z LIKE x; CREATE TRIGGER g BEFORE UPDATE ON x FOR EACH ROW DO 1
+--session a on 1: RENAME TABLE x TO y, z TO x
 --kill a at change.committed
 SQL
 }

@@ -243,7 +243,7 @@ event_is() { gives 1 "SELECT status FROM information_schema.events WHERE event_s
   expected="2 $DB.log's 2"
   DB='the copy' gives 1 'INSERT INTO crew VALUES (2, 1); SELECT *, hands() FROM logged' "$expected"
   DB='the copy' gives 1 'CHECK VIEW logged; CHECK TABLE logged' 'the copy.logged check status OK;the copy.logged check status OK'
-  DB='the copy' on 1 'RENAME TABLE logged TO counted, crew TO sailors; SELECT * FROM counted; DROP TRIGGER logging'
+  DB='the copy' on 1 'RENAME TABLE logged TO counted; RENAME TABLE crew TO sailors; SELECT * FROM counted; DROP TRIGGER logging'
   gives 1 'SELECT n, hands() FROM logged' '1 1'
 }
 

@@ -28,7 +28,7 @@ load_with() {
 }
 # loads_like_innodb TABLES FILE..: they make at least so many tables.
 loads_like_innodb() {
-  { load_with 'default_storage_engine = InnoDB, ndb_share_objects = OFF' "${@:2}" && dump 1; } >innodb
+  { load_with 'default_storage_engine = InnoDB' "${@:2}" && dump 1; } >innodb
   load_with 'ndb_local_tables = NDB' "${@:2}" >ndb
   # Tables of the engine MEMORY stay on their server until they are moved.
   on 1 "$(on 1 "SELECT concat('ALTER TABLE ', table_name, ' ENGINE=NDB;') FROM information_schema.tables

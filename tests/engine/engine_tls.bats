@@ -61,12 +61,12 @@ teardown_file() { stop_sql; }
 
 @test "a certificate that is confined to one database shares no object, and reads no shared account" {
   ndb-sql -e 'CREATE DATABASE IF NOT EXISTS mysql; CREATE TABLE mysql.ndb_accounts (id INT PRIMARY KEY)'
-  [[ $(on 1 'CREATE DEFINER = root@localhost VIEW shop.v AS SELECT 1; SHOW WARNINGS') == *'other servers do not get this change'* ]]
-  gives 1 "SELECT is_shared FROM information_schema.ndb_objects WHERE object_name = 'v'" NO
+  fails 1 'CREATE DEFINER = root@localhost VIEW shop.v AS SELECT 1' 1296
+  fails 1 'SELECT * FROM shop.v' 1146
   on 1 'CREATE TABLE shop.triggered (n INT)'
   trigger='CREATE TRIGGER shop.g BEFORE INSERT ON shop.triggered FOR EACH ROW SET NEW.n = 7'
-  fails 1 "$trigger" 1296 ndb_share_objects
-  gives 1 "SHOW TRIGGERS FROM shop; SET ndb_share_objects = OFF; $trigger" ''
+  fails 1 "$trigger" 1296
+  gives 1 'SHOW TRIGGERS FROM shop' ''
   fails 1 'FLUSH TABLES WITH READ LOCK; SELECT * FROM shop.triggered' 1296 ndb_share_read_lock
   fails 1 'CREATE USER eve; GRANT NDB_STORED_USER ON *.* TO eve' 1296
   run ndb-sql --ndb-tls-search-path="$CA/sql" -e 'SELECT * FROM mysql.ndb_accounts'

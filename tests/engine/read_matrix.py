@@ -19,7 +19,7 @@ from dataclasses import dataclass
 import sql_orders
 from read_kinds import FIRINGS, INSTRUCTIONS, PLACES, RETURN, SCHEMA, SET_NEW, STATEMENTS, TABLES, VALUES, WITHOUT_READS, Kind
 from sql_file import Case, Race, Script, Statement, split
-from sql_outcome import DATABASE, Stopped
+from sql_outcome import DATABASE, Stopped, new_database
 from sql_session import Session
 
 LEVELS = ("READ UNCOMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
@@ -234,7 +234,7 @@ def thread_scripts(cell):
                 f"SET SESSION TRANSACTION ISOLATION LEVEL {cell.level}; START TRANSACTION; {SNAPSHOT}; {gate}; {read.text}; "
                 f"INSERT INTO sink VALUES (99, @v); {done}; COMMIT")
         name = f"e{zlib.crc32(str(cell).encode())}"
-        start = Script(1, [step("SET timestamp = DEFAULT, ndb_share_objects = OFF",
+        start = Script(1, [step("SET timestamp = DEFAULT",
                                 f"CREATE EVENT {name} ON SCHEDULE AT now() DO BEGIN {body}; END")])
     else:
         reset = f"SET binlog_format = STATEMENT, sql_log_bin = 0; {RESET}; {RESET_FIRED}; SET sql_log_bin = 1"
@@ -304,7 +304,7 @@ def case_of(some_cells, version):
     for cell in some_cells:
         read, setup = cell.read, []
         if not case.races:
-            setup += [*SCHEMA, *THREAD_SCHEMA, "SET ndb_share_objects = OFF"]
+            setup += [*SCHEMA, *THREAD_SCHEMA]
         if read.definitions != definitions:
             setup += ["DROP TRIGGER t" for text in definitions if " TRIGGER " in text] + list(read.definitions)
             definitions = read.definitions
@@ -333,7 +333,7 @@ def replication(sockets):
     """Server 1 applies to the compared tables what server 2 does to InnoDB tables of another database."""
     replica, primary = Session(sockets[0]), Session(sockets[1])
     for text in [f"SET sql_log_bin = 0, ndb_local_tables = ALLOW, {sql_orders.SETTINGS['InnoDB']}",
-                 f"CREATE DATABASE {PRIMARY}", f"USE {PRIMARY}",
+                 new_database(False, PRIMARY), f"USE {PRIMARY}",
                  "GRANT REPLICATION SLAVE ON *.* TO matrix@'127.0.0.1' IDENTIFIED BY 'x'",
                  *(text for text in SCHEMA if "OUTFILE" not in text), *THREAD_SCHEMA]:
         primary.run(text)

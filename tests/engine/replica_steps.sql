@@ -119,12 +119,14 @@ ALTER TABLE below MODIFY n BIGINT, MODIFY s VARCHAR(99);
 CREATE VIEW seen AS SELECT * FROM above;
 
 -- A table takes the name of a view
-RENAME TABLE seen TO unseen, below TO seen;
+RENAME TABLE seen TO unseen;
+RENAME TABLE below TO seen;
 
 -- ... even of one that selects from it
 CREATE TABLE young (n INT);
 CREATE VIEW stand_in AS SELECT n FROM young;
-RENAME TABLE stand_in TO invalid, young TO stand_in;
+RENAME TABLE stand_in TO invalid;
+RENAME TABLE young TO stand_in;
 RENAME TABLE invalid TO retired;
 DROP VIEW retired;
 

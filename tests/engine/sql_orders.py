@@ -14,11 +14,11 @@ from dataclasses import dataclass, field
 import pymysql
 
 from sql_file import Statement
-from sql_outcome import DATABASE, Outcome, Stopped, execute, shown, stored_rows, text_of
+from sql_outcome import DATABASE, Outcome, Stopped, execute, new_database, shown, stored_rows, text_of
 from sql_session import Failed, Session
 from sql_waits import ClusterWaits, InnodbWaits, server_waiters
 
-SETTINGS = {"InnoDB": "default_storage_engine = InnoDB, ndb_share_objects = OFF", "NDB": "default_storage_engine = NDB"}
+SETTINGS = {"InnoDB": "default_storage_engine = InnoDB", "NDB": "default_storage_engine = NDB"}
 LAST_STEP = [Statement("", "ROLLBACK")]
 POLL_MIN_S, POLL_MAX_S = 0.002, 0.05
 # A server shows the stage of a metadata lock whenever it asks the others for one, even if nobody holds it.
@@ -84,7 +84,7 @@ class Run:
         self.engine, self.sockets, self.home, self.spread, self.options = engine, sockets, home, spread, options
         self.name = engine + (" on two servers" if spread else "")
         self.monitors = {server: Session(sockets[server - 1]) for server in ((1, 2) if spread else (home,))}
-        self.monitors[home].run(f"CREATE OR REPLACE DATABASE {DATABASE}")
+        self.monitors[home].run(new_database(engine == "NDB"))
         self.owner = self.connect(home, DATABASE)
         self.locks = ClusterWaits() if engine == "NDB" else InnodbWaits(self.monitors[home])
         self.folder = tempfile.TemporaryDirectory()

@@ -8,6 +8,11 @@ import pymysql
 DATABASE = f"compared{os.getpid()}"
 
 
+def new_database(is_shared: bool, name: str = DATABASE) -> str:
+    """The engine leaves the objects of a local database alone, so the reference runs in one."""
+    return f"SET STATEMENT ndb_share_objects = {is_shared} FOR CREATE OR REPLACE DATABASE {name}"
+
+
 class Stopped(Exception):
     """A server has crashed or hangs, so no further case can run."""
 

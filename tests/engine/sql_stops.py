@@ -14,7 +14,7 @@ from concurrent import futures
 from pathlib import Path
 
 from sql_orders import CLUSTER_STAGE_S, Report, Run, prepared
-from sql_outcome import DATABASE, Stopped, shown
+from sql_outcome import DATABASE, Stopped, new_database, shown
 from sql_session import Session
 from sql_waits import LOCK_STAGES
 
@@ -42,6 +42,7 @@ def definitions_and_rows(session):
         lines += ask("SELECT trigger_name, event_object_table, action_order, action_statement FROM information_schema.triggers "
                      f"WHERE event_object_schema = '{database}'")
         lines += ask(f"SELECT name, body FROM mysql.proc WHERE db = '{database}'")
+        lines += ask(f"SELECT name, body, status FROM mysql.event WHERE db = '{database}'")
     return lines
 
 
@@ -76,7 +77,7 @@ class StoppedRun(Run):
         monitor = self.monitors[self.home]
         for database in reversed(databases(monitor)):
             monitor.run(f"DROP DATABASE {database}")
-        monitor.run(f"CREATE DATABASE {DATABASE}")
+        monitor.run(new_database(self.engine == "NDB"))
 
     def reset(self, race):
         self.empty()

@@ -3,6 +3,7 @@
 # scripts/try-upgrade runs it.
 load ../cli/cluster
 load ../engine/engine
+load ../engine/engine_beside
 load ../engine/engine_traffic
 load ../cli/sql_server
 load replace
@@ -83,6 +84,26 @@ teardown() {
   [ "$(say 'DO sleep(2); SELECT count(*) FROM u; UNLOCK TABLES')" = 0 ]
   wait $!
   gives 2 'SELECT * FROM u' 1
+}
+
+@test "the local objects of the old release keep working with the new plugin, and check lists them" {
+  on 2 'CREATE TABLE t (n INT); CREATE VIEW shared AS SELECT 1; CREATE TABLE own ENGINE=MyISAM SELECT 2 n;
+        CREATE VIEW tied AS SELECT * FROM own; SET ndb_share_objects = OFF; CREATE FUNCTION f() RETURNS INT RETURN 3;
+        CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 4'
+  replace new mgmd 1 2
+  PATIENCE=90 until_true on 2 'CREATE VIEW swapped AS SELECT 5'
+  on 2 'SET ndb_share_objects = OFF; CREATE VIEW mine AS SELECT 6'
+  begin_until statement.executed 2 'RENAME TABLE swapped TO x, mine TO swapped, x TO mine'
+  end_ours KILL "$DIR/sql2.started"
+  outcome
+  new start_sql_server "$DIR/sql2" --skip-grant-tables=0
+  PATIENCE=90 until_true gives 2 'SELECT *, f() FROM shared, tied, swapped, mine' '1 2 5 6 3'
+  on 1 'RENAME TABLE t TO u'
+  gives 2 'INSERT INTO u VALUES (0) RETURNING n' 4
+  mentions() { ndb-mgm check | grep 'keeps 4 local objects'; }
+  until_true mentions
+  on 2 "SET GLOBAL ndb_share_existing = '$DB'"
+  gives 1 'INSERT INTO u VALUES (0) RETURNING n, f()' '4 3'
 }
 
 @test "MariaDB 10.11 says which definitions and values need 11.8" {

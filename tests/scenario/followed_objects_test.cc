@@ -1,14 +1,14 @@
-// Every SQL server moves or drops objects along with their tables, and the first one tells the cluster without waiting
-// for the others. A statement on another server must not act on what that server knew before.
+// Stories of two ObjectCaches. Every SQL server moves or drops objects along with their tables, and the first one tells
+// the cluster without waiting for the others. A server also finishes what release 1.4 has left in its files.
 #include "blocking_client.h"
 #include "compat/object_state.h"
-#include "objects/sharer.h"
+#include "objects/cache.h"
 #include "sim/object_home.h"
 
 using namespace ndb;
 using namespace ndb::simtest;
+using objects::ObjectCache;
 using objects::ObjectName;
-using objects::ObjectSharer;
 
 namespace {
 
@@ -16,35 +16,49 @@ namespace {
 class SteppedServer final : objects::Member {
  public:
   explicit SteppedServer(Application& app) : app_(app) {
-    for (unsigned bit = 1; bit < objects::kAllFamilies; bit *= 2) home_.families[bit].fails = [] { return false; };
-    sharer.pull(ObjectSharer::Pull::announced);
+    for (unsigned bit = 1; bit < objects::kAllFamilies; bit *= 2) home.families[bit].fails = [] { return false; };
+    restart();
   }
 
-  static objects::ObjectReport creation_of(const ObjectName& name) {
-    return {.families = name.family(),
-            .creates = name.family(),
-            .statement = 1,
-            .named = {name},
-            .may_name = [name](const ObjectName& other) { return other == name; },
-            .shares_new = true,
-            .can_be_undone = true};
+  void restart() {
+    cache.reset();
+    listed_.emplace(home);
+    store_.emplace(objects::ObjectStore::Of::objects, static_cast<objects::Member&>(*this));
+    cache.emplace(static_cast<objects::Member&>(*this), home, home.local(scheduler_), *listed_, *store_);
+    cache->pull(ObjectCache::Pull::announced);
   }
 
   void create(const ObjectName& name, const std::string& state) {
-    sharer.expect(creation_of(name));
+    REQUIRE(!cache->claim(1, {.names = {name}}));
     put(name, state);
-    REQUIRE(sharer.push(creation_of(name)).written.contains(name));
+    REQUIRE(cache->commit(1));
+    cache->release(1);
   }
 
   void follow(const ObjectName& name, const std::optional<std::string>& state) {
-    home_.families[name.family()].follows[name] = state;
+    home.families[name.family()].follows[name] = state;
     generation_++;
-    sharer.pull(ObjectSharer::Pull::tables);
+    cache->pull(ObjectCache::Pull::tables);
   }
 
-  void put(const ObjectName& name, const std::string& state) { home_.families[name.family()].put(name, state); }
+  void set_database(bool exists) {
+    home.has_database = home.families[objects::kViews].has_database = exists;
+    generation_++;
+    cache->pull(ObjectCache::Pull::tables);
+  }
+
+  void write_list(std::string_view file, const std::vector<ObjectName>& names) {
+    Writer w;
+    w.u64(app_.cluster->catalog()->cluster_id);
+    for (const ObjectName& name : names) {
+      for (const std::string& part : {name.kind, name.database, name.name}) w.bytes32(part);
+    }
+    home.files[file] = w.view();
+  }
+
+  void put(const ObjectName& name, const std::string& state) { home.families[name.family()].put(name, state); }
   std::string state_of(const ObjectName& name) {
-    return state_in(home_.families[name.family()].states, name).value_or("gone");
+    return state_in(home.families[name.family()].states, name).value_or("gone");
   }
 
  private:
@@ -53,6 +67,7 @@ class SteppedServer final : objects::Member {
   std::uint64_t unix_now_s() const override { return 1; }
   std::uint32_t random() override { return static_cast<std::uint32_t>(prng_.next()); }
   Result<std::shared_ptr<const meta::Catalog>> catalog() const override { return app_.cluster->catalog(); }
+  bool refresh_catalog() override { return true; }
   Version catalog_version() const override { return 1; }
   std::uint64_t generation() const override { return generation_; }
   Failure check_contact() const override { return {}; }
@@ -67,13 +82,13 @@ class SteppedServer final : objects::Member {
   Application& app_;
   Prng prng_{app_.process};
   std::uint64_t generation_ = 1;
-  MemoryHome home_;
-  objects::Ledger ledger_{home_};
-  objects::ObjectStore store_{objects::ObjectStore::Of::objects, *this};
   objects::Scheduler scheduler_;
+  std::optional<objects::NameList> listed_;
+  std::optional<objects::ObjectStore> store_;
 
  public:
-  ObjectSharer sharer{*this, home_, home_.local(scheduler_), ledger_, store_, {}};
+  MemoryHome home;
+  std::optional<ObjectCache> cache;
 };
 
 struct TwoServers {
@@ -84,17 +99,14 @@ struct TwoServers {
     return apps;
   }
 
-  // Only the first server knows that the cluster has the new state.
-  void share_and_follow(const ObjectName& name, const std::string& state, const std::optional<std::string>& next) {
+  void share(const ObjectName& name, const std::string& state) {
     first.create(name, state);
-    second.sharer.pull(ObjectSharer::Pull::announced);
-    for (SteppedServer* server : {&first, &second}) server->follow(name, next);
-    first.sharer.tend();
+    second.cache->pull(ObjectCache::Pull::announced);
   }
 
   void check_both(const ObjectName& name, const std::string& state) {
     for (SteppedServer* server : {&first, &second}) {
-      server->sharer.pull(ObjectSharer::Pull::announced);
+      server->cache->pull(ObjectCache::Pull::announced);
       CHECK(server->state_of(name) == state);
     }
   }
@@ -113,22 +125,71 @@ std::string trigger_on(const std::string& table) {
 
 TEST_CASE_METHOD(TwoServers, "a new table takes no trigger from the one that had its name before a rename") {
   const ObjectName trigger{"TRIGGER", "main", "g"};
-  share_and_follow(trigger, trigger_on("x"), trigger_on("y"));
-  const objects::ObjectReport new_table{.families = objects::kTriggers,
-                                        .statement = 2,
-                                        .may_name = [](const ObjectName&) { return false; },
-                                        .is_new_table = [](auto&, auto& table) { return table == "x"; }};
-  second.sharer.expect(new_table);
-  CHECK(!second.sharer.push(new_table).failure);
+  share(trigger, trigger_on("x"));
+  for (SteppedServer* server : {&first, &second}) server->follow(trigger, trigger_on("y"));
+  first.cache->tend();
+  CHECK(second.cache->prepare_tables({ObjectName::triggers_of("main", "x")}, {}));
   check_both(trigger, trigger_on("y"));
 }
 
 TEST_CASE_METHOD(TwoServers, "the news that a view went with its database does not remove a new view of that name") {
   const ObjectName view{"VIEW", "main", "x"};
-  share_and_follow(view, "old", std::nullopt);
-  second.sharer.expect(SteppedServer::creation_of(view));
-  second.put(view, "new");
-  second.sharer.pull(ObjectSharer::Pull::look);
-  CHECK(!second.sharer.push(SteppedServer::creation_of(view)).failure);
+  share(view, "old");
+  for (const bool exists : {false, true}) {
+    for (SteppedServer* server : {&first, &second}) server->set_database(exists);
+  }
+  CHECK(second.state_of(view) == "gone");
+  first.cache->tend();
+  second.create(view, "new");
   check_both(view, "new");
+}
+
+TEST_CASE_METHOD(TwoServers, "a local object outlasts the cluster's namesake, and is refused while that exists") {
+  const ObjectName view{"VIEW", "main", "x"};
+  second.put(view, "own");
+  second.restart();
+  CHECK(second.home.sessions.local.contains(view));
+  CHECK(second.cache->claim(1, {.names = {view}}).error == Error::illegal_change);
+  share(view, "shared");
+  CHECK(second.home.sessions.doubts.contains(view));
+  CHECK(second.cache->share({"main"}).error() == Error::illegal_change);
+  REQUIRE(!first.cache->claim(1, {.names = {view}, .drops = true}));
+  first.home.families[objects::kViews].put(view, std::nullopt);
+  REQUIRE(first.cache->commit(1));
+  first.cache->release(1);
+  second.cache->pull(ObjectCache::Pull::announced);
+  CHECK(second.home.sessions.doubts.empty());
+  CHECK(second.cache->share({"main"}));
+  check_both(view, "own");
+}
+
+TEST_CASE_METHOD(TwoServers, "a server sends what release 1.4 still owed, and keeps what another one has overtaken") {
+  const ObjectName changed{"VIEW", "main", "changed"}, dropped{"VIEW", "main", "dropped"}, made{"VIEW", "main", "made"};
+  for (const ObjectName& view : {changed, dropped}) share(view, "old");
+  for (const ObjectName& view : {changed, made}) second.put(view, "owed");
+  second.home.families[objects::kViews].put(dropped, std::nullopt);
+  second.write_list("ndb_unsent_objects", {changed, dropped, made});
+  const bool is_overtaken = GENERATE(false, true);
+  second.home.files_written_s = is_overtaken ? 0 : 2;
+  second.restart();
+  first.cache->pull(ObjectCache::Pull::announced);
+  CHECK(first.state_of(changed) == (is_overtaken ? "old" : "owed"));
+  CHECK(second.state_of(changed) == "owed");
+  CHECK(second.home.sessions.local.contains(changed) == is_overtaken);
+  check_both(dropped, is_overtaken ? "old" : "gone");
+  check_both(made, "owed");
+  CHECK(second.home.files.at("ndb_unsent_objects").empty());
+}
+
+TEST_CASE_METHOD(TwoServers, "a server of release 1.4 that has died while it swapped two views has both again") {
+  const ObjectName shared{"VIEW", "main", "v"}, own{"VIEW", "main", "own"}, unfinished{"VIEW", "main", "New"};
+  share(shared, "shared");
+  second.put(shared, "local");
+  second.put(own, "shared");
+  second.put(unfinished, "uncommitted");
+  second.write_list("ndb_expected_objects", {unfinished.folded(), own, {">STATE", "", "local"}});
+  second.restart();
+  check_both(shared, "shared");
+  check_both(unfinished, "gone");
+  CHECK(second.state_of(own) == "local");
 }

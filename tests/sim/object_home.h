@@ -24,14 +24,26 @@ inline void create_object_tables(ClusterRun& run) {
 // A write can fail halfway, as when a statement holds one of the objects.
 struct MemoryFamily final : objects::LocalFamily {
   objects::Objects states;
-  objects::ObjectChanges follows;  // from the next change of the cluster's tables
+  objects::ObjectChanges follows;  // from the last change of the cluster's tables
   std::function<bool()> fails;
+  bool has_database = true;
 
-  Result<objects::Objects> read(const meta::Catalog&) override { return states; }
-  bool has_place(const objects::ObjectName&, Bytes, const meta::Catalog&) const override { return true; }
+  Result<objects::ObjectNames> list(const std::vector<std::string>&, const meta::Catalog&) override {
+    return names_of(states);
+  }
 
-  objects::ObjectChanges following(const objects::Objects&, const meta::Catalog&) override {
-    return std::exchange(follows, {});
+  Result<objects::Objects> read(const objects::ObjectNames& names) override {
+    objects::Objects found = states;
+    std::erase_if(found, [&](const auto& object) { return !names.contains(object.first); });
+    return found;
+  }
+
+  bool has_place(const objects::ObjectName&, Bytes, const meta::Catalog&) const override { return has_database; }
+
+  objects::ObjectChanges following(const objects::Objects& objects, const meta::Catalog&) override {
+    objects::ObjectChanges changes = follows;
+    std::erase_if(changes, [&](const auto& change) { return state_in(objects, change.first) == change.second; });
+    return changes;
   }
 
   Failure write(const objects::ObjectChanges& changes, const meta::Catalog&) override {
@@ -49,17 +61,27 @@ struct MemoryFamily final : objects::LocalFamily {
 };
 
 struct MemoryBulletin final : objects::Bulletin {
-  objects::Doubt passing;
+  unsigned families = 0;
+  objects::Doubts doubts;
+  objects::ObjectNames local;
 
-  void set_names(const Names&) override {}
+  void set_shared(const objects::ObjectNames&) override {}
+  void set_local(objects::ObjectNames names) override { local = std::move(names); }
   void set_roles(objects::ObjectUses) override {}
-  void set_doubts(objects::Doubt doubt, objects::Doubt) override { passing = std::move(doubt); }
-  void touch(const objects::ObjectName&, objects::TouchCause, std::uint64_t) override {}
+  void touch(const objects::ObjectName&) override {}
+
+  void set_doubts(unsigned all, const std::string&, objects::Doubts passing, objects::Doubts lasting) override {
+    families = all;
+    doubts = std::move(passing);
+    doubts.merge(lasting);
+  }
 };
 
 struct MemoryHome final : objects::Home {
   std::map<unsigned, MemoryFamily> families;
   std::map<std::string_view, std::string> files;
+  std::uint64_t files_written_s = 0;
+  bool has_database = true;
   MemoryBulletin sessions;
 
   objects::LocalFamilies local(objects::Scheduler& scheduler) {
@@ -69,18 +91,14 @@ struct MemoryHome final : objects::Home {
   }
 
   objects::Bulletin& bulletin() override { return sessions; }
-  bool has_started() const override { return true; }
   void log(const Failure&) override {}
   bool contain(const std::function<void()>& work) override { return work(), true; }
   std::string read_file(std::string_view name) const override { return files.contains(name) ? files.at(name) : ""; }
-  std::uint64_t file_time_s(std::string_view) const override { return 0; }
+  std::uint64_t file_time_s(std::string_view) const override { return files_written_s; }
   Failure write_file(std::string_view name, Bytes content) override { return files[name] = content, Failure{}; }
-  std::string file_with(const objects::ObjectName&) const override { return {}; }
   void keep_replaced(const objects::ObjectName&, Bytes) override {}
-  std::shared_ptr<const meta::Catalog> remembered_catalog() const override { return std::make_shared<meta::Catalog>(); }
   std::vector<std::string> shared_databases(const meta::Catalog&) const override { return {"main"}; }
-  bool shares_database(const meta::Catalog&, const std::string&) const override { return true; }
-  bool shares_table(const meta::Catalog&, const objects::ObjectName&) const override { return true; }
+  bool shares_database(const meta::Catalog&, const std::string&) const override { return has_database; }
   void remove_unlisted_folder(const std::string&) override {}
 };
 

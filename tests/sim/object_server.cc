@@ -15,7 +15,8 @@ ObjectServer::ObjectServer(ObjectModel& model)
 }
 
 bool ObjectServer::is_settled() const {
-  return statement_.step == Step::idle && is_current() && !pulls_.has_work() && !home_.sessions.passing.any();
+  return statement_.step == Step::idle && is_current() && !pulls_.has_work() && home_.sessions.families == 0 &&
+         home_.sessions.doubts.empty();
 }
 
 ObjectHistory::State ObjectServer::state_of(const objects::ObjectName& name) const {
@@ -30,7 +31,7 @@ void ObjectServer::lost() {
   ticket_ = 0;
   statement_ = {};
   next_refresh_ = 0;
-  if (model_.flaw == ObjectFlaw::loses_ledger) home_.files.clear();
+  if (model_.flaw == ObjectFlaw::loses_list) home_.files.clear();
 }
 
 Time ObjectServer::act(Time now, client::ClientMachine& m) {
@@ -68,35 +69,45 @@ void ObjectServer::share() {
   using namespace objects;
   const auto cluster = thread_.connect();
   connection_ = cluster;
-  objects::Ledger ledger(home_);
+  NameList listed(home_);
   ObjectStore store(ObjectStore::Of::objects, *this);
   objects::Scheduler scheduler;
-  ObjectSharer sharer(*this, home_, home_.local(scheduler), ledger, store, {});
+  ObjectCache cache(*this, home_, home_.local(scheduler), listed, store);
   for (Time next_beat = 0;; thread_.yield()) {
     if (pulls_.has_work()) {
       const auto [ticket, began] = std::pair(pulls_.newest(), now());
-      sharer.pull(pulls_.reads_stores() ? ObjectSharer::Pull::announced : ObjectSharer::Pull::tables);
+      cache.pull(pulls_.reads_stores() ? ObjectCache::Pull::announced : ObjectCache::Pull::tables);
       pulls_.finish(ticket, began);
     }
-    if (statement_.step == Step::expecting) {
-      if (model_.flaw != ObjectFlaw::expects_nothing) sharer.expect(statement_.report);
-      statement_.step = Step::changing;
-    }
-    if (statement_.step == Step::pushing) push(sharer);
+    if (statement_.step == Step::claiming) claim(cache);
+    if (statement_.step == Step::committing) commit(cache);
     if (now() < next_beat) continue;
     if (check_contact()) cluster->refresh();
-    sharer.tend();
+    cache.tend();
     next_beat = now() + 100 * kMillisecond;
   }
 }
 
-// Some statements are a replica's, which cannot fail.
-void ObjectServer::push(objects::ObjectSharer& sharer) {
-  statement_.report.can_be_undone = prng_.chance(0.8);
-  const objects::PushResult result = sharer.push(statement_.report);
-  if (result.fate == objects::PushResult::Fate::is_undone && result.failure.error != Error::outcome_unknown)
-    statement_.change->outcome = ObjectHistory::Change::Outcome::refused;
-  if (!result.written.contains(statement_.name)) return end_statement();
+void ObjectServer::claim(objects::ObjectCache& cache) {
+  if (model_.flaw == ObjectFlaw::changes_before_claim) change_object();
+  const bool is_refused = static_cast<bool>(cache.claim(statement_.claim.statement, statement_.claim));
+  statement_.step = Step::changing;
+  if (!is_refused) return;
+  cache.release(statement_.claim.statement);
+  end_statement();
+}
+
+// Some statements fail after MariaDB's part.
+void ObjectServer::commit(objects::ObjectCache& cache) {
+  using Outcome = ObjectHistory::Change::Outcome;
+  Result<bool> result = Error::cancelled;
+  if (prng_.chance(0.9) && agent_->verdict(statement_.lock).state == servers::Verdict::State::granted) {
+    statement_.change->outcome = Outcome::unknown;
+    result = cache.commit(statement_.claim.statement);
+  }
+  if (!result && result.error() != Error::outcome_unknown) statement_.change->outcome = Outcome::refused;
+  cache.release(statement_.claim.statement);
+  if (!result) return end_statement();
   statement_.publication = agent_->claim({.kind = servers::Claim::Kind::publication, .has_objects = true});
   statement_.step = Step::publishing;
 }
@@ -121,7 +132,11 @@ bool ObjectServer::admits(const objects::ObjectName& name) const {
   if (!is_current() && model_.flaw != ObjectFlaw::ignores_lease) return false;
   if ((pulls_.awaited() & name.family()) != 0) return false;
   const auto subject = name.family() == objects::kTriggers ? objects::ObjectName::triggers_of("main", "t") : name;
-  return model_.flaw == ObjectFlaw::ignores_doubts || !home_.sessions.passing.covers(subject, true);
+  const bool has_metadata_lock = (name.family() & (objects::kViews | objects::kTriggers)) != 0;
+  if (has_metadata_lock && statement_.step > Step::locking && statement_.name == name) return false;
+  if (model_.flaw == ObjectFlaw::ignores_doubts) return true;
+  return (home_.sessions.families & name.family()) == 0 && !home_.sessions.doubts.contains(subject) &&
+         !home_.sessions.doubts.contains(name);
 }
 
 void ObjectServer::use_objects() {
@@ -137,25 +152,17 @@ void ObjectServer::begin_statement() {
   const objects::ObjectName name = model_.names[prng_.below(model_.names.size())];
   const servers::Resource family{.space = servers::Space::objects, .name = std::to_string(name.family())};
   statement_ = {.step = Step::locking, .name = name, .lock = agent_->claim({.connection = 1, .resources = {family}})};
-  statement_.report = {.families = name.family(),
-                       .creates = name.family(),
-                       .statement = ++model_.statements,
-                       .named = {name},
-                       .may_name = [name](const objects::ObjectName& other) { return other == name; },
-                       .shares_new = true,
-                       .can_be_undone = true};
+  statement_.claim = {.names = {name}, .statement = ++model_.statements, .affects_accounts = name.is_account()};
 }
 
 void ObjectServer::change_object() {
   const objects::ObjectName& name = statement_.name;
   Writer row;
-  compat::put_row({{"table", "t"}, {"number", std::to_string(statement_.report.statement)}}, row);
+  compat::put_row({{"table", "t"}, {"number", std::to_string(statement_.claim.statement)}}, row);
   ObjectHistory::State state(row.view());
   if (state_of(name) && prng_.chance(0.5)) state.reset();
   statement_.change = &model_.history.begin(name, state, model_.run.world.now());
   home_.families[name.family()].put(name, state);
-  statement_.step = Step::changed;
-  statement_.next = within_ms(prng_.chance(0.2) ? 2000 : 20);
 }
 
 void ObjectServer::run_statement() {
@@ -163,13 +170,17 @@ void ObjectServer::run_statement() {
   const Step step = statement_.step;
   if (now() < statement_.next) return;
   if (step == Step::idle && is_current() && !model_.run.quiet) begin_statement();
-  if (step == Step::changing) change_object();
-  if (step == Step::changed) statement_.step = Step::pushing;
+  if (step == Step::changing) {
+    change_object();
+    statement_.step = Step::changed;
+    statement_.next = within_ms(prng_.chance(0.2) ? 2000 : 20);
+  }
+  if (step == Step::changed) statement_.step = Step::committing;
   if (step == Step::locking) {
     const State lock = agent_->verdict(statement_.lock).state;
     if (lock != State::granted && lock != State::refused) return;
     if (lock == State::refused || !admits(statement_.name)) return end_statement();
-    statement_.step = Step::expecting;
+    statement_.step = Step::claiming;
   }
   if (step != Step::publishing) return;
   if (agent_->verdict(statement_.publication).state != State::granted && model_.flaw != ObjectFlaw::returns_early)

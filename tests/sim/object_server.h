@@ -1,11 +1,11 @@
-// A simulated SQL server with the real ObjectSharer, its tables in the cluster, and the real servers::Agent. One
+// A simulated SQL server with the real ObjectCache, its tables in the cluster, and the real servers::Agent. One
 // session creates, replaces and drops objects, and another one uses all that the server does not refuse.
 #pragma once
 #include "blocking_thread.h"
 #include "object_history.h"
 #include "object_home.h"
+#include "objects/cache.h"
 #include "objects/pull_queue.h"
-#include "objects/sharer.h"
 #include "servers/agent.h"
 
 namespace ndb::simtest {
@@ -13,9 +13,9 @@ namespace ndb::simtest {
 enum class ObjectFlaw : std::uint8_t {
   ignores_doubts,
   ignores_lease,
-  loses_ledger,
+  loses_list,
   returns_early,
-  expects_nothing,
+  changes_before_claim,
   none
 };
 
@@ -40,12 +40,12 @@ class ObjectServer final : public sim::Actor, objects::Member {
   void lost() override;
 
  private:
-  enum class Step : std::uint8_t { idle, locking, expecting, changing, changed, pushing, publishing };
+  enum class Step : std::uint8_t { idle, locking, claiming, changing, changed, committing, publishing };
   struct Statement {
     Step step = Step::idle;
     Time next = 0;
     objects::ObjectName name{};
-    objects::ObjectReport report{};
+    objects::ObjectChange claim{};
     ObjectHistory::Change* change = nullptr;
     servers::ClaimId lock = 0, publication = 0;
   };
@@ -55,6 +55,7 @@ class ObjectServer final : public sim::Actor, objects::Member {
   std::uint64_t unix_now_s() const override { return static_cast<std::uint64_t>(model_.run.world.now() / kSecond); }
   std::uint32_t random() override { return static_cast<std::uint32_t>(prng_.next()); }
   Result<std::shared_ptr<const meta::Catalog>> catalog() const override { return catalog_; }
+  bool refresh_catalog() override { return true; }
   Version catalog_version() const override { return catalog_->version; }
   std::uint64_t generation() const override { return 1; }
   Failure check_contact() const override;
@@ -67,7 +68,8 @@ class ObjectServer final : public sim::Actor, objects::Member {
   Failure await_current() override;
 
   void share();  // the body of the thread
-  void push(objects::ObjectSharer& sharer);
+  void claim(objects::ObjectCache& cache);
+  void commit(objects::ObjectCache& cache);
   void do_duty();
   bool admits(const objects::ObjectName& name) const;
   void use_objects();

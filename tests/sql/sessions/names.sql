@@ -61,7 +61,7 @@ CREATE TABLE x (id INT PRIMARY KEY);
 --case a statement that fails has changed nothing
 --before CREATE TABLE x (id INT PRIMARY KEY) SELECT 1 id; CREATE TRIGGER g BEFORE UPDATE ON x FOR EACH ROW DO 1;
   CREATE VIEW v AS SELECT 1; CREATE SEQUENCE s
---for statement in DROP TABLE x | RENAME TABLE v TO w, x TO y, s TO x | DROP DATABASE ${db}
+--for statement in DROP TABLE x | RENAME TABLE x TO y, s TO x | DROP DATABASE ${db}
 --session a on 1: ${statement}
 --fail a at change.before_commit
 --end
