@@ -63,6 +63,7 @@ void ObjectCache::adopt_catalog() {
   if (before->version == 0 || !(before->databases == catalog_->databases)) knows_local_ = false;
   if (listed_.cluster() == catalog_->cluster_id) return;
   for (const ObjectName& name : listed_.names()) {
+    scheduler_.note_change(name);
     home_.log({Error::wrong_cluster,
                fmt::format("this is another cluster, so {} stays local unless a restore brings it", name.title())});
   }

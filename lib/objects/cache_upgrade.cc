@@ -38,11 +38,12 @@ ObjectChanges rest_of_rename(Bytes intent, const ObjectStore& store, const meta:
 // renamed gets its name back, unless that statement has ended.
 Failure ObjectCache::finish_old_statements() {
   const ObjectUses expected = old_list(home_, kExpectedFile, *catalog_);
+  if (expected.empty()) return home_.write_file(kExpectedFile, {});
   const ObjectUses unsent = old_list(home_, kUnsentFile, *catalog_);
   const bool has_ended = std::ranges::any_of(expected, [&](const auto& entry) {
     return !entry.second.empty() && (listed_.contains(entry.first) || unsent.contains(entry.first));
   });
-  Result<ObjectNames> names = expected.empty() ? ObjectNames() : local_objects_in(home_.shared_databases(*catalog_));
+  Result<ObjectNames> names = local_objects_in(home_.shared_databases(*catalog_));
   const Result<ObjectNames> accounts = names ? families_.at(kAccounts)->list({}, *catalog_) : names;
   if (!accounts) return accounts.failure();
   names->insert(accounts->begin(), accounts->end());

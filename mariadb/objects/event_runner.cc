@@ -66,8 +66,8 @@ void start_event_worker(const Event_timed& event) {
 
 // The worker may have loaded the event just before the cluster's state removed it here.
 //
-// A statement overlooks the kill if it opens no table. MariaDB refuses all but SET to an expired account, and SET GLOBAL
-// takes a privilege. The security context ends with the run.
+// A statement overlooks the kill if it opens no table. MariaDB refuses all but SET to an expired account, and SET
+// GLOBAL takes a privilege. The security context ends with the run.
 void admit_event_run(THD* thd) {
   if (thd->system_thread != SYSTEM_THREAD_EVENT_WORKER || thd->spcont == nullptr) return;
   const sp_head& program = *thd->spcont->m_sp;

@@ -88,18 +88,20 @@ ObjectChange change_of_program(const THD& thd) {
   const LEX& lex = *thd.lex;
   const bool is_event = families_of(lex) == kEvents;
   const std::string_view kind = is_event ? "EVENT" : Sp_handler::handler(lex.sql_command)->type_str();
-  const bool defines_event = is_event && lex.sql_command != SQLCOM_DROP_EVENT;
+  const bool drops = has_trait(lex, kDropsObject);
+  const bool alters = lex.sql_command == SQLCOM_ALTER_PROCEDURE || lex.sql_command == SQLCOM_ALTER_FUNCTION;
   const Database_qualified_name* name = lex.spname;
-  if (lex.sphead != nullptr) name = lex.sphead;
-  if (defines_event) name = lex.event_parse_data->identifier;
+  if (!drops && !alters) name = lex.sphead;
+  if (!drops && is_event) name = lex.event_parse_data->identifier;
   if (lex.sql_command == SQLCOM_DROP_FUNCTION && !lex.spname->m_explicit_name) {
     if (find_udf(name->m_name.str, name->m_name.length) != nullptr) return {};
   }
   ObjectChange change{{object_name(kind, name->m_db, name->m_name)}, hash_of_statement(thd)};
   if (lex.sql_command == SQLCOM_ALTER_EVENT && lex.spname != nullptr)
     change.names.insert(object_name(kind, lex.spname->m_db, lex.spname->m_name));
-  change.drops = has_trait(lex, kDropsObject);
-  change.shares_new = !change.drops;
+  if (kind == "PACKAGE") change.names.insert(object_name("PACKAGE BODY", name->m_db, name->m_name));  // it goes, too
+  change.drops = drops;
+  change.shares_new = !drops;
   change.affects_accounts = !is_event;  // grants come and go with a routine
   return change;
 }

@@ -3,6 +3,7 @@
 #include <transaction.h>
 
 #include "local_objects.h"
+#include "os/files.h"
 
 namespace ndb::mariadb {
 namespace {
@@ -75,6 +76,7 @@ Failure SystemTable::with_table(thr_lock_type lock, const std::function<int(TABL
 
 Result<std::vector<SystemRow>> SystemTable::read(const std::function<bool(const SystemRow&)>& keeps) {
   std::vector<SystemRow> rows;
+  if (!os::exists(path_of("mysql", name_, reg_ext))) return rows;  // a server can run without its system tables
   const Failure failure = with_table(TL_READ, [&](TABLE& table) {
     return for_each_row(table, [&] {
       if (!keeps || keeps(row_in(table, kKeyColumns))) rows.push_back(row_in(table));

@@ -46,12 +46,17 @@ bool Triggers::has_place(const ObjectName& name, Bytes state, const meta::Catalo
   return find_table(catalog, table) != nullptr && !is_local_table(table);
 }
 
-Result<ObjectNames> Triggers::list(const std::vector<std::string>& databases, const meta::Catalog&) {
+Result<ObjectNames> Triggers::list(const std::vector<std::string>& databases, const meta::Catalog& catalog) {
   ObjectNames names;
   for (const std::string& database : databases) {
     for (const std::string& name : names_in(database, TRN_EXT)) {
       const auto table = table_of_trigger(database, name);
-      if (table && !is_local_table({database, *table})) names.insert({"TRIGGER", database, name});
+      if (!table || is_local_table({database, *table})) continue;
+      // The cluster's table may have another name by now, or a statement may be renaming a local one.
+      if (find_table(catalog, {database, *table}) == nullptr) {
+        if (keep_definition_still(thd_, database, *table) || is_local_table({database, *table})) continue;
+      }
+      if (table_of_trigger(database, name) == table) names.insert({"TRIGGER", database, name});
     }
   }
   return names;

@@ -49,8 +49,13 @@ on() {
 
 # new_database: one for this test alone, in $DB.
 new_database() {
-  DB='' on 1 "CREATE DATABASE d$BATS_TEST_NUMBER"
   DB=d$BATS_TEST_NUMBER
+  create_on 1
+}
+# create_on SERVER: the database $DB
+create_on() {
+  local statement="CREATE DATABASE $DB"
+  DB='' on "$1" "$statement"
 }
 
 # gives SERVER STATEMENTS EXPECTED: fields are separated by blanks, and rows by semicolons.

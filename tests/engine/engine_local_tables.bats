@@ -127,7 +127,7 @@ engines() { gives 1 "SELECT table_name, engine FROM information_schema.tables WH
 @test "so can a local view that hides a table, and a local table that hides a view" {
   on 1 "$ALLOW, ndb_share_objects = OFF; CREATE OR REPLACE DATABASE $DB; USE $DB; CREATE VIEW t AS SELECT 1 n;
         CREATE VIEW outside AS SELECT * FROM t; CREATE TABLE v ENGINE=InnoDB SELECT 2 n; CREATE TABLE w LIKE v"
-  DB='' on 2 "CREATE DATABASE $DB"
+  create_on 2
   on 2 'CREATE TABLE t SELECT 3 n; CREATE VIEW v AS SELECT 4 n; CREATE VIEW w AS SELECT 5 n'
   for name in t outside; do fails 1 "SELECT * FROM $name" 1296 "own view $DB.t hides the cluster's table"; done
   fails 1 'SELECT * FROM v' 1296 "own table $DB.v hides the cluster's view"

@@ -150,7 +150,7 @@ shown() {
   for step in "SET GLOBAL ndb_share_existing = '$DB'" 'CREATE TABLE first (n INT) ENGINE=NDB'; do
     keeps_locally 1 "SET ndb_share_objects = ON; ${OBJECTS//INT);/INT) ENGINE=InnoDB;}"
     on 1 "ALTER DATABASE $DB COMMENT 'own'; CREATE DATABASE IF NOT EXISTS $DB"
-    DB='' gives 2 "SHOW DATABASES LIKE '$DB'" ''
+    [ ! -e "$DIR/box/sql/2/$DB" ]
     on 1 "$step"
     gives 2 "SELECT f(2); SHOW TRIGGERS; SELECT object_name, is_shared FROM information_schema.ndb_objects
              WHERE object_schema = '$DB' ORDER BY 1" '4;e YES;f YES;p YES;v YES'
@@ -163,7 +163,7 @@ shown() {
 
 @test "a local object in a shared database works until the cluster has its name, and can be dropped or shared" {
   keeps_locally 1 'CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS INT RETURN 1; CREATE PROCEDURE p() SELECT f()'
-  DB='' on 2 "CREATE DATABASE $DB"
+  create_on 2
   mentions() { ndb-mgm check | grep "keeps 3 local objects.*function '$DB.f'"; }
   until_true mentions
   gives 1 'SELECT * FROM v; CALL p()' '1;1'
@@ -181,7 +181,7 @@ shown() {
 
 @test "the triggers of a local table and of the cluster's table of that name stay apart" {
   keeps_locally 1 'CREATE TABLE t (n INT) ENGINE=InnoDB; CREATE TRIGGER own BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 1'
-  DB='' on 2 "CREATE DATABASE $DB"
+  create_on 2
   on 2 'CREATE TABLE t (n INT); CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 10; RENAME TABLE t TO u'
   gives 1 'INSERT INTO t VALUES (0) RETURNING n; INSERT INTO u VALUES (0) RETURNING n' '1;10'
   on 2 'RENAME TABLE u TO t'
