@@ -166,7 +166,7 @@ Failure ObjectCache::overwrite(unsigned family) {
     const std::optional<std::string> state = shared_state(name), own = state_in(*present, name);
     const auto namesake = spellings.find(kind.key_of(name));
     const bool is_local = namesake != spellings.end() && !listed_.contains(namesake->second);
-    const bool differs = !kind.are_alike(own, state);
+    const bool differs = !kind.are_alike(own, state) || half_written_.contains(name);
     const bool has_place = state && kind.has_place(name, *state, *catalog_);
     if (own && family == kTriggers) subjects_[name] = subject_of(name, *own);
     unplaced_.erase(name);
@@ -183,7 +183,7 @@ Failure ObjectCache::overwrite(unsigned family) {
       conflicts_[name] = "the servers differ in lower_case_table_names, or a local table is in the way";
     }
     if (state) unplaced_.insert(name);
-    if (own && !is_local) changes[name].reset();
+    if (own ? !is_local : half_written_.contains(name)) changes[name].reset();
     absent.insert(name);
   }
   if (Failure failure = listed_.change(placed, {})) return failure;
@@ -192,9 +192,11 @@ Failure ObjectCache::overwrite(unsigned family) {
     if (!changes.contains(name)) stale_.erase(name);
     if (listed_.contains(name) || stale_.contains(name)) scheduler_.note_change(name);
   }
+  half_written_.merge(names_of(changes));
   if (Failure failure = changes.empty() ? Failure{} : kind.write(changes, *catalog_)) return failure;
   for (const auto& [name, state] : changes) {
     stale_.erase(name);
+    half_written_.erase(name);
     home_.bulletin().touch(name);
     if (state && family == kTriggers) subjects_[name] = subject_of(name, *state);
     if (family == kAccounts) state ? void(all_accounts_[name] = *state) : void(all_accounts_.erase(name));

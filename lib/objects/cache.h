@@ -132,9 +132,10 @@ class ObjectCache {
   // What the catalog or an event's last run means for a row. It counts as the cluster's state until the row changes.
   ObjectChanges consequences_;
   std::map<ClaimId, Claim> claims_;
-  ObjectNames stale_;                          // the cache may differ from the cluster
-  ObjectNames unplaced_;                       // the cluster has them, but something here is in their way
-  Doubts conflicts_;                           // the subjects of those of them that a session could miss
+  ObjectNames stale_;         // the cache may differ from the cluster
+  ObjectNames half_written_;  // some of those; they may read right while MariaDB still has the old ones in memory
+  ObjectNames unplaced_;      // the cluster has them, but something here is in their way
+  Doubts conflicts_;          // the subjects of those of them that a session could miss
   std::map<ObjectName, ObjectName> subjects_;  // of the triggers in the cache
   Objects local_;                              // in the shared databases
   Objects all_accounts_;

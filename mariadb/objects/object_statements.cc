@@ -133,6 +133,14 @@ Failure share_edited_accounts(THD* thd) {
   return failure;
 }
 
+// Even a local table may have been in the way of a view or a trigger.
+bool names_shared_database(THD* thd) {
+  for (const TABLE_LIST* named = thd->lex->query_tables; named != nullptr; named = named->next_global) {
+    if (counts_as_shared(std::string(view_of(named->db)))) return true;
+  }
+  return Statement::of(thd).change().is_open;
+}
+
 void follow_catalog(THD* thd, const std::string& dropped_database) {
   const auto has_changed = object_thread().ask<bool>(thd, [dropped_database](ObjectCache& cache) {
     if (!dropped_database.empty()) cache.drop_database(dropped_database);
@@ -205,7 +213,7 @@ void finish_object_change(THD* thd) {
     follow_dropped_database(thd);
   } else if ((families & kAccounts) != 0) {
     if (!thd->bootstrap && thd->killed == NOT_KILLED) failure = share_edited_accounts(thd);
-  } else if ((families & kTriggers) != 0 && (Statement::of(thd).change().is_open || standing().has_conflicts())) {
+  } else if ((families & kTriggers) != 0 && names_shared_database(thd)) {
     follow_catalog(thd, {});
   }
   if (thd->is_error()) return;

@@ -92,11 +92,6 @@ ObjectNames Standing::local_objects() const {
   return local_;
 }
 
-bool Standing::has_conflicts() const {
-  const std::lock_guard lock(mutex_);
-  return !lasting_.empty();
-}
-
 bool Standing::was_touched(const ObjectName& name, Time since) const {
   const std::lock_guard lock(mutex_);
   const auto found = touched_.find(name.folded());

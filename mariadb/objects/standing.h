@@ -30,7 +30,6 @@ class Standing final : public Bulletin {
   bool is_shared(const ObjectName& name) const;                              // also while a statement is creating it
   bool is_local(const ObjectName& name) const;  // although its database is shared; in this very spelling
   ObjectNames local_objects() const;
-  bool has_conflicts() const;                                  // or other doubts that no retry ends
   bool was_touched(const ObjectName& name, Time since) const;  // within the last hour
   bool is_due(const ObjectName& name) const;  // its change could not be written a moment ago, and will be retried
   ObjectNames with_granted_roles(ObjectNames roles) const;

@@ -89,17 +89,16 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog&) {
   }
   for (const auto& [table, own] : by_table) {
     if (is_local_table({table.first, table.second})) continue;  // it has left the cluster, with its triggers
-    const auto before = read_triggers(thd_, {table.first, table.second});
+    auto before = read_triggers(thd_, {table.first, table.second});
     if (!before) return before.failure();
-    TableTriggers now = *before;
+    TableTriggers now = std::move(*before);
     TableTriggers dropped;  // one that moves keeps the file of its name, which DROP TRIGGER reads without a lock
     for (const auto& [trigger, state] : own) {
-      auto old = now.extract(trigger.name);
+      now.erase(trigger.name);
       if (state) now[trigger.name] = row_in_state(*state);
-      if (!changes.at(trigger)) dropped.insert(std::move(old));
+      if (!changes.at(trigger)) dropped.try_emplace(trigger.name);
     }
-    if (Failure f = now != *before ? write_triggers(thd_, {table.first, table.second}, dropped, now) : Failure{})
-      return f;
+    if (Failure f = write_triggers(thd_, {table.first, table.second}, dropped, now)) return f;
   }
   for (const auto& [trigger, state] : changes) {
     if (!state) subjects_.erase(trigger);
