@@ -90,7 +90,9 @@ teardown() {
   on 2 'CREATE TABLE t (n INT); CREATE VIEW shared AS SELECT 1; CREATE TABLE own ENGINE=MyISAM SELECT 2 n;
         CREATE VIEW tied AS SELECT * FROM own; SET ndb_share_objects = OFF; CREATE FUNCTION f() RETURNS INT RETURN 3;
         CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 4'
+  open_bank
   replace new mgmd 1 2
+  close_bank
   PATIENCE=90 until_true on 2 'CREATE VIEW swapped AS SELECT 5'
   on 2 'SET ndb_share_objects = OFF; CREATE VIEW mine AS SELECT 6'
   begin_until statement.executed 2 'RENAME TABLE swapped TO x, mine TO swapped, x TO mine'
