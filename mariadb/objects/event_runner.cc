@@ -128,8 +128,9 @@ void EventRunner::plan(const ObjectName& name) {
   const std::optional<std::string> state = store_.state_of(name);
   Event_timed event;
   if (!state || !load(name, &event)) return;
+  // The row in the cluster knows the last run of a recurring event. This server may have noted one that was refused.
   const bool is_rescheduled = event.expression == 0 && event.last_executed < event.execute_at;
-  if (is_rescheduled) event.last_executed = 0;
+  if (is_rescheduled || event.expression != 0) event.last_executed = 0;
   const my_time_t now_s = event_clock_s(), since_s = std::max(modified_at_s(*state), idle_until_s_);
   due_s_[name] = next_due(event, std::clamp(since_s, now_s - kLookBack_s, now_s));
 }

@@ -363,6 +363,13 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   gives 1 'SELECT * FROM runs' '1;2'
 }
 
+@test "a recurring event has its first run at once, also with a single scheduler" {
+  on 2 'SET GLOBAL event_scheduler = OFF'
+  on 1 'SET GLOBAL event_scheduler = ON; CREATE TABLE runs (n INT);
+        CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO INSERT INTO runs VALUES (1)'
+  until_true gives 2 'SELECT * FROM runs' 1
+}
+
 @test "FLUSH PRIVILEGES shares what was written into the rows of a shared account" {
   on 1 "CREATE USER edited; GRANT NDB_STORED_USER, SELECT ON *.* TO edited; GRANT SELECT ON $DB.* TO edited;
         UPDATE mysql.db SET insert_priv = 'Y' WHERE user = 'edited'; FLUSH PRIVILEGES"
