@@ -303,7 +303,9 @@ Failure NameClaim::take_under_table_locks(const Result<bool>& changes_objects) {
     const Failure refusal = claim_and_catch_up(thd_, resources);  // a change of a table gets it again at its commit
     if (has_trigger) failure = refusal;
   }
-  return has_trigger ? claim_objects(thd_, object_change(), failure) : failure;
+  if (!has_trigger) return failure;
+  (void)claim_objects(thd_, object_change(), failure);  // the end of the statement reports it
+  return {};
 }
 
 Failure NameClaim::take() {

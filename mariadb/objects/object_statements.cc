@@ -33,16 +33,15 @@ class ObjectClaim {
       if (Failure failure = cache.claim(id, change)) return failure;
       return true;
     };
-    Failure failure = object_thread().ask<bool>(thd, claim).failure();
-    if (refusal) failure = refusal;
-    is_taken_ = !failure;
-    return failure;
+    refusal_ = object_thread().ask<bool>(thd, claim).failure();
+    if (refusal) refusal_ = refusal;
+    return refusal_;
   }
 
   // MariaDB takes a failed RENAME TABLE back. Other statements keep what they have done before their error.
   Failure end(THD* thd) {
-    const bool commits = is_taken_ && !(thd->is_error() && thd->lex->sql_command == SQLCOM_RENAME_TABLE);
-    Failure failure = commits ? commit(thd) : Failure{};
+    const bool commits = !refusal_ && !(thd->is_error() && thd->lex->sql_command == SQLCOM_RENAME_TABLE);
+    Failure failure = commits ? commit(thd) : refusal_;
     (void)object_thread().run(thd, [id = id_](ObjectCache& cache) { cache.release(id); });
     return failure;
   }
@@ -66,7 +65,7 @@ class ObjectClaim {
   static inline std::atomic<ObjectCache::ClaimId> last_id_{0};
   const ObjectCache::ClaimId id_ = ++last_id_;
   const ObjectChange change_;
-  bool is_taken_ = false;
+  Failure refusal_ = {Error::not_ready, {}};
 };
 
 namespace {

@@ -13,7 +13,7 @@ namespace ndb::mariadb {
 
 // Before the locks. False: the change only concerns this server. A replica waits here for the cluster.
 Result<bool> is_shared_change(THD* thd, const ObjectChange& change);
-// After the locks. The end of the statement commits, unless this fails or is given a refusal.
+// After the locks. The end of the statement commits, or gets the failure of this call, or the given refusal.
 Failure claim_objects(THD* thd, const ObjectChange& change, const Failure& refusal = {});
 void prepare_program_or_account(THD* thd);  // both, before the statement opens its first table
 void finish_object_change(THD* thd);        // after any statement

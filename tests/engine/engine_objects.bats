@@ -158,6 +158,8 @@ shown() {
     has_objects 2 1 1
   done
   fails 1 'SET ndb_share_objects = OFF; CREATE VIEW own AS SELECT 1' 1296 'local database'
+  fails 1 'SET ndb_share_objects = OFF; LOCK TABLES t WRITE; CREATE TRIGGER own BEFORE DELETE ON t FOR EACH ROW DO 1' 1296
+  fails 1 'SHOW CREATE TRIGGER own' 1360
   fails 1 "SET GLOBAL ndb_share_existing = 'mysql'" 1235
 }
 
