@@ -104,6 +104,7 @@ class ObjectCache {
                                std::uint64_t statement) const;
   Result<bool> store(const ObjectChanges& changes, std::uint64_t statement);
   bool store_consequences();
+  void store_table_identities();
 
   // cache_doubts.cc
   void add_callers(Doubts* doubts) const;

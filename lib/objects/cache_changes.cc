@@ -176,6 +176,7 @@ Result<bool> ObjectCache::share(const std::vector<std::string>& databases) {
 Result<bool> ObjectCache::prepare_tables(const ObjectNames& tables, const Objects& arriving) {
   pull(Pull::look);
   store_consequences();
+  store_table_identities();
   ObjectChanges changes(arriving.begin(), arriving.end());
   for (const auto& [name, state] : shared_objects(kTriggers)) {
     const ObjectName subject = subject_of(name, state);
@@ -199,8 +200,23 @@ void ObjectCache::drop_database(const std::string& name) {
 bool ObjectCache::follow_catalog() {
   pull(Pull::tables);
   const bool has_changed = store_consequences();
+  store_table_identities();
   if (owes_notes_ && !check_usable(objects_)) settle_notes({});
   return has_changed;
+}
+
+// Of the tables that a copy has replaced, that have arrived after their triggers, or whose triggers were restored.
+void ObjectCache::store_table_identities() {
+  if (followed_ != generation_ || !consequences_.empty() || check_usable(objects_)) return;
+  ObjectChanges outdated;
+  for (const auto& [name, state] : shared_objects(kTriggers)) {
+    const std::uint64_t identity = family_of(name).table_identity(name, state, *catalog_);
+    if (identity == 0 || is_claimed(name)) continue;
+    if (identity != objects_.store.entries().at(name).written_s) outdated[name] = state;
+  }
+  if (outdated.empty()) return;
+  (void)store(outdated, 0);  // the next statement tries again
+  pull(Pull::tables);
 }
 
 // A trigger stays the result of its CREATE when its place changes, and so does an event that has run.
@@ -210,6 +226,7 @@ ObjectStore::Entry ObjectCache::entry_for(const ObjectName& name, const std::opt
   const ObjectStore& rows = source_of(name).store;
   const std::optional<std::string> old = rows.state_of(name);
   if (name.is_event() && local_.contains(name)) entry.written_s = member_.unix_now_s();  // it has had its runs so far
+  if (name.family() == kTriggers && state) entry.written_s = family_of(name).table_identity(name, *state, *catalog_);
   if (!old || !state || family_of(name).version(*old) != family_of(name).version(*state)) return entry;
   entry.server = rows.entries().at(name).server;
   entry.statement = subject_of(name, *old) == subject_of(name, *state) ? rows.entries().at(name).statement : 0;

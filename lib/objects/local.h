@@ -30,6 +30,8 @@ class LocalFamily {
   virtual void note_absence(const ObjectName&) {}  // the cluster has no such object
   // What the changes of the cluster's tables mean for these objects.
   virtual ObjectChanges following(const Objects&, const meta::Catalog&) { return {}; }
+  // Of the table that a trigger's state names (meta::TableIdentity). 0: there is none, or it is unknown.
+  virtual std::uint64_t table_identity(const ObjectName&, Bytes /*state*/, const meta::Catalog&) { return 0; }
   // The part of a state that other servers must get.
   virtual std::string essence(Bytes state) const { return std::string(state); }
   // ... and the part whose change makes an object a new one.

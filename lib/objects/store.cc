@@ -163,7 +163,8 @@ void ObjectStore::stamp(Entries* entries) const {
   const std::uint64_t now_s = member_.unix_now_s();
   for (auto& [name, entry] : *entries) {
     entry.stamp = std::uint64_t{member_.random()} + 1;
-    if (!name.is_event() || !entry.state) entry.written_s = now_s;
+    const bool has_other_use = entry.state && (name.is_event() || name.family() == kTriggers);
+    if (!has_other_use) entry.written_s = now_s;
   }
   for (const auto& [name, old] : entries_) {
     if (!old.state && old.written_s + kDropRemembered_s < now_s) entries->try_emplace(name);  // its row goes

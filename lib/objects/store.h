@@ -21,7 +21,9 @@ class ObjectStore {
     std::uint64_t statement = 0;       // a hash of the one that has made this state,
     std::uint64_t server = 0;          // ... and of that server
     std::uint64_t stamp = 0;           // random; it changes with each write
-    std::uint64_t written_s = 0;       // in the row of an event: the due time of its last claimed run
+    // In the row of an event: the due time of its last claimed run. In that of a trigger: the identity of its table,
+    // by which a server or a restore finds that table if the row has missed a rename. A copy gets another identity.
+    std::uint64_t written_s = 0;
   };
   using Entries = std::map<ObjectName, Entry>;
   enum class Of : std::uint8_t { objects, accounts, marks };

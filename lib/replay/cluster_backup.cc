@@ -60,7 +60,7 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   time_ms_ = reader_.written_ms();
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
-  if (Failure f = options_.until ? find_outdated_triggers() : Failure{}) return f;
+  if (Failure f = find_outdated_triggers()) return f;
   std::vector<TableId> emptied;
   if (!options_.restore_epoch) emptied = reader_.undo_loads(epoch_);  // otherwise the feed completes or undoes them
   std::vector<Candidate> tables;

@@ -170,7 +170,7 @@ Result<RestoredObject> ObjectRestorer::restore(const client::Table& table, SqlOb
   if (const std::optional<SqlObject>& live = *found) {
     outcome.obstacle = obstacle(object, *live);
     outcome.is_new = outcome.obstacle.empty() && live->state != object.state;
-    object.written_s = std::max(object.written_s, live->written_s);  // an event does not repeat its last run
+    if (object.kind == "EVENT") object.written_s = std::max(object.written_s, live->written_s);  // no run is repeated
   }
   if (options_.dry_run || !outcome.obstacle.empty()) return outcome;
   if (Failure failure = write_object(x, table, object)) return failure;

@@ -46,16 +46,26 @@ const TriggerTables::ChangedTable* TriggerTables::first_change_of(const SqlObjec
 
 Result<bool> TriggerTables::follow(const feed::BackupReader& backup, std::vector<SqlObject>* objects) const {
   bool has_changed = false;
+  std::map<std::uint64_t, TableId> by_identity;
+  for (const auto& [id, t] : backup.tables()) {
+    if (t.owner == 0 && !t.name.empty()) by_identity[backup.identity(id).table] = id;
+  }
+  by_identity.erase(0);
+  const auto table_of = [&](const SqlObject& trigger) -> TableId {
+    if (by_identity.contains(trigger.written_s)) return by_identity.at(trigger.written_s);
+    const ChangedTable* was = changes_.empty() ? nullptr : first_change_of(trigger);
+    return was != nullptr ? was->id : 0;
+  };
   std::vector<SqlObject> kept;
   for (SqlObject& object : *objects) {
-    const bool names_table = object.is_trigger() && !object.state.empty() && !changes_.empty();
-    if (const ChangedTable* was = names_table ? first_change_of(object) : nullptr) {
-      const meta::Table* now = table_in_place_of(was->id, backup);
+    const bool names_table = object.is_trigger() && !object.state.empty();
+    if (const TableId table = names_table ? table_of(object) : 0; table != 0) {
+      const meta::Table* now = table_in_place_of(table, backup);
       if (now == nullptr || !same_name(sql_database(now->database), object.database)) {
         has_changed = true;
         continue;
       }
-      if (own_name(*now) != was->name) {
+      if (own_name(*now) != object.table()) {
         if (Failure f = object.move_trigger(object.database, std::string(own_name(*now)))) return f;
         has_changed = true;
       }

@@ -1,5 +1,6 @@
-// Finds the tables of triggers at a point in time. The row of a trigger names its table, and an SQL server updates that
-// row some epochs after the catalog has renamed or dropped the table. The archive's events bridge the gap. Pure.
+// Finds the tables of triggers. The row of a trigger names its table, and an SQL server updates that row some epochs
+// after the catalog has renamed or dropped the table. The table's identity in the row bridges the gap. If no table has
+// that identity, as after a copy or a drop, the archive's events do. Pure.
 #pragma once
 #include "feed/backup_reader.h"
 #include "meta/lineage.h"

@@ -1,9 +1,7 @@
 #include "persistent_statistics.h"
 
-#include "client/links/calls.h"
-#include "connections.h"
 #include "discovery.h"
-#include "meta/features.h"
+#include "journal_pages.h"
 #include "os/files.h"
 #include "statement.h"
 #include "system_table.h"
@@ -55,29 +53,6 @@ bool has_changed_table(const meta::Catalog& before, const meta::Catalog& now) {
     if (old != nullptr) has_changed = true;
   });
   return has_changed;
-}
-
-// A page of the journal, from a data node that knows this catalog. Empty: there are no more.
-Result<std::vector<meta::SchemaEvent>> journal_from(std::uint64_t number, const meta::Catalog& catalog) {
-  Writer request;
-  request.u64(number);
-  request.u32(0);
-  request.u8(meta::kNewestLevel);
-  if (!connections().in_contact()) return Error::unreachable;
-  const auto cluster = connections().get();
-  if (!cluster) return cluster.failure();
-  Failure failure{Error::not_ready, {}};
-  for (const auto& [id, node] : catalog.nodes) {
-    if (node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
-    const auto answer = (*cluster)->call({id, 0, wire::Type::journal_read, std::string(request.view())});
-    if (!answer) failure = answer.failure();
-    Reader r(answer ? Bytes(*answer) : Bytes());
-    if (r.get<meta::JournalPage>().version < catalog.version || r.bad()) continue;
-    std::vector<meta::SchemaEvent> events;
-    while (r.left() > 0 && !r.bad()) decode(r, &events.emplace_back());
-    if (!r.bad()) return events;
-  }
-  return failure;
 }
 
 }  // namespace

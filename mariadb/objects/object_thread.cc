@@ -21,15 +21,15 @@ struct CacheWithParts {
         routines(local_routines(thd)),
         events(local_events(thd)),
         accounts(local_accounts(thd)),
-        triggers(thd),
+        triggers(thd, store),
         runner(thd, store, listed),
         cache(object_member(), object_home(), {triggers, *views, *routines, *events, *accounts, runner}, listed,
               store) {}
 
   std::unique_ptr<LocalObjects> views, routines, events, accounts;
-  Triggers triggers;
   NameList listed{object_home()};
   ObjectStore store{ObjectStore::Of::objects, object_member()};
+  Triggers triggers;
   EventRunner runner;
   ObjectCache cache;
 };

@@ -1,35 +1,9 @@
 #include "triggers.h"
 
-#include "client/links/calls.h"
-#include "connections.h"
 #include "local_tables.h"
-#include "meta/features.h"
 #include "meta/names.h"
 
 namespace ndb::mariadb {
-namespace {
-
-// Empty: there are no more, or this server may not read them.
-std::vector<meta::SchemaEvent> events_from(std::uint64_t number, const meta::Catalog& catalog) {
-  Writer request;
-  request.u64(number);
-  request.u32(0);
-  request.u8(meta::kNewestLevel);
-  if (!connections().in_contact()) return {};
-  const auto cluster = connections().get();
-  for (const auto& [id, node] : catalog.nodes) {
-    if (!cluster || node.state != meta::NodeState::in_sync || node.group == kNoGroup) continue;
-    const auto answer = (*cluster)->call({id, 0, wire::Type::journal_read, std::string(request.view())});
-    Reader r(answer ? Bytes(*answer) : Bytes());
-    if (r.get<meta::JournalPage>().version < catalog.version || r.bad()) continue;
-    std::vector<meta::SchemaEvent> events;
-    while (r.left() > 0 && !r.bad()) decode(r, &events.emplace_back());
-    if (!r.bad()) return events;
-  }
-  return {};
-}
-
-}  // namespace
 
 std::string Triggers::version(Bytes state) const { return row_in_state(state)["created"]; }
 
@@ -107,8 +81,10 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog&) {
 }
 
 void Triggers::read_journal(const meta::Catalog& catalog) {
-  for (std::vector<meta::SchemaEvent> events; !(events = events_from(next_event_, catalog)).empty();) {
-    for (const meta::SchemaEvent& e : events) {
+  while (true) {
+    const auto events = journal_from(next_event_, catalog);  // a certificate may not allow that
+    if (!events || events->empty()) return;
+    for (const meta::SchemaEvent& e : *events) {
       const bool drops = e.before && !e.after && !is_copy(*e.before.table);
       const bool is_guess = e.origin.cluster != 0 && e.origin.event == 0;
       if (drops) is_guess ? void(remade_.insert(e.before->id)) : void(dropped_[e.before->id] = e.before->name);
@@ -122,12 +98,25 @@ void Triggers::read_journal(const meta::Catalog& catalog) {
         dropped_.erase(last->first);
       }
     }
-    next_event_ = events.back().number + 1;
+    next_event_ = events->back().number + 1;
   }
 }
 
-// The table may have lost that name while the server was down.
-TableId Triggers::table_named(const TableName& name, const meta::Catalog& catalog) {
+std::uint64_t Triggers::table_identity(const ObjectName& name, Bytes state, const meta::Catalog& catalog) {
+  const meta::Table* t = find_table(catalog, {name.database, table_in_trigger(state)});
+  return t != nullptr ? identities_.of(*t, catalog).value_or(0) : 0;
+}
+
+// The table may have lost its name while no server could correct the row. 0: it is unknown for now.
+TableId Triggers::table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
+  const auto row = store_.entries().find(trigger);
+  const bool is_stored = row != store_.entries().end() && row->second.state == state;
+  if (is_stored && row->second.written_s != table_identity(trigger, state, catalog)) {
+    const Result<const meta::Table*> t = identities_.find(row->second.written_s, catalog);
+    if (t && *t != nullptr) return (*t)->id;
+    if (!t && is_temporary(t.error())) return 0;
+  }
+  const TableName name{trigger.database, table_in_trigger(state)};
   if (const meta::Table* t = find_table(catalog, name)) return t->id;
   read_journal(catalog);
   return last_named_.contains(name.in_cluster()) ? last_named_.at(name.in_cluster()) : TableId{0};
@@ -149,7 +138,8 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
   for (const auto& [trigger, state] : triggers) {
     const TableName was{trigger.database, table_in_trigger(state)};
     Subject& subject = subjects_[trigger];
-    if (subject.table == 0 || subject.version != version(state)) subject = {table_named(was, catalog), version(state)};
+    if (subject.table == 0 || subject.version != version(state))
+      subject = {table_of(trigger, state, catalog), version(state)};
     if (subject.table == 0) continue;
     const meta::Table* t = catalog.table(subject.table);
     if (t == nullptr || t->owner != 0) {

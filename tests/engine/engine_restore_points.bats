@@ -3,6 +3,7 @@
 load ../cli/cluster
 load engine
 load engine_beside
+load engine_traffic
 
 setup_file() { start_sql --nodes=1 --sql-servers=1; }
 teardown_file() { stop_sql; }
@@ -79,6 +80,24 @@ restores_every_epoch() {
 @test "triggers stay with their tables at every epoch of a swap" {
   step 'RENAME TABLE a TO spare, b TO a, spare TO b'
   restores_every_epoch
+}
+
+@test "a backup within a swap has the triggers on their tables without the archive, also after a copy" {
+  on 1 'ALTER TABLE a ADD CHECK (id > 0), ALGORITHM=COPY'
+  begin_until change.committed 1 'RENAME TABLE a TO spare, b TO a, spare TO b'
+  ndb-mgm backup start --wait --to="$DIR/amid"
+  resume 1
+  outcome
+  ndb-restore "$DIR/amid" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  [ "$(state_of "${DB}_copy")" = "$(state_of "$DB")" ]
+  on 1 "DROP DATABASE ${DB}_copy"
+}
+
+@test "triggers follow a swap that no server has seen" {
+  kill_server sql/1
+  ndb-sql --database="$DB" -e 'RENAME TABLE a TO spare; RENAME TABLE b TO a; RENAME TABLE spare TO b'
+  start_again
+  until_true gives 1 'REPLACE INTO a VALUES (7, 0); REPLACE INTO b VALUES (7, 0); SELECT a.n, b.n FROM a JOIN b USING (id)' '20 10'
 }
 
 # bats test_tags=long
