@@ -454,8 +454,11 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
     for point in statement.executed objects.before_commit; do dies_in $point "${change%:*}" mortal; done
     dies_in statement.shared "${change%:*}" "${change#*:}"
   done
-  for point in names.claimed rename.before_commit; do dies_in $point 'ALTER TABLE t ENGINE=NDB' mortal; done
-  for point in statement.executed statement.shared; do dies_in $point 'ALTER TABLE t ENGINE=NDB' 'mortal;g'; done
+  dies_in names.claimed 'ALTER TABLE t ENGINE=NDB' mortal
+  # MariaDB's recovery completes an ALTER TABLE whose copy is full.
+  for point in rename.before_commit statement.executed statement.shared; do
+    dies_in $point 'ALTER TABLE t ENGINE=NDB' 'mortal;g'
+  done
 }
 
 @test "a statement about one routine or event shares no other difference of its server" {
