@@ -135,6 +135,7 @@ Failure ObjectCache::follow_tables() {
   ObjectChanges own;
   for (const auto& [name, state] : changes) {
     if (local_.contains(name) && !listed_.contains(name)) {
+      if (!state) home_.keep_replaced(name, local_.at(name));  // another server has removed its table
       own[name] = state;
       continue;
     }
@@ -172,10 +173,11 @@ Failure ObjectCache::overwrite(unsigned family) {
     unplaced_.erase(name);
     conflicts_.erase(name);
     if (!state) kind.note_absence(name);
-    if (has_place && is_local && differs && family != kAccounts) {
+    const bool is_twin = own && state && kind.definition(*own) == kind.definition(*state);
+    if (has_place && is_local && differs && !is_twin && family != kAccounts) {
       conflicts_[name] = "the cluster has another one of that name; drop this server's own";
     } else if (has_place) {
-      if (is_local && differs) home_.keep_replaced(name, own.value_or(""));
+      if (is_local && differs && !is_twin) home_.keep_replaced(name, own.value_or(""));
       if (differs) changes[name] = state;
       placed.insert(name);
       continue;

@@ -36,6 +36,8 @@ class LocalFamily {
   virtual std::string essence(Bytes state) const { return std::string(state); }
   // ... and the part whose change makes an object a new one.
   virtual std::string version(Bytes state) const { return essence(state); }
+  // ... and the part that is equal if two servers have run the same statement.
+  virtual std::string definition(Bytes state) const { return essence(state); }
   // As the statement has left it. `before`: the states of all that it has claimed.
   virtual std::string as_defined(Bytes state, const Objects& /*before*/) const { return std::string(state); }
   virtual std::vector<ObjectName> needs(Bytes) const { return {}; }  // these are shared with it

@@ -85,7 +85,8 @@ Failure ObjectRestorer::choose(const Selection& selection) {
       const std::pair owner(lowered(object.database), lowered(object.table()));
       table = tables[owner];
       const bool is_orphan = !backup_.about().partial && !object.state.empty() && !all_tables.contains(owner);
-      if (is_orphan && selection.databases.contains(owner.first))
+      const bool awaits_table = object.written_s == 0;  // which was moving into the cluster
+      if (is_orphan && !awaits_table && selection.databases.contains(owner.first))
         outcomes_.push_back(
             {object.title(), false, "its table was being renamed or dropped; another backup or point in time has it"});
       if (table == nullptr && !object.state.empty()) continue;

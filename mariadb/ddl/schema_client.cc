@@ -138,8 +138,11 @@ Failure SchemaClient::prepare_name(const TableName& name) {
   const meta::Database database = thd_ != nullptr ? local_database(thd_, name.database) : meta::Database{name.database};
   if (Failure f = publish_database(database)) return f;
   if (thd_ == nullptr || opt_bootstrap || is_system_database(name.database)) return {};
-  if (const Failure f = share_objects_in(thd_, {name.database}))
-    warn(thd_, "the database's objects stay local until you set ndb_share_existing: " + f.sentence());
+  Statement::of(thd_).finally([thd = thd_, shared = name.database] {
+    if (thd->is_error()) return;
+    if (const Failure f = share_objects_in(thd, {shared}))
+      warn(thd, "the database's objects stay local until you set ndb_share_existing: " + f.sentence());
+  });
   return {};
 }
 

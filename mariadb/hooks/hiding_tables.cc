@@ -32,9 +32,9 @@ const char* own_kind_of(const TableName& name) {
 Failure check_not_hidden(const TableName& name, const char* kind_in_cluster) {
   const char* own_kind = own_kind_of(name);
   if (own_kind == nullptr) return {};
-  return {Error::illegal_change,
-          fmt::format("this server's own {} {}.{} hides the cluster's {} of that name; rename or drop it", own_kind,
-                      name.database, name.table, kind_in_cluster)};
+  const char* remedy = is_local_table(name) ? "rename or drop it" : "drop it";
+  return {Error::illegal_change, fmt::format("this server's own {} {}.{} hides the cluster's {} of that name; {}",
+                                             own_kind, name.database, name.table, kind_in_cluster, remedy)};
 }
 
 Failure check_hides_nothing(const TableName& name) {

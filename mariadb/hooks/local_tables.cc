@@ -51,6 +51,7 @@ bool refuses_local_tables(THD* thd) {
 // With REFUSE, a statement that names another engine gets here only if it has expected to find its table.
 bool wants_substitute(THD* thd, const handlerton* engine, const std::string& database) {
   if (engine == nullptr || is_ours(engine)) return false;
+  if (!settings::shares_objects(thd) && is_local_database(database)) return false;
   if (settings::local_tables(thd) == settings::LocalTables::ndb) return is_substituted(engine);
   return refuses_local_tables(thd) && thd->lex->sql_command != SQLCOM_ALTER_TABLE && counts_as_shared(database);
 }

@@ -35,7 +35,7 @@ class ServerHome final : public objects::Home {
 
   void keep_replaced(const ObjectName& name, Bytes state) override {
     const std::string title = fmt::format("{} {}.{}", name.kind, name.database, name.name);
-    sql_print_warning("NDB: the cluster's %s replaces this server's own%s", title.c_str(),
+    sql_print_warning("NDB: the cluster has replaced or removed this server's own %s%s", title.c_str(),
                       name.is_account() ? "" : ", which the file ndb_replaced_objects keeps");
     if (!name.is_account())
       (void)os::append_file(in_data_directory("ndb_replaced_objects"), fmt::format("## {}\n{}\n", title, state));

@@ -68,6 +68,13 @@ class Routines final : public RowObjects {
  public:
   explicit Routines(THD* thd) : RowObjects(thd, "proc"), thd_(thd) {}
 
+  std::string definition(Bytes state) const override {
+    SystemRow row = row_in_state(state);
+    row.erase("created");
+    row.erase("modified");
+    return state_of_row(row);
+  }
+
   // As in MariaDB, the grants go with DROP PROCEDURE, but not with DROP DATABASE.
   Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) override {
     if (Failure failure = RowObjects::write(changes, catalog)) return failure;

@@ -14,6 +14,12 @@ std::string Triggers::essence(Bytes state) const {
   return state_of_row(parts);
 }
 
+std::string Triggers::definition(Bytes state) const {
+  TriggerParts parts = row_in_state(essence(state));
+  parts.erase("created");
+  return state_of_row(parts);
+}
+
 bool Triggers::has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const {
   const TableName table{name.database, table_in_trigger(state)};
   if (lower_case_table_names == 1 && table.in_cluster() != lowered(table.in_cluster())) return false;

@@ -17,6 +17,7 @@ class Triggers final : public LocalObjects {
   Failure write(const ObjectChanges& changes, const meta::Catalog& catalog) override;
   bool has_place(const ObjectName& name, Bytes state, const meta::Catalog& catalog) const override;
   std::string essence(Bytes state) const override;
+  std::string definition(Bytes state) const override;
   std::string version(Bytes state) const override;
   ObjectChanges following(const Objects& triggers, const meta::Catalog& catalog) override;
   std::uint64_t table_identity(const ObjectName& name, Bytes state, const meta::Catalog& catalog) override;

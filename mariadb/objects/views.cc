@@ -48,6 +48,13 @@ class Views final : public LocalObjects {
     return !os::exists(path) || is_view_file(path);
   }
 
+  std::string definition(Bytes state) const override {
+    const std::size_t line = state.find("\ntimestamp=");
+    const std::size_t next = state.find('\n', line + 1);
+    if (line == Bytes::npos || next == Bytes::npos) return std::string(state);
+    return std::string(state.substr(0, line)).append(state.substr(next));
+  }
+
   void note_absence(const ObjectName& view) override { note_view_of_cluster({view.database, view.name}, false); }
 
   Failure write(const ObjectChanges& changes, const meta::Catalog&) override {

@@ -181,6 +181,21 @@ shown() {
   gives 2 'SELECT * FROM v; CALL p()' '1;2'
 }
 
+@test "a table of InnoDB and a failed statement leave the objects of a local database local" {
+  keeps_locally 1 'SET ndb_local_tables = NDB; CREATE TABLE own (n INT) ENGINE=InnoDB; CREATE VIEW v AS SELECT 1'
+  [ ! -e "$DIR/box/sql/2/$DB" ]
+  fails 1 'CREATE TABLE twice (id INT PRIMARY KEY) ENGINE=NDB SELECT 1 id UNION ALL SELECT 1' 1062
+  fails 2 'SELECT * FROM v' 1146
+  gives 1 'SELECT * FROM v' 1
+}
+
+@test "a local object becomes shared when the cluster gets the same definition" {
+  keeps_locally 1 'CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS INT RETURN 2'
+  create_on 2
+  on 2 'DO sleep(1); CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS INT RETURN 2'
+  gives 1 "SELECT *, f() FROM v; SELECT is_shared FROM information_schema.ndb_objects WHERE object_schema = '$DB'" '1 2;YES;YES'
+}
+
 @test "the triggers of a local table and of the cluster's table of that name stay apart" {
   keeps_locally 1 'CREATE TABLE t (n INT) ENGINE=InnoDB; CREATE TRIGGER own BEFORE INSERT ON t FOR EACH ROW SET NEW.n = NEW.n + 1'
   create_on 2

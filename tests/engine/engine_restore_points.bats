@@ -93,6 +93,17 @@ restores_every_epoch() {
   on 1 "DROP DATABASE ${DB}_copy"
 }
 
+@test "a restore passes over the triggers of a table that is still moving into the cluster" {
+  on 1 'SET ndb_local_tables = ALLOW; CREATE TABLE own (n INT) ENGINE=InnoDB; CREATE TRIGGER of_own BEFORE INSERT ON own FOR EACH ROW DO 1'
+  begin_until rename.before_commit 1 'ALTER TABLE own ENGINE=NDB'
+  ndb-mgm backup start --wait --to="$DIR/moving"
+  resume 1
+  outcome
+  ndb-restore "$DIR/moving" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  [ "$(state_of "${DB}_copy")" = "$(head -n 1 "$DIR/states")" ]
+  on 1 "DROP DATABASE ${DB}_copy"
+}
+
 @test "triggers follow a swap that no server has seen" {
   kill_server sql/1
   ndb-sql --database="$DB" -e 'RENAME TABLE a TO spare; RENAME TABLE b TO a; RENAME TABLE spare TO b'

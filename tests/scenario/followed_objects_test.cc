@@ -56,6 +56,17 @@ class SteppedServer final : objects::Member {
     home.files[file] = w.view();
   }
 
+  // The row of a RENAME TABLE of a view and a table, which had the name `old_name`.
+  void write_rename(const ObjectName& view, const std::string& new_name, const meta::Table& t, Bytes old_name) {
+    Writer w;
+    w.u64(app_.cluster->catalog()->cluster_id);
+    w.u32(t.id);
+    for (const Bytes part : {old_name, Bytes(view.database), Bytes(view.name), Bytes(new_name)}) w.bytes32(part);
+    w.u64(store_->entries().at(view).stamp);
+    const ObjectName row{std::string(objects::kRenameKind), {}, fmt::format("rename {:x} 1", identity())};
+    REQUIRE(!objects::ObjectStore::write({{&*store_, {{row, {.state = std::string(w.view())}}}}}, false));
+  }
+
   void put(const ObjectName& name, const std::string& state) { home.families[name.family()].put(name, state); }
   std::string state_of(const ObjectName& name) {
     return state_in(home.families[name.family()].states, name).value_or("gone");
@@ -192,4 +203,17 @@ TEST_CASE_METHOD(TwoServers, "a server of release 1.4 that has died while it swa
   check_both(shared, "shared");
   check_both(unfinished, "gone");
   CHECK(second.state_of(own) == "local");
+}
+
+TEST_CASE_METHOD(TwoServers, "a view follows a table with which release 1.4 was renaming it") {
+  const ObjectName before{"VIEW", "main", "before"}, after{"VIEW", "main", "after"};
+  share(before, "view");
+  const auto catalog = apps.b.cluster->catalog();
+  const meta::Table* table = catalog->table("mysql.ndb_objects");
+  REQUIRE(table != nullptr);
+  const bool is_renamed = GENERATE(false, true);
+  second.write_rename(before, after.name, *table, is_renamed ? "mysql.other" : "mysql.ndb_objects");
+  second.restart();
+  check_both(before, is_renamed ? "gone" : "view");
+  check_both(after, is_renamed ? "view" : "gone");
 }
