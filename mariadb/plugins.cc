@@ -102,25 +102,72 @@ void leave_cluster() {
   membership().stop();
 }
 
+// The engine needs both plugins, since `ndb` has the variables. They start in either order, and INSTALL SONAME tells
+// the first that the recovery is over before the second has started.
+class Startup {
+ public:
+  // Each of these three returns false if the start has failed.
+  bool note_variables() {
+    has_variables_ = true;
+    return proceed();
+  }
+  bool note_recovery() {
+    is_recovered_ = true;
+    return proceed();
+  }
+  bool proceed();
+  bool has_hooks() const { return has_hooks_; }
+
+ private:
+  bool has_variables_ = false, is_recovered_ = false, has_hooks_ = false, has_joined_ = false;
+} startup;
+
+void set_hooks_and_connect() {
+  silence_new_sessions();
+  add_mysql_collations();
+  report_partitioned_tables(true);
+  list_disk_files(true);
+  replace_lock_functions();
+  replace_uuid_short(true);
+  catch_up_before_logins(true);
+  hear_of_stages(true);
+  backlog().start();
+  connections().start();
+}
+
+bool Startup::proceed() {
+  if (!has_variables_ || ndbcluster_hton == nullptr) return true;
+  if (!std::exchange(has_hooks_, true) && !contain(set_hooks_and_connect)) return false;
+  if (!is_recovered_ || std::exchange(has_joined_, true)) return true;
+  contain(durability::start);
+  list_transactions(true);
+  contain(log_ineffective_settings);
+  contain(end_recovery);
+  contain(join_cluster);
+  return true;
+}
+
+// True: the session has an error.
+bool refuse_lone_plugin() {
+  const THD* thd = current_thd;
+  if (thd == nullptr || thd->lex->sql_command != SQLCOM_INSTALL_PLUGIN || thd->lex->comment.str == nullptr)
+    return false;
+  my_printf_error(ER_CANT_INITIALIZE_UDF, "the engine needs all its plugins; use INSTALL SONAME 'ha_ndb'", MYF(0));
+  return true;
+}
+
 int start_ndbcluster(void* handle) {
+  if (refuse_lone_plugin()) return 1;
   ndbcluster_hton = static_cast<handlerton*>(handle);
   set_calls(ndbcluster_hton);
   ndbcluster_hton->close_connection = transaction_call([](THD* thd) { return Session::close(thd), 0; });
-  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) {
-    static bool has_joined = false;
-    if (std::exchange(has_joined, true)) return 0;
-    contain(durability::start);
-    list_transactions(true);
-    contain(log_ineffective_settings);
-    contain(end_recovery);
-    contain(join_cluster);
-    return 0;
-  };
+  ndbcluster_hton->signal_ddl_recovery_done = [](handlerton*) { return startup.note_recovery() ? 0 : 1; };
   ndbcluster_hton->flush_logs = [](handlerton*) { return durability::flush(), false; };
   ndbcluster_hton->pre_shutdown = [] { contain(leave_cluster); };
   ndbcluster_hton->start_consistent_snapshot =
       transaction_call([](THD* thd) { return Session::of(thd).begin_snapshot(), 0; });
   guard_engine(ndbcluster_hton);
+  if (!startup.proceed()) return 1;
   start_aliased_engine();
   return 0;
 }
@@ -130,27 +177,15 @@ int stop_ndbcluster(void*) {
   return 0;
 }
 
-// This plugin has the variables ndb_*, so it is the one that connects.
 int start_ndb(void* handle) {
-  const auto start = [] {
-    silence_new_sessions();
-    add_mysql_collations();
-    report_partitioned_tables(true);
-    list_disk_files(true);
-    replace_lock_functions();
-    replace_uuid_short(true);
-    catch_up_before_logins(true);
-    hear_of_stages(true);
-    backlog().start();
-    connections().start();
-  };
-  if (!contain(start)) return 1;
+  if (refuse_lone_plugin() || !startup.note_variables()) return 1;
   start_alias(static_cast<handlerton*>(handle));
   return 0;
 }
 
 int stop_ndb(void*) {
   contain([] {
+    if (!startup.has_hooks()) return;
     hear_of_stages(false);
     leave_cluster();
     backlog().stop();
