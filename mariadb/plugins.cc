@@ -112,6 +112,10 @@ class Startup {
     return proceed();
   }
   bool note_recovery() {
+    if (!has_variables_ && mysqld_server_started == 0) {
+      sql_print_error("NDB: the plugin ndbcluster needs the plugin ndb; load all of ha_ndb, or none of it");
+      unireg_abort(1);
+    }
     is_recovered_ = true;
     return proceed();
   }
@@ -202,6 +206,12 @@ int stop_ndb(void*) {
   return 0;
 }
 
+// MariaDB starts the other plugins after these two.
+template <int (*kStart)(void*)>
+int start_with_engine(void* handle) {
+  return startup.has_hooks() ? kStart(handle) : 1;
+}
+
 st_mysql_storage_engine storage_engine = {MYSQL_HANDLERTON_INTERFACE_VERSION};
 
 st_mysql_information_schema information_table = {MYSQL_INFORMATION_SCHEMA_INTERFACE_VERSION};
@@ -225,12 +235,12 @@ maria_declare_plugin(ndb)
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndb", "The same as ndbcluster", start_ndb, stop_ndb,
          status_variables, settings::variables()),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",
-         start_info_engine),
+         start_with_engine<start_info_engine>),
   plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling",
-         guard_audit_plugin<rewriter>),
+         start_with_engine<guard_audit_plugin<rewriter>>),
   plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares definitions with the other servers",
-         guard_audit_plugin<synchroniser>),
+         start_with_engine<guard_audit_plugin<synchroniser>>),
   plugin(MYSQL_INFORMATION_SCHEMA_PLUGIN, &information_table, "ndb_objects", "Shared and local objects",
-         start_object_list)
+         start_with_engine<start_object_list>)
 maria_declare_plugin_end;
 // clang-format on

@@ -31,7 +31,10 @@ Session::Session(THD* thd) : thd_(thd), buffer_(x_, [thd] { return settings::loc
 
 Session::~Session() { connections().release(thd_); }
 
-Session* Session::existing(THD* thd) { return static_cast<Session*>(thd_get_ha_data(thd, ndbcluster_hton)); }
+Session* Session::existing(THD* thd) {
+  if (ndbcluster_hton == nullptr) return nullptr;  // that plugin is off
+  return static_cast<Session*>(thd_get_ha_data(thd, ndbcluster_hton));
+}
 
 Session& Session::of(THD* thd) {
   if (existing(thd) == nullptr) thd_set_ha_data(thd, ndbcluster_hton, new Session(thd));

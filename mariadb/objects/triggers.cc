@@ -113,7 +113,7 @@ std::uint64_t Triggers::table_identity(const ObjectName& name, Bytes state, cons
   return t != nullptr ? identities_.of(*t, catalog).value_or(0) : 0;
 }
 
-// The table may have lost its name while no server could correct the row. 0: it is unknown for now.
+// The table may have lost its name while no server could correct the row. 0: the cluster does not tell.
 TableId Triggers::table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
   const auto row = store_.entries().find(trigger);
   const bool is_stored = row != store_.entries().end() && row->second.state == state;
