@@ -206,7 +206,7 @@ int stop_ndb(void*) {
   return 0;
 }
 
-// MariaDB starts the other plugins after these two.
+// MariaDB starts the plugins of other types after the engines.
 template <int (*kStart)(void*)>
 int start_with_engine(void* handle) {
   return startup.has_hooks() ? kStart(handle) : 1;
@@ -235,7 +235,7 @@ maria_declare_plugin(ndb)
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndb", "The same as ndbcluster", start_ndb, stop_ndb,
          status_variables, settings::variables()),
   plugin(MYSQL_STORAGE_ENGINE_PLUGIN, &storage_engine, "ndbinfo", "The state of the cluster, as read-only tables",
-         start_with_engine<start_info_engine>),
+         start_info_engine),
   plugin(MYSQL_AUDIT_PLUGIN, &rewriter, "ndb_rewriter", "Gives statements of NDB their plain spelling",
          start_with_engine<guard_audit_plugin<rewriter>>),
   plugin(MYSQL_AUDIT_PLUGIN, &synchroniser, "ndb_sync", "Shares definitions with the other servers",

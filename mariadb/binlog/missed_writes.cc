@@ -102,13 +102,25 @@ bool belongs_in_log(const meta::Database& database) {
   return !is_system_database(database.name) && binlog_filter->db_ok(database.name.c_str());
 }
 
+std::uint64_t number_in(const feed::Change& change, std::string_view column) {
+  const auto number = static_cast<std::uint16_t>(change.table->definition->column(column));
+  return change.table->shape.get(change.after, number).u;
+}
+
+// Any server may be the first to note that an object has gone with its database, or a trigger has followed its table.
+bool is_consequence(const feed::Change& change) {
+  const auto [name, state] = objects::ObjectStore::object_in(change.table->shape, change.after);
+  if (name.is_account() || number_in(change, "statement") != 0 || number_in(change, "server") == 0) return false;
+  return state.is_null() || name.kind == "TRIGGER";
+}
+
 // A shared object or account. A drop only empties its row.
 std::optional<objects::ObjectName> logged_object_in(const feed::Change& change) {
   using objects::ObjectStore;
   const meta::Table& table = *change.table->definition;
   const bool is_account = ObjectStore::is_in(ObjectStore::Of::accounts, table);
   if (!is_account && !ObjectStore::is_in(ObjectStore::Of::objects, table)) return {};
-  if (change.after.empty()) return {};
+  if (change.after.empty() || is_consequence(change)) return {};
   objects::ObjectName name = ObjectStore::object_in(change.table->shape, change.after).first;
   if (!is_account && !binlog_filter->db_ok(name.database.c_str())) return {};
   return name;
@@ -127,8 +139,7 @@ OwnDefinitions::~OwnDefinitions() { own_changes().end(number_, dictionary().cata
 // Each run of an event writes its row, but keeps its stamp. The first write that is seen counts as a change.
 bool MissedWrites::note_stamp(const objects::ObjectName& object, const feed::Change& change) {
   if (!object.is_event()) return true;
-  const auto column = static_cast<std::uint16_t>(change.table->definition->column("stamp"));
-  const std::uint64_t stamp = change.table->shape.get(change.after, column).u;
+  const std::uint64_t stamp = number_in(change, "stamp");
   return std::exchange(event_stamps_[object], stamp) != stamp;
 }
 

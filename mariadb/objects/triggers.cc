@@ -144,8 +144,9 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
   for (const auto& [trigger, state] : triggers) {
     const TableName was{trigger.database, table_in_trigger(state)};
     Subject& subject = subjects_[trigger];
-    if (subject.table == 0 || subject.version != version(state))
-      subject = {table_of(trigger, state, catalog), version(state)};
+    const std::uint64_t identity = store_.entries().contains(trigger) ? store_.entries().at(trigger).written_s : 0;
+    if (subject.table == 0 || subject.version != version(state) || subject.identity != identity)
+      subject = {table_of(trigger, state, catalog), version(state), identity};
     if (subject.table == 0) continue;
     const meta::Table* t = catalog.table(subject.table);
     if (t == nullptr || t->owner != 0) {

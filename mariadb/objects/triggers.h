@@ -25,7 +25,8 @@ class Triggers final : public LocalObjects {
  private:
   struct Subject {
     TableId table = 0;
-    std::string version;  // of the trigger
+    std::string version;         // of the trigger
+    std::uint64_t identity = 0;  // in its row; it changes if the table has left the cluster and returned
   };
   TableId table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog);
   void read_journal(const meta::Catalog& catalog);

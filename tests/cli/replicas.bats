@@ -53,7 +53,7 @@ rows() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '\
   [ "$(ndb-nodegroup add 0 --node=2 --wait)" = "node 2 is in sync in node group 0" ]
   [ "$(ndb-nodegroup add 0 --node=2 --wait --format=json | json '[j["changed"], j["complete"], j["members"]]')" = "[False, True, [1, 2]]" ]
   ndb-reorg verify --all
-  ndb-mgm check
+  until_true ndb-mgm check # node 2 may still report its scarce disk
 }
 
 @test "a removal waits for a feed that is behind, and keeps the newest backup" {

@@ -96,7 +96,9 @@ END
 }
 
 @test "the log names a local view that hides a table, and a local table that hides a view" {
-  on 1 'CREATE TABLE old (n INT) ENGINE=InnoDB; CREATE VIEW t AS SELECT * FROM old; CREATE TABLE v (n INT) ENGINE=InnoDB'
+  on 1 "SET ndb_share_objects = OFF; CREATE OR REPLACE DATABASE $DB; USE $DB; CREATE TABLE old (n INT) ENGINE=InnoDB;
+        CREATE VIEW t AS SELECT * FROM old; CREATE TABLE v (n INT) ENGINE=InnoDB"
+  create_on 2
   on 2 'CREATE TABLE t (n INT); CREATE VIEW v AS SELECT 1 AS n'
   fails 1 'INSERT INTO t VALUES (1)' 1296 hides
   until_true grep -q "own view $DB.t hides the cluster's table" "$DIR/box/sql/1.log"
