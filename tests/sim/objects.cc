@@ -46,7 +46,9 @@ Verdict run_objects(std::uint64_t seed) { return run_objects_with(seed, ObjectFl
 
 Verdict run_planted_objects(std::uint64_t seed) {
   const auto flaw = static_cast<ObjectFlaw>(seed % static_cast<std::uint64_t>(ObjectFlaw::none));
-  return expect_flaw(seed, "objects: ", [flaw](std::uint64_t own) { return run_objects_with(own, flaw); });
+  // A server without its list may also take its copies for local objects, refuse them, and so never settle.
+  const std::string_view words = flaw == ObjectFlaw::loses_list ? "" : "objects: ";
+  return expect_flaw(seed, words, [flaw](std::uint64_t own) { return run_objects_with(own, flaw); });
 }
 
 }  // namespace ndb::simtest
