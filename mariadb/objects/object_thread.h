@@ -35,7 +35,7 @@ class ObjectThread {
   void post(Work work);
   // As run(), but work that has not begun by then never does.
   template <class T>
-  Result<T> ask(THD* thd, std::function<Result<T>(ObjectCache&)> work) {
+  Result<T> ask(THD* thd, const std::function<Result<T>(ObjectCache&)>& work) {
     const auto answer = std::make_shared<Result<T>>(Failure{Error::os_failed, "the engine has had a fault"});
     const auto is_taken = std::make_shared<std::atomic<bool>>(false);
     const Failure failure = run(thd, [=](ObjectCache& cache) {
