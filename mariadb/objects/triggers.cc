@@ -95,6 +95,7 @@ void Triggers::read_journal(const meta::Catalog& catalog) {
       const bool is_guess = e.origin.cluster != 0 && e.origin.event == 0;
       if (drops) is_guess ? void(remade_.insert(e.before->id)) : void(dropped_[e.before->id] = e.before->name);
       if (e.before) last_named_[e.before->name] = e.before->id;
+      if (e.before) last_identified_[e.before.identity.table] = e.before->id;
       if (e.replaces()) replaced_by_[e.before->id] = e.after->id;
       if (e.before && e.after && is_copy(*e.before.table)) {
         const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
@@ -121,6 +122,8 @@ TableId Triggers::table_of(const ObjectName& trigger, Bytes state, const meta::C
     const Result<const meta::Table*> t = identities_.find(row->second.written_s, catalog);
     if (t && *t != nullptr) return (*t)->id;
     if (!t && is_temporary(t.error())) return 0;
+    read_journal(catalog);
+    if (last_identified_.contains(row->second.written_s)) return last_identified_.at(row->second.written_s);
   }
   const TableName name{trigger.database, table_in_trigger(state)};
   if (const meta::Table* t = find_table(catalog, name)) return t->id;

@@ -39,6 +39,7 @@ class Triggers final : public LocalObjects {
   std::uint64_t next_event_ = 1;            // of the journal of definitions
   std::map<TableId, std::string> dropped_;  // with their names
   std::map<std::string, TableId> last_named_;
+  std::map<std::uint64_t, TableId> last_identified_;
   std::map<TableId, TableId> replaced_by_;
   // Without --definitions, ndb-apply drops a table to make its successor. The source says whether the triggers go.
   std::set<TableId> remade_;

@@ -104,6 +104,13 @@ restores_every_epoch() {
   on 1 "DROP DATABASE ${DB}_copy"
 }
 
+@test "a new table does not get the triggers of a namesake whose drop no server has seen" {
+  kill_server sql/1
+  ndb-sql --database="$DB" -e 'DROP TABLE a; CREATE TABLE a (id INT PRIMARY KEY, n INT)'
+  start_again
+  until_true gives 1 'REPLACE INTO a VALUES (7, 0); REPLACE INTO b VALUES (7, 0); SELECT a.n, b.n FROM a JOIN b USING (id)' '0 20'
+}
+
 @test "triggers follow a swap that no server has seen" {
   kill_server sql/1
   ndb-sql --database="$DB" -e 'RENAME TABLE a TO spare; RENAME TABLE b TO a; RENAME TABLE spare TO b'
