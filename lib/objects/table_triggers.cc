@@ -1,13 +1,11 @@
 #include "objects/table_triggers.h"
 
-#include <algorithm>
-#include <cctype>
-
 #include "base/text.h"
 #include "client/links/calls.h"
 #include "client/reads/snapshot.h"
 #include "client/retry.h"
 #include "client/table_lock.h"
+#include "compat/mariadb_tokens.h"
 #include "compat/object_state.h"
 #include "meta/names.h"
 #include "objects/store.h"
@@ -16,21 +14,6 @@ namespace ndb::objects {
 namespace {
 
 constexpr Time kNotePatience = 5 * kSecond;
-
-bool is_in_sql_word(unsigned char c) { return c >= 0x80 || std::isalnum(c) != 0 || c == '_' || c == '$'; }
-
-// Of the word, the quoted name, the comment or the single character with which the text begins.
-std::size_t length_of_first_token(std::string_view text) {
-  const auto up_to = [&](std::string_view end, std::size_t from) {
-    const std::size_t at = text.find(end, from);
-    return at == std::string_view::npos ? text.size() : at + end.size();
-  };
-  if (text.starts_with("/*")) return up_to("*/", 2);
-  if (text.starts_with("--") || text.starts_with('#')) return up_to("\n", 1);
-  if (text.find_first_of("`'\"") == 0) return up_to(text.substr(0, 1), 1);
-  const auto word = static_cast<std::size_t>(std::ranges::find_if_not(text, is_in_sql_word) - text.begin());
-  return std::max<std::size_t>(word, 1);
-}
 
 meta::TriggerEvents event_called(std::string_view word) {
   if (same_name(word, "INSERT")) return meta::kOnInsert;
@@ -91,11 +74,8 @@ meta::TriggerEvents events_of_trigger(Bytes state) {
   Reader r(state);
   const std::string head = compat::take_row(r)["head"];
   meta::TriggerEvents events = 0;
-  for (std::string_view rest = head; !rest.empty();) {
-    const std::size_t length = length_of_first_token(rest);
-    events |= event_called(rest.substr(0, length));
-    rest.remove_prefix(length);
-  }
+  compat::MariaDbTokens tokens(head, {.ansi_quotes = true});
+  for (auto token = tokens.next(); !token.text.empty(); token = tokens.next()) events |= event_called(token.text);
   return events != 0 ? events : meta::kOnAnyWrite;
 }
 
