@@ -47,7 +47,7 @@ bool is_session_interrupted() {
   if (membership().ends_waits_of(*thd)) return true;
   const Session* session = Session::existing(current_thd);
   if (session != nullptr && session->ignores_kill()) return false;
-  return thd->killed >= KILL_BAD_DATA || has_timed_out_in_commit(*thd);
+  return thd->killed >= KILL_BAD_DATA || has_timed_out_before_commit(*thd);
 }
 
 void serve_sessions(client::Cluster& cluster) {

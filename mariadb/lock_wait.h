@@ -32,7 +32,8 @@ class LockWait {
   // As in MariaDB's own waits, a client that has gone counts, too.
   bool is_killed() const {
     if (thd_ == nullptr) return false;
-    return thd_->killed != NOT_KILLED || has_timed_out_in_commit(*thd_) || (thd_->vio_ok() && !thd_->is_connected());
+    return thd_->killed != NOT_KILLED || has_timed_out_before_commit(*thd_) ||
+           (thd_->vio_ok() && !thd_->is_connected());
   }
 
  private:

@@ -1,5 +1,5 @@
-// max_statement_time where MariaDB's timer does not enforce it. That timer stops before a statement's commit, which may
-// carry writes that wait for locks. It also starts anew whenever the engine retries the statement.
+// The engine's waits enforce max_statement_time themselves. The limit covers the statement's commit, which may carry
+// writes that wait for locks, and all its retries.
 #pragma once
 #include "server.h"
 
@@ -13,10 +13,8 @@ inline bool has_exceeded_statement_time(const THD& thd) {
   return microsecond_interval_timer() - thd.start_utime >= limit_us;
 }
 
-inline bool has_timed_out_in_commit(const THD& thd) {
-  if (!thd.get_stmt_da()->is_set()) return false;      // the statement is still running, and so is its timer
-  if (thd.transaction->stmt.is_empty()) return false;  // it has committed
-  return has_exceeded_statement_time(thd);
+inline bool has_timed_out_before_commit(const THD& thd) {
+  return has_exceeded_statement_time(thd) && !thd.transaction->stmt.is_empty();
 }
 
 }  // namespace ndb::mariadb
