@@ -16,10 +16,7 @@ class ServerHome final : public objects::Home {
   Bulletin& bulletin() override { return standing(); }
   void log(const Failure& failure) override { sql_print_error("NDB: %s", failure.sentence().c_str()); }
   bool contain(const std::function<void()>& work) override { return mariadb::contain(work); }
-  std::string read_file(std::string_view name) const override {
-    const Result<std::string> content = os::read_file(in_data_directory(name));
-    return content ? *content : "";
-  }
+  std::string read_file(std::string_view name) const override { return text_of_file(in_data_directory(name)); }
   void remove_unlisted_folder(const std::string& database) override { mariadb::remove_unlisted_folder(database); }
 
   std::uint64_t file_time_s(std::string_view name) const override {

@@ -1,6 +1,7 @@
 #include "standing.h"
 
 #include "local_census.h"
+#include "lock_wait.h"
 #include "membership.h"
 #include "os/files.h"
 
@@ -149,11 +150,8 @@ void Standing::wait_while(THD* thd, const std::function<bool()>& condition) cons
     return condition();
   };
   if (!holds()) return;
-  const char* stage = thd_proc_info(thd, "Waiting for shared objects");
-  thd_wait_begin(thd, THD_WAIT_META_DATA_LOCK);
+  const LockWait wait(thd, "Waiting for shared objects");
   while (thd->killed == NOT_KILLED && holds()) my_sleep(kStepMicroseconds);
-  thd_wait_end(thd);
-  thd_proc_info(thd, stage);
 }
 
 void Standing::await_pull(THD* thd) const {
