@@ -205,6 +205,21 @@ shown() {
   gives 1 'RENAME TABLE t TO old; INSERT INTO old VALUES (0) RETURNING n; INSERT INTO t VALUES (0) RETURNING n' '1;10'
 }
 
+@test "a file keeps a local trigger whose table another server has dropped" {
+  local folder=$DIR/box/sql/1/$DB
+  on 1 'CREATE TABLE t (n INT); CREATE TRIGGER own BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 4711'
+  cp "$folder/t.TRG" "$folder/own.TRN" "$DIR"
+  on 1 'DROP TRIGGER own'
+  kill_server sql/1
+  cp "$DIR/t.TRG" "$DIR/own.TRN" "$folder" # as release 1.4 leaves a local one
+  start_again
+  until_true gives 1 "SELECT is_shared FROM information_schema.ndb_objects WHERE object_schema = '$DB'" NO
+  gives 1 'INSERT INTO t VALUES (0) RETURNING n' 4711
+  on 2 'DROP TABLE t; CREATE TABLE t (n INT)'
+  gives 1 'INSERT INTO t VALUES (0) RETURNING n' 0
+  grep -aA9 "^## TRIGGER $DB.own" "$DIR/box/sql/1/ndb_replaced_objects" | grep -aq 'SET NEW.n = 4711'
+}
+
 @test "a RENAME of things with several owners is refused, apart from the swap that moves a table into the cluster" {
   on 1 'CREATE TABLE t SELECT 1 n; CREATE VIEW v AS SELECT 2 n; CREATE TABLE own ENGINE=InnoDB SELECT 3 n'
   for pairs in 't TO x, v TO t' 'v TO x, own TO v' 't TO x, own TO y' 't TO x, temp TO y' 'temp TO x, v TO y'; do
