@@ -5,6 +5,7 @@
 #include "sql/ddl/disk_statements.h"
 #include "sql/resolve.h"
 #include "sql/session.h"
+#include "sql/shared_objects.h"
 #include "sql/state.h"
 
 namespace ndb::sql {
@@ -70,7 +71,7 @@ Failure Session::about_databases(const DatabaseStatement& x, Sink& sink) {
   if (failure) return failure;
   for (const std::string& warning : x.warnings) sink.warning(fmt::format("database '{}': {}", name, warning));
   if (x.verb != DatabaseStatement::Verb::create) state_->cluster->sleep(kCatalogTrusted + limits::kBeat);
-  return {};
+  return x.verb == DatabaseStatement::Verb::drop ? remove_objects_of(*state_->cluster, name) : Failure{};
 }
 
 }  // namespace ndb::sql
