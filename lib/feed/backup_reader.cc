@@ -59,7 +59,12 @@ Failure BackupReader::open(std::uint64_t backup, Bytes passphrase, NodeId share)
     if (Failure f = read_counts(p)) return f;
     if (Failure f = read_rewrites(p)) return f;
   }
-  return {};
+  // The newest catalog knows of each drop that has taken a table out of the backup. Release 1.4 writes no lineage.
+  const auto reach = [](const Part& p) {
+    const bool has_lineage = std::ranges::contains(p.reader->blocks(), BlockKind::lineage, &BlockPlace::kind);
+    return has_lineage ? +p.end.version : Version{0};
+  };
+  return read_lineage(*std::ranges::max_element(parts_, {}, reach));
 }
 
 Failure BackupReader::set_shape(const meta::Table& t) {
@@ -210,6 +215,7 @@ Failure BackupReader::replay_event(Bytes encoded) {
   meta::SchemaEvent e;
   decode(r, &e);
   if (!r.done()) return {Error::bad_message, "a change of a definition"};
+  lineage_.note(e);
   if (e.after) is_held_[e.after->id] = e.held;
   if (e.number <= last_event_) return {};
   last_event_ = e.number;
@@ -229,7 +235,9 @@ void BackupReader::note_earlier_event(Bytes encoded) {
   Reader r(encoded);
   meta::SchemaEvent e;
   decode(r, &e);
-  if (!r.done() || !e.only_releases() || e.held) return;
+  if (!r.done()) return;
+  lineage_.note(e);
+  if (!e.only_releases() || e.held) return;
   if (rewrite(e.after->id) != Rewrite::deleting) rewrites_.erase(e.after->id);
 }
 
@@ -268,6 +276,22 @@ Failure BackupReader::read_rewrites(Part& part) {
         kind = Rewrite::doubtful;
       rewrites_[table] = std::max(rewrite(table), kind);
     }
+  }
+  return {};
+}
+
+Failure BackupReader::read_lineage(Part& part) {
+  for (const BlockPlace& place : part.reader->blocks()) {
+    if (place.kind != BlockKind::lineage) continue;
+    auto block = part.reader->read(place);
+    if (!block) return block.failure();
+    Reader r(*block);
+    is_lineage_cut_ = r.u64() > 1;
+    for (meta::LineageStep step; r.left() > 0 && !r.bad();) {
+      decode(r, &step);
+      lineage_.note(step);
+    }
+    if (r.bad()) return {Error::bad_message, part.path + " is damaged: the lineage of tables"};
   }
   return {};
 }

@@ -20,6 +20,7 @@
 #include "meta/databases.h"
 #include "meta/tablespaces.h"
 #include "meta/journal.h"
+#include "meta/lineage.h"
 #include "meta/table.h"
 #include "store/bucket_sums.h"
 
@@ -43,7 +44,11 @@ class BackupReader {
   const meta::Databases& databases() const { return databases_; }
   const meta::DiskObjects& disk_objects() const { return disk_objects_; }
   meta::TableIdentity identity(TableId table) const;
-  Rewrite rewrite(TableId table) const;  // that was under way in the backup's epoch
+  // Of the cluster's tables, also those that the backup lacks. A backup has it only beside the shared objects; the
+  // events of the archive add to it.
+  const meta::Lineage& lineage() const { return lineage_; }
+  bool is_lineage_cut() const { return is_lineage_cut_; }  // the journal had forgotten its first events
+  Rewrite rewrite(TableId table) const;                    // that was under way in the backup's epoch
   Rewrite rewrite_after_replay(TableId table) const;
   std::uint64_t last_event() const {
     return last_event_;
@@ -90,6 +95,7 @@ class BackupReader {
   Failure replay_event(Bytes encoded);
   Failure read_counts(Part& part);
   Failure read_rewrites(Part& part);
+  Failure read_lineage(Part& part);
   Failure each_stored_row(TableId table, const TakeRow& take);
   Failure each_rebuilt_row(const meta::Table& t, const TakeRow& take);
   Failure rows_of_block(const Part& part, const Content& c, Bytes block, const TakeRow& take);
@@ -104,11 +110,12 @@ class BackupReader {
   std::map<TableId, std::vector<meta::Column>> first_columns_;  // of rebuilt tables, before any instant change
   std::map<TableId, Rewrite> rewrites_;
   std::map<TableId, bool> is_held_;  // by the last replayed event of each table
+  meta::Lineage lineage_;
   meta::Databases databases_;
   meta::DiskObjects disk_objects_;
   std::map<TableId, Content> content_;
   std::uint64_t rows_ = 0, written_ms_ = 0, last_event_ = 0;
-  bool is_share_ = false;
+  bool is_share_ = false, is_lineage_cut_ = false;
 };
 
 }  // namespace ndb::feed

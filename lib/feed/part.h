@@ -39,6 +39,7 @@ enum class BlockKind : std::uint8_t {
   databases = 8,   // meta::encode(Databases), then that of DiskObjects if used; only if there are any
   identities = 9,  // u64 number of the last event of the journal, then for each table: u32 id, meta::TableIdentity
   rewrites = 10,  // u32 table · u8 Rewrite · u32 bytes, the name that it was filled under; each; only if there are any
+  lineage = 11,   // u64 number of the first event that the journal still has, then meta::LineageStep each
 };
 
 // A statement that had not ended in the backup's epoch, and that commits its rows in parts.

@@ -262,6 +262,7 @@ void ObjectCache::tend() {
   next_write_ = member_.now() + kWriteEvery;
   consequences_.merge(scheduler_.take_ends());
   store_consequences();
+  if (followed_ == generation_ && std::exchange(owes_identities_, false)) store_table_identities();
   if (owes_notes_) settle_notes({});
   if (owes_marks_) {
     const Failure failure = marks_.add(objects_.store.entries(), *catalog_);

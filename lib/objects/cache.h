@@ -144,7 +144,8 @@ class ObjectCache {
   Failure failure_;                   // the first of the last pull
   std::string trouble_;
   bool knows_local_ = false, is_upgraded_ = false, owes_marks_ = true;
-  bool owes_notes_ = true;  // the catalog's notes may differ from the triggers
+  bool owes_identities_ = true;  // the triggers of release 1.4 have none
+  bool owes_notes_ = true;       // the catalog's notes may differ from the triggers
   Time next_write_ = 0, next_look_ = 0;
   Version checked_ = 0;  // of the catalog, when the stores were last read
 };

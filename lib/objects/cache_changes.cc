@@ -228,6 +228,8 @@ ObjectStore::Entry ObjectCache::entry_for(const ObjectName& name, const std::opt
   if (name.is_event() && local_.contains(name)) entry.written_s = member_.unix_now_s();  // it has had its runs so far
   if (name.family() == kTriggers && state) entry.written_s = family_of(name).table_identity(name, *state, *catalog_);
   if (!old || !state || family_of(name).version(*old) != family_of(name).version(*state)) return entry;
+  // A binary log must not take a trigger's first identity for a statement that it has missed.
+  if (name.family() == kTriggers && is_time(rows.entries().at(name).written_s)) return entry;
   entry.server = rows.entries().at(name).server;
   entry.statement = subject_of(name, *old) == subject_of(name, *state) ? rows.entries().at(name).statement : 0;
   return entry;

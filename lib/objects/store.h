@@ -13,6 +13,8 @@ inline constexpr std::string_view kObjectTables[] = {"ndb_objects", "ndb_account
 inline constexpr std::string_view kRenameKind = "RENAME";
 
 bool is_lack_of_right(Error e);
+// Entry::written_s of a trigger that release 1.4 has stored. An identity has 64 random bits.
+inline bool is_time(std::uint64_t written_s) { return written_s != 0 && written_s <= UINT32_MAX; }
 
 class ObjectStore {
  public:

@@ -60,7 +60,7 @@ Failure ClusterBackup::open(std::vector<archive::FilePart> parts, std::uint64_t 
   time_ms_ = reader_.written_ms();
   share_ = reader_.is_share();
   if (Failure f = options_.until ? replay_archive(*options_.until) : Failure{}) return f;
-  if (Failure f = find_outdated_triggers()) return f;
+  if (Failure f = find_outdated_objects()) return f;
   std::vector<TableId> emptied;
   if (!options_.restore_epoch) emptied = reader_.undo_loads(epoch_);  // otherwise the feed completes or undoes them
   std::vector<Candidate> tables;
@@ -206,12 +206,21 @@ Failure ClusterBackup::replay_archive(const feed::PointInTime& until) {
                           : "; a running archive is some seconds behind")};
 }
 
-Failure ClusterBackup::find_outdated_triggers() {
-  auto objects = objects_in(reader_, kObjectsTable);
-  if (!objects) return objects.failure();
-  const Result<bool> has_followed = trigger_tables_.follow(reader_, &*objects);
-  if (has_followed) has_outdated_triggers_ = *has_followed;
-  return has_followed.failure();
+Failure ClusterBackup::find_outdated_objects() {
+  auto all = objects_in(reader_, kObjectsTable);
+  if (!all) return all.failure();
+  for (const SqlObject& object : *all) dropped_objects_.insert({object.kind, object.database, object.name});
+  const Result<bool> has_followed = trigger_tables_.follow(reader_, &*all);
+  if (!has_followed) return has_followed.failure();
+  has_outdated_objects_ = *has_followed;
+  for (const SqlObject& object : *all) dropped_objects_.erase({object.kind, object.database, object.name});
+  return {};
+}
+
+// Also where the table of objects is restored whole, because the new cluster's journal will not know of the drop.
+bool ClusterBackup::is_dropped_object(const Restored& r, const store::RowShape& shape, Bytes image) const {
+  if (dropped_objects_.empty() || share_ || r.from != kObjectsTable || r.name != kObjectsTable) return false;
+  return dropped_objects_.contains(objects::ObjectStore::object_in(shape, image).first);
 }
 
 Failure ClusterBackup::print_rows() {
@@ -252,7 +261,7 @@ bool ClusterBackup::picks_objects(const meta::Catalog& catalog) const {
   if (has(options_.exclude, table->name) || has(options_.exclude_databases, table->database)) return false;
   if (!restored_.contains(table->id)) return true;
   if (options_.restore_epoch) return false;  // the feed continues the whole table
-  if (options_.renames() || has_outdated_triggers_) return true;
+  if (options_.renames() || has_outdated_objects_) return true;
   if (share_) return false;  // a long definition lies in the parts of several nodes
   return options_.chooses() || (options_.data && catalog.table(table->name) != nullptr);
 }
@@ -667,6 +676,10 @@ Failure ClusterBackup::write_table(TableId id, Restored& r, Holders* holders) {
   Overflow overflow;
   Writer converted;
   Failure f = reader_.each_row_once(id, [&](const Bytes stored) -> Failure {
+    if (is_dropped_object(r, converter.from(), stored)) {
+      if (!options_.restore_epoch) r.unused += long_values_in(converter.from(), stored);  // or the feed removes them
+      return {};
+    }
     r.rows++;
     if (++done_ % 1024 == 0 && progress) progress(done_);
     converted.clear();

@@ -6,6 +6,7 @@
 #include "replay/apply_status.h"
 #include "feed/backup_reader.h"
 #include "archive/part_files.h"
+#include "objects/name.h"
 #include "replay/restoration.h"
 #include "replay/trigger_tables.h"
 
@@ -27,7 +28,8 @@ class ClusterBackup final : public Restoration {
   Failure replay_archive(const feed::PointInTime& until);
   Failure find_losses(client::Cluster& cluster, const std::set<std::uint32_t>& missing) override;
   Failure each_value(std::uint32_t table, std::uint16_t column, const TakeValue& take) override;
-  Failure find_outdated_triggers();
+  Failure find_outdated_objects();
+  bool is_dropped_object(const Restored& r, const store::RowShape& shape, Bytes image) const;
   Failure print_rows();
   bool picks_objects(const meta::Catalog& catalog) const;
   Failure restore_definitions();
@@ -57,7 +59,8 @@ class ClusterBackup final : public Restoration {
   std::vector<archive::FilePart> files_;
   feed::BackupReader reader_;
   TriggerTables trigger_tables_;
-  bool has_outdated_triggers_ = false;  // their rows do not name their tables as they are
+  bool has_outdated_objects_ = false;     // their rows do not follow their tables and databases yet
+  objects::ObjectNames dropped_objects_;  // with those
   bool picks_objects_ = false;
 };
 

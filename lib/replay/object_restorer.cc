@@ -8,14 +8,18 @@
 #include "os/credentials.h"
 #include "os/files.h"
 #include "schema/mariadb_dialect.h"
+#include "view/json_value.h"
 #include "view/letters.h"
 
 namespace ndb::restore {
 namespace {
 
+std::string table_named(const std::string& database, const std::string& table) {
+  return same_name(database, meta::kDefaultDatabase) ? table : meta::full_name(database, table);
+}
+
 bool has_table(const meta::Catalog& catalog, const std::string& database, const std::string& table) {
-  return catalog.table(same_name(database, meta::kDefaultDatabase) ? table : meta::full_name(database, table)) !=
-         nullptr;
+  return catalog.table(table_named(database, table)) != nullptr;
 }
 
 bool lacks_right(Error e) {
@@ -107,6 +111,8 @@ Failure ObjectRestorer::adapt(SqlObject* object, const Renaming& renaming, const
   const auto catalog = cluster_.catalog();
   if (!options_.data) return {Error::illegal_change, "it comes with the rows"};
   if (object->state.empty()) return {Error::no_such_backup, "it needs the files of all data nodes"};
+  if (object->may_have_lost_table)
+    return {Error::illegal_change, "its table was dropped or copied, too long before the backup to tell which"};
   const std::string original = object->database;
   if (Failure failure = object->rename_databases(renaming)) return failure;
   if (table != nullptr) {
@@ -161,13 +167,26 @@ std::string ObjectRestorer::obstacle(const SqlObject& object, const SqlObject& l
   return options_.load.replace ? "" : "it exists with another definition; see --replace";
 }
 
+// It differs from the backup's if the table existed before, or if its original still does. 0: there is no table.
+Result<std::uint64_t> ObjectRestorer::table_identity(const SqlObject& trigger) {
+  if (options_.dry_run || !has_table(*cluster_.catalog(), trigger.database, trigger.table())) return std::uint64_t{0};
+  const std::string name = table_named(trigger.database, trigger.table());
+  const auto reply = tool_.ask("ndb describe table", {{"name", name}}, admin::kChangePatience);
+  const auto table = reply ? admin::JsonValue::parse(reply->bulk) : reply.failure();
+  if (!table) return table.failure();
+  return std::uint64_t{std::strtoull((*table)["identity"].text.c_str(), nullptr, 16)};
+}
+
 // An equal object is written again: its new stamp overrules a server that has yet to report the drop of its table.
 Result<RestoredObject> ObjectRestorer::restore(const client::Table& table, SqlObject object) {
+  const Result<std::uint64_t> identity = object.is_trigger() ? table_identity(object) : std::uint64_t{0};
+  if (!identity) return identity.failure();
   client::Transaction x = cluster_.begin();
   const auto found = read_object(cluster_, x, table, object, client::Lock::exclusive);
   if (!found) return found.failure();
   RestoredObject outcome{object.title(), true, {}};
   if (object.kind != "EVENT") object.written_s = static_cast<std::uint64_t>(os::unix_now_ns() / kSecond);
+  if (*identity != 0) object.written_s = *identity;
   if (const std::optional<SqlObject>& live = *found) {
     outcome.obstacle = obstacle(object, *live);
     outcome.is_new = outcome.obstacle.empty() && live->state != object.state;

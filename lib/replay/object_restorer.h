@@ -21,6 +21,7 @@ class ObjectRestorer {
   Failure adapt(SqlObject* object, const Renaming& renaming, const Destination* table);
   Failure restore_chosen();
   Result<client::Table> open_or_create(const std::string& name);
+  Result<std::uint64_t> table_identity(const SqlObject& trigger);
   Result<RestoredObject> restore(const client::Table& table, SqlObject object);
   std::string obstacle(const SqlObject& object, const SqlObject& live) const;
   Failure open_marks();

@@ -8,6 +8,7 @@ struct SqlObject {
   std::string kind, database, name;
   std::string state{};
   std::uint64_t written_s = 0;
+  bool may_have_lost_table = false;  // a trigger's; the table of that name may be another one
 
   bool is_trigger() const { return kind == "TRIGGER"; }
   std::string title() const;    // "view 'shop.sales'"

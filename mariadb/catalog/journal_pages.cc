@@ -30,14 +30,25 @@ Result<std::string> journal_page(std::uint64_t event, TableId table, const meta:
 
 }  // namespace
 
-Result<std::vector<meta::SchemaEvent>> journal_from(std::uint64_t number, const meta::Catalog& catalog) {
-  const Result<std::string> page = journal_page(number, 0, catalog);
-  if (!page) return page.failure();
-  std::vector<meta::SchemaEvent> events;
-  Reader r(*page);
-  while (r.left() > 0 && !r.bad()) decode(r, &events.emplace_back());
-  if (r.bad()) return Error::bad_message;
-  return events;
+Result<const meta::Lineage*> JournalLineage::at(const meta::Catalog& catalog) {
+  if (cluster_ != catalog.cluster_id) *this = {};
+  cluster_ = catalog.cluster_id;
+  while (version_ < catalog.version) {
+    const Result<std::string> page = journal_page(next_event_, 0, catalog);
+    if (!page && is_temporary(page.error())) return page.failure();
+    if (!page || page->empty()) version_ = catalog.version;
+    for (Reader r(page ? Bytes(*page) : Bytes()); r.left() > 0 && version_ < catalog.version;) {
+      meta::SchemaEvent e;
+      decode(r, &e);
+      if (r.bad() || e.version > catalog.version) {
+        version_ = catalog.version;
+      } else {
+        lineage_.note(e);
+        next_event_ = e.number + 1;
+      }
+    }
+  }
+  return &std::as_const(lineage_);
 }
 
 Result<std::uint64_t> TableIdentities::of(const meta::Table& t, const meta::Catalog& catalog) {

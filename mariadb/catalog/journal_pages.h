@@ -3,11 +3,21 @@
 #include <map>
 
 #include "meta/catalog.h"
+#include "meta/lineage.h"
 
 namespace ndb::mariadb {
 
-// A page of the events from this number on. Empty: there are no more.
-Result<std::vector<meta::SchemaEvent>> journal_from(std::uint64_t number, const meta::Catalog& catalog);
+class JournalLineage {
+ public:
+  // With the events up to this catalog, as far as the journal has them and the certificate may read them. A failure is
+  // temporary.
+  Result<const meta::Lineage*> at(const meta::Catalog& catalog);
+
+ private:
+  meta::Lineage lineage_;
+  std::uint64_t cluster_ = 0, next_event_ = 1;
+  Version version_ = 0;  // it has the events up to this one
+};
 
 class TableIdentities {
  public:

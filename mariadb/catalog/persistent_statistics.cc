@@ -1,7 +1,6 @@
 #include "persistent_statistics.h"
 
 #include "discovery.h"
-#include "journal_pages.h"
 #include "os/files.h"
 #include "statement.h"
 #include "system_table.h"
@@ -70,8 +69,6 @@ void PersistentStatistics::load(const meta::Catalog& catalog) {
   const bool is_same_cluster = r.u64() == cluster_;
   owners_.clear();
   followed_.reset();
-  lineage_ = {};
-  next_event_ = 0;
   while (r.left() > 0 && !r.bad()) {
     Name name{r.bytes32(), r.bytes32()};
     const TableId owner = r.u32();
@@ -206,17 +203,9 @@ Result<const meta::Table*> PersistentStatistics::successor_of(TableId table, con
     return t != nullptr && t->owner == 0 ? t : nullptr;
   };
   if (table == 0 || in_catalog(table) != nullptr) return in_catalog(table);
-  while (true) {
-    const auto events = journal_from(next_event_, catalog);
-    if (!events && is_temporary(events.error())) return events.failure();
-    if (!events || events->empty() || events->front().version > catalog.version) break;
-    for (const meta::SchemaEvent& e : *events) {
-      if (e.version > catalog.version) break;
-      lineage_.note(e);
-      next_event_ = e.number + 1;
-    }
-  }
-  return in_catalog(lineage_.latest(table));
+  const auto lineage = lineage_.at(catalog);
+  if (!lineage) return lineage.failure();
+  return in_catalog((*lineage)->latest(table));
 }
 
 }  // namespace ndb::mariadb

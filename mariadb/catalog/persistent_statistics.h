@@ -11,7 +11,7 @@
 #include <set>
 
 #include "dictionary.h"
-#include "meta/lineage.h"
+#include "journal_pages.h"
 
 namespace ndb::mariadb {
 
@@ -42,8 +42,7 @@ class PersistentStatistics {
   std::atomic<bool> is_due_{true};  // even without a change of the catalog
   std::shared_ptr<const meta::Catalog> followed_;
   Time retry_at_ = 0;
-  meta::Lineage lineage_;
-  std::uint64_t next_event_ = 0;
+  JournalLineage lineage_;
 };
 
 PersistentStatistics& persistent_statistics();

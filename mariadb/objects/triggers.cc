@@ -80,33 +80,7 @@ Failure Triggers::write(const ObjectChanges& changes, const meta::Catalog&) {
     }
     if (Failure f = write_triggers(thd_, {table.first, table.second}, dropped, now)) return f;
   }
-  for (const auto& [trigger, state] : changes) {
-    if (!state) subjects_.erase(trigger);
-  }
   return {};
-}
-
-void Triggers::read_journal(const meta::Catalog& catalog) {
-  while (true) {
-    const auto events = journal_from(next_event_, catalog);  // a certificate may not allow that
-    if (!events || events->empty()) return;
-    for (const meta::SchemaEvent& e : *events) {
-      const bool drops = e.before && !e.after && !is_copy(*e.before.table);
-      const bool is_guess = e.origin.cluster != 0 && e.origin.event == 0;
-      if (drops) is_guess ? void(remade_.insert(e.before->id)) : void(dropped_[e.before->id] = e.before->name);
-      if (e.before) last_named_[e.before->name] = e.before->id;
-      if (e.before) last_identified_[e.before.identity.table] = e.before->id;
-      if (e.replaces()) replaced_by_[e.before->id] = e.after->id;
-      if (e.before && e.after && is_copy(*e.before.table)) {
-        const auto is_original = [&](const auto& d) { return d.second == meta::without_copy_suffix(e.before->name); };
-        const auto last = std::find_if(dropped_.rbegin(), dropped_.rend(), is_original);
-        if (last == dropped_.rend() || is_copy(*e.after.table)) continue;
-        replaced_by_[last->first] = e.after->id;
-        dropped_.erase(last->first);
-      }
-    }
-    next_event_ = events->back().number + 1;
-  }
 }
 
 std::uint64_t Triggers::table_identity(const ObjectName& name, Bytes state, const meta::Catalog& catalog) {
@@ -116,29 +90,29 @@ std::uint64_t Triggers::table_identity(const ObjectName& name, Bytes state, cons
 
 // The table may have lost its name while no server could correct the row. 0: the cluster does not tell.
 TableId Triggers::table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
-  const auto row = store_.entries().find(trigger);
-  const bool is_stored = row != store_.entries().end() && row->second.state == state;
-  if (is_stored && row->second.written_s != table_identity(trigger, state, catalog)) {
-    const Result<const meta::Table*> t = identities_.find(row->second.written_s, catalog);
-    if (t && *t != nullptr) return (*t)->id;
-    if (!t && is_temporary(t.error())) return 0;
-    read_journal(catalog);
-    if (last_identified_.contains(row->second.written_s)) return last_identified_.at(row->second.written_s);
-  }
   const TableName name{trigger.database, table_in_trigger(state)};
-  if (const meta::Table* t = find_table(catalog, name)) return t->id;
-  read_journal(catalog);
-  return last_named_.contains(name.in_cluster()) ? last_named_.at(name.in_cluster()) : TableId{0};
+  const meta::Table* namesake = find_table(catalog, name);
+  const std::uint64_t identity = store_.state_of(trigger) == state ? store_.entries().at(trigger).written_s : 0;
+  if (namesake != nullptr && (identity == 0 || identity == table_identity(trigger, state, catalog)))
+    return namesake->id;
+  const Result<const meta::Table*> identified = identities_.find(identity, catalog);
+  if (identified && *identified != nullptr) return (*identified)->id;
+  const auto lineage = lineage_.at(catalog);
+  if (!lineage || is_temporary(identified.error())) return 0;
+  return (*lineage)->trace(identity, name.in_cluster(), namesake != nullptr ? namesake->id : 0);
 }
 
-// TRUNCATE, a rebuild and a copy replace the table with one of another id, which may have another name by now.
-const meta::Table* Triggers::successor_of(TableId table, const TableName& name, const meta::Catalog& catalog) {
-  read_journal(catalog);
-  for (std::size_t steps = replaced_by_.size(); steps > 0 && replaced_by_.contains(table); steps--)
-    table = replaced_by_.at(table);
-  const meta::Table* copy = catalog.table(table);
-  if (copy != nullptr && copy->owner == 0) return copy;
-  return dropped_.contains(table) ? nullptr : find_table(catalog, name);
+// Of a table that has left the catalog. Null: it is dropped. A failure: that is not known yet.
+Result<const meta::Table*> Triggers::successor_of(TableId table, const TableName& name, const meta::Catalog& catalog) {
+  using Drop = meta::Lineage::Drop;
+  const auto lineage = lineage_.at(catalog);
+  if (!lineage) return lineage.failure();
+  const TableId latest = (*lineage)->latest(table);
+  if (const meta::Table* t = catalog.table(latest); t != nullptr && t->owner == 0) return t;
+  const Drop drop = (*lineage)->drop_of(latest);
+  const meta::Table* namesake = drop == Drop::for_good ? nullptr : find_table(catalog, name);
+  if (namesake == nullptr && drop == Drop::may_return) return Error::not_ready;  // the source's row will tell
+  return namesake;
 }
 
 ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& catalog) {
@@ -147,16 +121,16 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
   for (const auto& [trigger, state] : triggers) {
     const TableName was{trigger.database, table_in_trigger(state)};
     Subject& subject = subjects_[trigger];
-    const std::uint64_t identity = store_.entries().contains(trigger) ? store_.entries().at(trigger).written_s : 0;
-    if (subject.table == 0 || subject.version != version(state) || subject.identity != identity)
-      subject = {table_of(trigger, state, catalog), version(state), identity};
+    const std::uint64_t stamp = store_.entries().contains(trigger) ? store_.entries().at(trigger).stamp : 0;
+    if (subject.table == 0 || subject.stamp != stamp) subject = {table_of(trigger, state, catalog), stamp};
     if (subject.table == 0) continue;
     const meta::Table* t = catalog.table(subject.table);
     if (t == nullptr || t->owner != 0) {
       if (catalog.table(was.in_cluster() + std::string(meta::kCopySuffix)) != nullptr)
         continue;  // it may take the name
-      t = successor_of(subject.table, was, catalog);
-      if (t == nullptr && remade_.contains(subject.table)) continue;
+      const Result<const meta::Table*> successor = successor_of(subject.table, was, catalog);
+      if (!successor) continue;
+      t = *successor;
       if (t != nullptr) subject.table = t->id;
     }
     if (t == nullptr || TableName::of(*t).database != trigger.database) {

@@ -25,24 +25,16 @@ class Triggers final : public LocalObjects {
  private:
   struct Subject {
     TableId table = 0;
-    std::string version;         // of the trigger
-    std::uint64_t identity = 0;  // in its row; it changes if the table has left the cluster and returned
+    std::uint64_t stamp = 0;  // of the trigger's row, when that table was found
   };
   TableId table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog);
-  void read_journal(const meta::Catalog& catalog);
-  const meta::Table* successor_of(TableId table, const TableName& name, const meta::Catalog& catalog);
+  Result<const meta::Table*> successor_of(TableId table, const TableName& name, const meta::Catalog& catalog);
 
   THD* thd_;
   const objects::ObjectStore& store_;
   TableIdentities identities_;
+  JournalLineage lineage_;
   std::map<ObjectName, Subject> subjects_;
-  std::uint64_t next_event_ = 1;            // of the journal of definitions
-  std::map<TableId, std::string> dropped_;  // with their names
-  std::map<std::string, TableId> last_named_;
-  std::map<std::uint64_t, TableId> last_identified_;
-  std::map<TableId, TableId> replaced_by_;
-  // Without --definitions, ndb-apply drops a table to make its successor. The source says whether the triggers go.
-  std::set<TableId> remade_;
 };
 
 }  // namespace ndb::mariadb

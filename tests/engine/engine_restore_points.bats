@@ -118,6 +118,97 @@ restores_every_epoch() {
   until_true gives 1 'REPLACE INTO a VALUES (7, 0); REPLACE INTO b VALUES (7, 0); SELECT a.n, b.n FROM a JOIN b USING (id)' '20 10'
 }
 
+# unseen DATABASE STATEMENTS: they run while no server does, and so does a backup.
+unseen() {
+  kill_server sql/1
+  ndb-sql --database="$1" -e "$2"
+  ndb-mgm backup start --wait --to="$DIR/$DB.unseen"
+  start_again
+  until_true on 1 'SELECT * FROM main.clock'
+}
+# restores_unseen DATABASE STATE
+restores_unseen() {
+  local state
+  ndb-restore "$DIR/$DB.unseen" --include-databases="$1" --rewrite-database="$1,${DB}_unseen"
+  state=$(state_of "${DB}_unseen")
+  on 1 "DROP DATABASE ${DB}_unseen"
+  [ "$state" = "$2" ] || { echo "restored: $state" && return 1; }
+  [ "$(state_of "$1")" = "$2" ]
+}
+ANEW='DROP TABLE a; CREATE TABLE a (id INT PRIMARY KEY, n INT)'
+# As release 1.4 writes them.
+store_times() {
+  ndb-sql -e "UPDATE mysql.ndb_objects SET written_s = 1700000000, stamp = stamp + 1 WHERE place = '$DB'"
+}
+
+@test "a backup after a drop that no server has seen gives the trigger to no table, and reports no loss" {
+  unseen "$DB" "$ANEW; DROP TABLE b"
+  restores_unseen "$DB" 'a:'
+}
+
+@test "a backup follows a trigger through a copy and renames that no server has seen" {
+  begin_until alter.committed 1 'ALTER TABLE a ADD CHECK (id > 0), ALGORITHM=COPY'
+  kill_server sql/1
+  outcome
+  until_true ndb-sql --database="$DB" -e 'RENAME TABLE a TO c'
+  ndb-sql --database="$DB" -e 'RENAME TABLE b TO a'
+  ndb-mgm backup start --wait --to="$DIR/$DB.unseen"
+  start_again
+  until_true on 1 'SELECT * FROM main.clock'
+  restores_unseen "$DB" 'of_a c;of_b a;a:;3 3;c:;1 1;2 2'
+}
+
+@test "a table with triggers cannot leave its database after a rename that no server has seen" {
+  kill_server sql/1
+  run ndb-sql --database="$DB" -e 'RENAME TABLE a TO c; RENAME TABLE c TO main.c'
+  start_again
+  until_true on 1 'SELECT * FROM main.clock'
+  [[ $output == *'cannot leave its database'* ]]
+}
+
+@test "a restored trigger does not pass to a namesake of its table either" {
+  ndb-restore "$DIR/$DB" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  unseen "${DB}_copy" "$ANEW"
+  restores_unseen "${DB}_copy" 'of_b b;a:;b:;3 3'
+  on 1 "DROP DATABASE ${DB}_copy"
+}
+
+@test "the triggers of release 1.4 follow a drop and a rename that no server has seen" {
+  store_times
+  unseen "$DB" 'DROP TABLE a; RENAME TABLE b TO c'
+  restores_unseen "$DB" 'of_b c;c:;3 3'
+}
+
+@test "a server that starts gives the triggers of release 1.4 the identities of their tables" {
+  has_no_times() {
+    [ "$(ndb-sql --format=csv -e "SELECT 'rows', count(*) FROM mysql.ndb_objects WHERE place = '$DB' AND written_s = 1700000000" |
+      tail -n 1 | tr -dc 0-9)" = 0 ]
+  }
+  kill_server sql/1
+  store_times
+  start_again
+  until_true has_no_times
+  unseen "$DB" "$ANEW"
+  restores_unseen "$DB" 'of_b b;a:;b:;3 3'
+}
+
+@test "a new database gets no object of a namesake whose drop no server has seen" {
+  on 1 "CREATE VIEW v AS SELECT 1; CREATE PROCEDURE p() DO 1; CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO 1"
+  unseen "$DB" "DROP DATABASE $DB; CREATE DATABASE $DB; CREATE TABLE $DB.a (id INT PRIMARY KEY)"
+  until_true gives 1 "SELECT count(*) FROM information_schema.ndb_objects WHERE object_schema = '$DB'" 0
+  restores_unseen "$DB" 'a:'
+}
+
+@test "a cluster that is restored to follow another gets no trigger of a table whose drop no server has seen" {
+  unseen "$DB" "$ANEW"
+  ndb-sandbox start --dir="$DIR/other" --nodes=1 --sql-servers=1 3>&-
+  (
+    eval "$(ndb-sandbox env --dir="$DIR/other")"
+    ndb-restore "$DIR/$DB.unseen" --restore-epoch
+    [ "$(state_of "$DB")" = 'of_b b;a:;b:;3 3' ]
+  )
+}
+
 # bats test_tags=long
 @test "every epoch of copies, renames, replacements and TRUNCATE" {
   step 'ALTER TABLE a MODIFY n VARCHAR(9), ADD CHECK (id > 0), ALGORITHM=COPY' copy.begun copy.filled alter.committed
@@ -164,4 +255,19 @@ restores_every_epoch() {
     [ "$(state_of "$DB")" = "$state" ]
     gives 1 'INSERT INTO b VALUES (7, 0); SELECT n FROM b WHERE id = 7' 10
   )
+}
+
+# bats test_tags=long
+@test "a restore reports a loss if the journal has forgotten what became of a trigger's table" {
+  local columns renames
+  archive stop
+  columns=$(printf 'a_column_with_a_name_so_long_that_it_soon_fills_the_journal_%d INT, ' {1..400})
+  renames=$(printf 'RENAME TABLE wide TO other; RENAME TABLE other TO wide; %.0s' {1..70})
+  unseen "$DB" "$ANEW; CREATE TABLE wide ($columns id INT PRIMARY KEY); $renames DROP TABLE wide"
+  run ndb-restore "$DIR/$DB.unseen" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  [ "$status" -ne 0 ]
+  [[ $output == *"trigger '$DB.of_a' is not restored: its table was dropped or copied"* ]]
+  ndb-restore "$DIR/$DB.unseen" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy" --accept-losses
+  [ "$(state_of "${DB}_copy")" = 'of_b b;a:;b:;3 3' ]
+  on 1 "DROP DATABASE ${DB}_copy"
 }

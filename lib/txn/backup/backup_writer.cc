@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/probe.h"
 #include "base/work.h"
+#include "meta/lineage.h"
 #include "meta/loads.h"
 #include "txn/redo/checkpoints.h"
 #include "txn/owned_rows.h"
@@ -21,6 +22,7 @@ constexpr Time kIdle = 10 * kMillisecond;          // while only changes have to
 constexpr std::size_t kBacklog = 16u << 20;        // bytes that the file's thread has not written yet
 constexpr std::size_t kScanRows = 1024;
 constexpr std::size_t kTablesTogether = 256;  // definitions in one block
+constexpr std::size_t kEventBytesTogether = 64u << 10;
 
 // During a reorganisation a fragment may also hold rows that belong elsewhere by now, or copies that were given up.
 bool is_current(const meta::Distribution& d, FragmentId f, std::uint64_t hash) {
@@ -89,6 +91,7 @@ void BackupWriter::begin(const meta::Backup& b) {
   recording_ = true;
   next_ = {};
   next_definition_ = 1;
+  next_event_ = 1;
   served_ = context_.counters.reads + context_.counters.writes;
   next_piece_ = context_.now;
 }
@@ -155,8 +158,8 @@ void BackupWriter::step() {
     copy_rows();
   } else if (epoch_ == 0 || context_.catalog->durable_epoch < epoch_) {
     next_piece_ = context_.now + kIdle;
-  } else if (write_definitions()) {  // every change of an epoch is committed on every replica before it is durable
-    finish();
+  } else if (write_definitions() && write_lineage()) {
+    finish();  // every change of an epoch is committed on every replica before it is durable
   }
 }
 
@@ -293,6 +296,7 @@ void BackupWriter::mark_rewrite(const meta::Table& t, Writer& marks) const {
 
 // Those of the tables as they are at the first call: foreign keys name other tables. True: of all.
 bool BackupWriter::write_definitions() {
+  if (defining_ && next_definition_ >= defining_->next_table) return true;
   if (!defining_) defining_ = context_.catalog;
   const meta::Catalog& c = *defining_;
   const meta::Backup* b = c.running_backup();
@@ -315,6 +319,29 @@ bool BackupWriter::write_definitions() {
   flush(BlockKind::identities, &identities);
   flush(BlockKind::rewrites, &rewrites);
   return next_definition_ >= c.next_table;
+}
+
+// The row of a trigger may still name a table as it was before any of these events. True: all are written.
+bool BackupWriter::write_lineage() {
+  const meta::Table* objects = defining_->table("mysql.ndb_objects");
+  if (objects == nullptr || !defining_->running_backup()->holds(objects->id)) return true;
+  const meta::SchemaJournal& journal = defining_->journal;
+  Writer w;
+  w.u64(journal.first());
+  std::size_t bytes = 0;
+  next_event_ = std::max(next_event_, journal.first());
+  for (; next_event_ < journal.next && bytes < kEventBytesTogether; next_event_++) {
+    const Bytes encoded = **journal.events.find(static_cast<std::uint32_t>(next_event_));
+    bytes += encoded.size();
+    Reader r(encoded);
+    meta::SchemaEvent e;
+    decode(r, &e);
+    if (r.bad()) continue;
+    if (const auto step = meta::LineageStep::of(e)) encode(w, *step);
+  }
+  work::add(bytes / 64);
+  flush(BlockKind::lineage, &w);
+  return next_event_ >= journal.next;
 }
 
 void BackupWriter::finish() {

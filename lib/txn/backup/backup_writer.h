@@ -57,6 +57,7 @@ class BackupWriter {
   void end_fragment();
   void mark_rewrite(const meta::Table& t, Writer& marks) const;
   bool write_definitions();
+  bool write_lineage();
   void flush(feed::BlockKind kind, Writer* block);
   void finish();
 
@@ -91,6 +92,7 @@ class BackupWriter {
 
   std::shared_ptr<const meta::Catalog> defining_;  // whose definitions are being written
   TableId next_definition_ = 1;
+  std::uint64_t next_event_ = 1;    // of its journal
   Writer rows_, changes_, counts_;  // blocks that are being filled
   Version removed_ = 0;             // the catalog up to which old files were removed
 };
