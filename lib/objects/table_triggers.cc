@@ -64,6 +64,9 @@ Result<TableEvents> read_stored_triggers(client::Cluster& cluster, const meta::C
     std::string state;
     if (Failure failure = snapshot->read_value(*table, value, [&](Bytes piece) { state += piece; })) return failure;
     add_trigger(name, state, catalog, &tables);
+    if (catalog.table(subject_of(name, state).table_in_cluster()) != nullptr) continue;
+    // Any table may be its own under a new name, which only an SQL server will write into the row.
+    for (const auto& [id, note] : catalog.triggered.all()) tables[id] |= note.events;
   }
 }
 

@@ -166,6 +166,16 @@ store_times() {
   [[ $output == *'cannot leave its database'* ]]
 }
 
+@test "a restore leaves a table its guard after a rename that no server has seen" {
+  kill_server sql/1
+  ndb-sql --database="$DB" -e 'RENAME TABLE a TO c'
+  ndb-restore "$DIR/$DB" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  run ndb-sql --database="$DB" -e 'INSERT INTO c VALUES (9, 0)'
+  start_again
+  until_true on 1 "DROP DATABASE ${DB}_copy"
+  [[ $output == *'has a trigger on INSERT'* ]]
+}
+
 @test "a restored trigger does not pass to a namesake of its table either" {
   ndb-restore "$DIR/$DB" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
   unseen "${DB}_copy" "$ANEW"
