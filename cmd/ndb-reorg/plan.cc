@@ -167,6 +167,12 @@ std::string plans_page(const Plans& plans) {
   for (const view::LargeKey& key : plans.forecast.large_keys)
     page.add("p", key.sentence() + "; " + key.advice(), "warning");
   if (!plans.forecast.nodes.empty()) page.add("h2", "DataMemory").picture(view::forecast_svg(plans.forecast.nodes));
+  std::vector<view::Html::Row> directories;
+  for (const view::DirectoryForecast& d : plans.forecast.directories)
+    directories.push_back(
+        {{d.table, d.index, d.change, show_count(d.lookups), show_count(d.writes), show_bytes(d.bytes)}});
+  if (!directories.empty())
+    page.add("h2", "Directories").table({"Table", "Index", "Change", "#Look-ups", "#Writes", "#Memory"}, directories);
   std::vector<view::Html::Row> rows;
   rows.reserve(plans.tables.size());
   for (const JsonValue& t : plans.tables) {
@@ -178,6 +184,19 @@ std::string plans_page(const Plans& plans) {
       .take();
 }
 
+void print_directories(const Tool& tool, const view::Forecast& forecast) {
+  if (tool.format() != Format::table) return;
+  if (forecast.lacks_lookups)
+    tool.note(
+        "no index gets a directory: the nodes have counted no look-ups since their start or the tables' last move");
+  if (forecast.directories.empty()) return;
+  Table table({"table", "index", "directory", "lookups", "writes", "memory"});
+  for (const view::DirectoryForecast& d : forecast.directories)
+    table.row({d.table, d.index, d.change, show_count(d.lookups), show_count(d.writes), show_bytes(d.bytes)});
+  print_line("");
+  table.print(Format::table);
+}
+
 void print_plans(const Tool& tool, const Plans& plans) {
   Table table({"table", "groups", "groups_after", "fragments", "fragments_after", "rows", "rows_to_move",
                "bytes_to_move", "buckets_to_move", "memory_needed"});
@@ -187,6 +206,7 @@ void print_plans(const Tool& tool, const Plans& plans) {
                t["buckets_moved"].text + "/" + t["buckets"].text, known_bytes(t["memory_needed"])});
   }
   table.print(tool.format());
+  if (plans.would_change) print_directories(tool, plans.forecast);
   if (!plans.would_change) return tool.note("nothing to do: the rows are where they should be");
   if (tool.format() != Format::table || plans.forecast.nodes.empty()) return;
   Table nodes({"node", "group", "data_memory", "before", "peak", "after"});
@@ -258,7 +278,12 @@ int show_plan(Tool& tool, const TableOptions& which, const std::vector<std::stri
   const auto plans = read_plans(tool, which.all, tables, drain, if_version);
   if (!plans) return refused(tool, plans.failure());
   const auto activity = read_activity(tool, true);
-  const Broadcasts broadcasts = activity ? activity->broadcasts : Broadcasts();
+  Broadcasts broadcasts = activity ? activity->broadcasts : Broadcasts();
+  std::erase_if(broadcasts, [&](const view::Activity::Broadcast& b) {
+    if (b.cure.contains("PARTITION BY KEY")) return false;  // that is better than a directory
+    const auto is_planned = [&](const auto& d) { return d.table == b.table && d.index == b.index; };
+    return std::ranges::any_of(plans->forecast.directories, is_planned);
+  });
   if (tool.json()) {
     print_line(plans_json(*plans, broadcasts));
   } else if (tool.format_word == "html") {

@@ -45,8 +45,13 @@ struct Start final : Command {
     const std::string bulk = which.all ? "" : names_as_bulk(which.names);
     auto r = tool.change("ndb start reorg", keys, change, bulk);
     if (!r) return Tool::unknown_command(r.failure()) ? run_in_stock(tool) : tool.fail(r.failure());
-    if (const auto forecast = view::parse_record<view::Forecast>(r->bulk); forecast && !tool.json())
+    if (const auto forecast = view::parse_record<view::Forecast>(r->bulk); forecast && !tool.json()) {
       print_warnings(tool, *forecast);
+      for (const view::DirectoryForecast& d : forecast->directories) {
+        const char* verb = d.change == "add" ? "gets a" : "loses its";
+        tool.note(fmt::format("index '{}' of table '{}' {} directory", d.index, d.table, verb));
+      }
+    }
     only_marks = !r->value("text").empty();
     Job job;
     job.id = std::strtoull(r->value("job").c_str(), nullptr, 10);

@@ -13,6 +13,7 @@ int report_end(Tool& tool, const Job& job) {
     return kExitStillRunning;
   }
   if (job.state == "done") {
+    if (job.kind == "reorganise" && !job.detail.empty()) tool.note("warning: " + job.detail);
     if (!tool.json())
       print_line(who + " is done" + (job.kind == "stock" ? "" : ": " + show_count(job.rows_moved) + " rows moved"));
     return kExitDone;

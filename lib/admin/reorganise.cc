@@ -63,6 +63,8 @@ Result<Job> await_placement(Client& tool, ReorgStart start, const std::function<
           wait_for_job(tool, id, timeout == 0 ? 0 : std::max<Time>(deadline - os::monotonic_now(), 1), interrupted);
       if (!job || job->running() || (job->state != "done" && !start.behind)) return job;
       if (result.id == 0 && !start.behind) result = *job;
+      // It had only directories to change. Asking again would repeat those that it had to leave out.
+      if (job->kind == "reorganise" && job->tables == 0 && !job->detail.empty()) return result;
       if (job->kind == "reorganise" && ++moves == kMovesMax)
         return {Error::version_moved,
                 "the node groups or their workers keep changing; start again when they have settled"};

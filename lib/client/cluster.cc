@@ -135,12 +135,8 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
   });
   if (!t->definition_->server_rule.empty())
     core_->with([&](ClientMachine& m) { t->guarded_ = !m.options().replays && !m.acts_for_sql_server(); });
-  for (const meta::OrderedIndex& i : t->definition_->ordered) {
+  for (const meta::OrderedIndex& i : t->definition_->ordered)
     t->orders_.push_back(std::make_shared<store::SortOrder>(i, *t->shape_));
-    if (!i.global) continue;
-    t->directories_.resize(t->orders_.size());
-    if (Failure f = open_table(c, i.directory, &t->directories_.back())) return f;
-  }
   for (const meta::UniqueIndex& u : t->definition_->unique) {
     if (Failure f = open_table(c, u.table, &t->unique_.emplace_back())) return f;
   }
@@ -152,6 +148,15 @@ Failure Cluster::open_table(const meta::Catalog& c, TableId id, Table* t) const 
     return f;
   return d.copies.empty() ? Failure{}
                           : open_table(c, nearest_copy(c, d), (t->near_copy_ = std::make_shared<Table>()).get());
+}
+
+Table Cluster::directory(const Table& t, std::uint64_t index) const {
+  const auto known = catalog();
+  const meta::Table* owner = known->table(t.id());
+  const meta::OrderedIndex* found = owner == nullptr ? nullptr : owner->ordered_index(index);
+  Table table;
+  if (found == nullptr || !found->has_directory() || open_table(*known, found->directory, &table)) return {};
+  return table;
 }
 
 void Cluster::refresh() {

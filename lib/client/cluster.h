@@ -114,7 +114,6 @@ class Table {
   // The hidden tables of its unique indexes, in the order of definition().unique: for reading only.
   const std::vector<Table>& unique() const { return unique_; }
   const std::vector<Table>& fulltext() const { return fulltext_; }  // the same for its full-text indexes
-  const Table& directory(std::size_t ordered) const { return directories_[ordered]; }  // REQUIRES: that one is global
   // How its ordered indexes order rows, in the order of definition().ordered (index_range.h).
   const std::vector<std::shared_ptr<const store::SortOrder>>& orders() const { return orders_; }
   bool has_filled_columns() const { return has_filled_columns_; }  // filled_columns.h
@@ -127,7 +126,7 @@ class Table {
   static bool stores_row(wire::Op op);
   std::shared_ptr<const meta::Table> definition_;
   std::shared_ptr<const store::RowShape> shape_;
-  std::vector<Table> unique_, fulltext_, directories_;
+  std::vector<Table> unique_, fulltext_;
   std::shared_ptr<Table> side_, near_copy_;
   std::vector<std::shared_ptr<const store::SortOrder>> orders_;
   bool has_filled_columns_ = false;
@@ -431,6 +430,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Result<Table> table(std::string_view name);
   // The one that has it in catalog(), which may be old; it calls refresh() only if there is none.
   Result<Table> known_table(std::string_view name);
+  // The directory that an ordered index of the table has in catalog(), for reading only. Empty: it has none.
+  Table directory(const Table& t, std::uint64_t index) const;
   // Waits until the catalog is at this version or a later one: after a change that was made through the management
   // protocol.
   Failure wait_for(Version version, Time timeout = 10 * kSecond);

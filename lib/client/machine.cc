@@ -55,6 +55,7 @@ void ClientMachine::flush(Time now, env::Outbox& out) {
 
 void ClientMachine::flush_snapshots(Time now, env::Outbox& out) {
   snapshots_.flush(now, out);
+  if (snapshots_.wants_flush()) snapshots_.flush(now, out);  // a node has refused to name one
   if (calls_.wants_flush()) calls_.flush(now, out);
   note_need_for_steps();
 }

@@ -230,6 +230,11 @@ const char* TransactionLog::obstacle_in(const meta::Catalog& now) const {
     const bool is_obsolete = takes_operations(t) ? used.first_written && !has_no_new_rule(*used.first_written, *t)
                                                  : !is_derived(*used.first_used);
     if (is_obsolete) return "one of its tables has been altered or dropped";
+    if (!takes_operations(t) && std::ranges::any_of(entries_, [&](const Entry& entry) {
+          const wire::Operation op = head_of(entry);
+          return op.table == used.first_used->id && has_read_flag(op, wire::kRange);
+        }))
+      return "it has locked a range in a directory that has been dropped";
     const bool has_new_rules = t != nullptr && used.first_written && used.first_written->rules_view != t->rules_view;
     if (has_new_rules && held_->obeys_triggers() && now.triggered.of(t->id).events != 0)
       return "one of its tables has got a trigger";

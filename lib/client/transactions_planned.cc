@@ -11,7 +11,9 @@
 #include "base/probe.h"
 #include "client/constraints/triggers.h"
 #include "client/transactions.h"
+#include "meta/directory_table.h"
 #include "wire/operation_list.h"
+#include "wire/range_lock.h"
 
 namespace ndb::client {
 
@@ -24,6 +26,20 @@ bool inserts_hidden_key(Bytes operations, const meta::Catalog& catalog) {
     if (table == nullptr || table->hidden_key() >= 0) return true;
   }
   return false;
+}
+
+// A directory may be dropped at any moment. Ranges in it that do not wait then fail as if they had met a conflict, and
+// their owner locks the table's own range.
+bool only_tries_directory(Bytes operations, const meta::Catalog& catalog) {
+  constexpr unsigned kTriedRange = wire::kRange | wire::kNoWait;
+  if (operations.empty()) return false;
+  for (wire::ListedOperation op; wire::take_operation(&operations, &op);) {
+    if (op.head.kind >= wire::Op::insert || (op.head.flags & kTriedRange) != kTriedRange) return false;
+    if ((load<wire::RangeLock>(op.payload.data()).flags & wire::RangeLock::kUntilConflict) == 0) return false;
+    const meta::Table* table = catalog.table(op.head.table);
+    if (table != nullptr && !is_directory(*table)) return false;
+  }
+  return true;
 }
 }  // namespace
 
@@ -73,6 +89,14 @@ void Transactions::note_locked_rows(Slot& s) const {
 
 // The earlier stages of the request have only taken locks.
 void Transactions::plan_again(Slot& s, Handle h, Time now, const wire::ExecuteReply& refusal) {
+  if (only_tries_directory(s.operations(), *context_.catalog)) {
+    NDB_PROBE("client.range_meets_dropped_directory");
+    context_.refresh();
+    s.reply.clear();
+    for (std::uint32_t i = 0; i < s.request.operations; i++) s.reply.put(wire::OpResult{Error::lock_timeout, 0, 0});
+    s.result.results = static_cast<std::uint16_t>(s.request.operations);
+    return finish(s, h, Error::ok, wire::TxnState::open, true);
+  }
   NDB_PROBE("client.request_is_planned_again");
   if (refusal.error == Error::no_such_table && refusal.view == context_.catalog->view) s.request.missed_tables++;
   s.locked_parents.clear();
@@ -179,7 +203,8 @@ void Transactions::search(Slot& s, Handle h) {
     s.searches.reset();
   }
   make_ready(s, h);
-  if (error == Error::no_such_table || error == Error::no_such_index) error = Error::stale_view;
+  if (error == Error::no_such_table || error == Error::no_such_index)
+    error = s.plan->avoid_directories() ? Error::ok : Error::stale_view;
   error == Error::ok ? follow_plan(s, h) : end_with(s, h, error);
 }
 

@@ -91,6 +91,8 @@ struct ScanOptions {
   bool allows_moved_rows = false;
   // Of a range: data nodes may leave out the rows that other transactions have locked.
   std::optional<wire::SkipLocked> skip_locked{};
+  // Without a range: all rows that pass the filter are in this bucket, so no other fragment is asked.
+  std::optional<std::uint16_t> bucket{};
 };
 
 // ---- snapshots

@@ -48,6 +48,10 @@ void Alterations::step(Time now, Member& member, const Leader& leader, Drains& d
       continue;
     if (!is_complete || awaits_sql_servers(*c, job) || (!s.asked.none() && member.proposing(s.asked))) continue;
     const meta::AdvanceAlteration next{id, job.view};
+    if (!job.directories.empty() && job.phase <= meta::Phase::doubling) {  // it only waits for the older writers
+      leader.barrier_reached(*c, job.view) ? propose(now, member, s, next) : drains.watch_job(now, job, 0);
+      continue;
+    }
     if (!drains.admit(now, {{}, 0, next})) continue;
     // Later, the nodes abort the transactions that matter and that no drain has waited for.
     if (job.phase > meta::Phase::doubling || leader.barrier_reached(*c, job.view)) propose(now, member, s, next);

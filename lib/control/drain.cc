@@ -15,7 +15,8 @@ constexpr Time kTimeToAbort = 2 * kSecond;
 Drain::Drain(std::uint64_t id, meta::Disruption disruption, Time now)
     : order_{.id = id, .gate = Gate::sealed, .scope = std::move(disruption.scope), .work = std::move(disruption.work)},
       began_(now),
-      closed_at_(now) {}
+      closed_at_(now),
+      is_patient_(disruption.is_patient) {}
 
 void Drain::begin_round(Time now, Gate gate) {
   NDB_CHECK(!is_granted_ || gate == Gate::open);
@@ -41,12 +42,12 @@ void Drain::step(Time now, Time timeout, const std::optional<wire::DrainReport>&
     if (order_.gate != Gate::open && closed_for > kLongestClosure + 2 * kTimeToAbort) begin_round(now, Gate::open);
     return;
   }
-  const bool is_overdue = now - began_ >= timeout;
+  const bool is_overdue = !is_patient_ && now - began_ >= timeout;
   if (is_overdue && timeout < order_.age_limit) return limit_age(now, timeout);
   if (closed_for >= patience_) {
     if (!is_overdue || patience_ < kLongestClosure) {
       NDB_PROBE("control.drain_opens_again");
-      patience_ = std::min(kPatienceGrowth * patience_, kLongestClosure);
+      if (!is_patient_) patience_ = std::min(kPatienceGrowth * patience_, kLongestClosure);
       return begin_round(now, Gate::open);
     }
     if (kLongestClosure < order_.age_limit) return limit_age(now, kLongestClosure);

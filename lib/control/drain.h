@@ -31,6 +31,7 @@ class Drain {
   wire::DrainOrder order_;
   Time began_, closed_at_;
   Time patience_ = wire::kBriefTransaction;
+  bool is_patient_;  // as in meta::Disruption
   bool is_granted_ = false;
 };
 

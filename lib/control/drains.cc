@@ -51,7 +51,8 @@ std::vector<wire::DrainOrder> Drains::orders_of_stalled_jobs(Time now) {
     wire::DrainOrder order{.id = watched.order, .work = fmt::format("job {}", id)};
     order.scope.tables = job.alters() ? std::vector{job.table} : std::vector(job.tables.begin(), job.tables.end());
     std::ranges::sort(order.scope.tables);
-    if (stalled_for >= timeout_) order.age_limit = timeout_;
+    const bool is_patient = job.alters() && !job.directories.empty();
+    if (stalled_for >= timeout_ && !is_patient) order.age_limit = timeout_;
     orders.push_back(std::move(order));
   }
   return orders;

@@ -18,7 +18,8 @@ class Drains {
   // Whether the command may be proposed now. If not, ask again in every step; its drain ends when nobody does.
   bool admit(Time now, const meta::Command& command);
   // In every step while a job goes through the rows of its tables. If `rows` stands still, the job may wait for a
-  // lock, so the users of the tables are named, and ended after the timeout. The gate stays open.
+  // lock, so the users of the tables are named, and ended after the timeout. The gate stays open. The job of an
+  // automatic directory ends none.
   void watch_job(Time now, const meta::Job& job, std::uint64_t rows);
   void on_reports(Time now, NodeId from, const wire::DrainReports& reports);
 

@@ -4,6 +4,7 @@
 
 #include "base/probe.h"
 #include "control/index_watch.h"
+#include "meta/automatic_directories.h"
 #include "meta/new_fragments.h"
 
 namespace ndb::control {
@@ -59,7 +60,7 @@ void Driver::step(Time now, Member& member, const Leader& leader, Drains& drains
   const meta::Job* job = catalog->next_job_to_run();
   if (job == nullptr || (!asked_.none() && member.proposing(asked_))) return;
   if (job->tables.empty()) {
-    next_tables(now, *catalog, *job, leader, member, out);
+    next_tables(now, *catalog, *job, leader, member, drains, out);
     return;
   }
   if (job->leader_number != catalog->leader_number) return;
@@ -122,12 +123,14 @@ bool Driver::may_switch(const meta::Catalog& c, const meta::Job& job, const Lead
 
 // Starts to move the next tables of a queue, but only when all groups really serve, not just by the catalog.
 void Driver::next_tables(Time now, const meta::Catalog& catalog, const meta::Job& job, const Leader& leader,
-                         Member& member, env::Outbox& out) {
+                         Member& member, Drains& drains, env::Outbox& out) {
   rows_copied_ = 0;
-  if (job.pace.paused) return;
+  const bool changes_directories = job.queue.empty() && !job.directories.empty();
+  if (job.pace.paused || (changes_directories && directory_job(catalog) != nullptr)) return;
   if (!leader.all_groups_serve(now, catalog)) return out.wake_at(now + limits::kLease);
   meta::Command c;
   c.body = meta::ContinueReorg{job.id};
+  if (changes_directories && !drains.admit(now, c)) return;
   asked_ = member.propose(now, std::move(c));
 }
 

@@ -66,7 +66,7 @@ class Driver {
   const Done& reported(const meta::Catalog& c, const meta::Job& job);
   bool may_switch(const meta::Catalog& c, const meta::Job& job, const Leader& leader);
   void next_tables(Time now, const meta::Catalog& catalog, const meta::Job& job, const Leader& leader, Member& member,
-                   env::Outbox& out);
+                   Drains& drains, env::Outbox& out);
   void give_up(Time now, const meta::Catalog& catalog, const meta::Group& lost, const Leader& leader, Member& member,
                env::Outbox& out);
 

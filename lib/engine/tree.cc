@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
+#include <set>
 
 #include "base/check.h"
 #include "base/prefetch.h"
+#include "base/prng.h"
 #include "base/work.h"
 
 namespace ndb::store {
@@ -242,6 +245,7 @@ bool Tree::revive(Leaf& in, unsigned at, Bytes key, RowRef row) {
 
 bool Tree::insert(Bytes key, RowRef row) {
   work::add(kEntryUnits);
+  changes_++;
   if (rows_ == 0 && (root_.leaf = new_leaf(kLeastRoom, Leaf::prefix_for(key, key))) == 0) return false;
   Path path = path_to({key, true});
   Leaf* in = &leaf(*path.leaf);
@@ -289,6 +293,7 @@ void Tree::replace(Bytes key, RowRef row, RowRef by) {
 
 void Tree::erase(Bytes key, RowRef row) {
   work::add(kEntryUnits);
+  changes_++;
   NDB_CHECK(rows_ != 0);
   Path path = path_to({key, true});
   Leaf& in = leaf(*path.leaf);
@@ -472,6 +477,29 @@ std::vector<double> Tree::variety(std::uint64_t seed) const {
     of[c] = std::max(of[c], static_cast<double>(different[c]) / static_cast<double>(pairs));
   }
   return of;
+}
+
+// A row that is drawn twice counts once, and a value that is drawn once counts as rare.
+double Tree::largest_share(std::uint64_t seed) const {
+  constexpr std::size_t kPlaces = 64;
+  work::add(2 * kPlaces);
+  Prng prng(seed);
+  std::set<RowRef> drawn;
+  std::map<std::string, std::size_t> repeats;
+  std::size_t most = 0;
+  SortBuffer buffer;
+  for (std::size_t i = 0; i < kPlaces && rows_ != 0; i++) {
+    Path path;
+    path.descend(&root_, [&](const InnerNode& node) { return static_cast<unsigned>(prng.below(node.size())); });
+    const Leaf& in = leaf(*path.leaf);
+    if (in.count() == 0) continue;
+    const RowRef row = in.entries()[prng.below(in.count())].row;
+    if (!drawn.insert(row).second) continue;
+    const Bytes value = order_->beginning(image_of(row), 1, buffer);
+    if (order_->nullable(0) && value.size() == 1) continue;
+    most = std::max(most, repeats[std::string(value)]++);
+  }
+  return most == 0 ? 0 : static_cast<double>(most) / static_cast<double>(drawn.size());
 }
 
 }  // namespace ndb::store

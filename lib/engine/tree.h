@@ -81,11 +81,14 @@ class Tree {
   // For each column, how many different values the rows have in it and in the columns before it, in proportion to their
   // number. Exact for few values, else an estimate from places that are drawn with the seed. 50 us a column.
   std::vector<double> variety(std::uint64_t seed) const;
+  // The share of the rows that have the most common value in the first column, NULL apart. An estimate like the above.
+  double largest_share(std::uint64_t seed) const;
 
   std::uint64_t rows() const noexcept { return rows_; }    // with the stale entries
   std::uint64_t bytes() const noexcept { return bytes_; }  // of the leaves
   unsigned height() const noexcept;
   std::uint64_t rows_read() const noexcept { return rows_read_; }  // to compare entries
+  std::uint64_t changes() const noexcept { return changes_; }      // calls of insert() and erase()
 
  private:
   using Entry = Leaf::Entry;
@@ -135,6 +138,7 @@ class Tree {
   mutable Subtree root_;  // readers and writers share Path
   std::uint64_t rows_ = 0;
   std::uint64_t bytes_ = 0;
+  std::uint64_t changes_ = 0;
   mutable std::uint64_t rows_read_ = 0;
   bool may_be_stale_ = false;
 };

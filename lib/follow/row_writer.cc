@@ -139,7 +139,7 @@ void RowWriter::begin(client::ClientMachine& m) {
   for (std::size_t operations = 0, bytes = 0;
        end_ < writes_.size() && operations < operations_max_ && bytes < kTransactionBytes; end_++) {
     const meta::Table& t = *writes_[end_].row->route->table;
-    operations += 1 + t.unique.size() + t.global_indexes();
+    operations += 1 + t.unique.size() + t.directories();
     bytes += writes_[end_].row->key.size() + writes_[end_].row->image.size();
   }
   handle_ = m.open(0, client::Intent::replay);

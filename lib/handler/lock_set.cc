@@ -226,18 +226,16 @@ Result<LockSet::RowsOfRange> LockSet::try_lock_rows(const client::Table& table, 
   return locked;
 }
 
-Result<std::vector<bool>> LockSet::try_lock_ranges(const client::Table& table,
-                                                   std::span<const client::RangeOptions> ranges, client::Lock lock) {
+Result<LockSet::Checksums> LockSet::try_lock_ranges(const client::Table& table,
+                                                    std::span<const client::RangeOptions> ranges, client::Lock lock) {
   x_.begin();
   if (Failure f = flush_for_locks()) return f;
-  const auto checksums = x_.client().lock_ranges_until_conflict(table, ranges, lock);
-  if (!checksums) return checksums.failure();
-  std::vector<bool> locked;
-  for (const std::optional<std::uint64_t>& checksum : *checksums) {
-    if (checksum && has_buffer()) report(table, {{}, lock, {}, ranges[locked.size()], *checksum});
-    locked.push_back(checksum.has_value());
+  Result<Checksums> checksums = x_.client().lock_ranges_until_conflict(table, ranges, lock);
+  if (!checksums || !has_buffer()) return checksums;
+  for (std::size_t i = 0; i < ranges.size(); i++) {
+    if (const std::optional<std::uint64_t>& sum = (*checksums)[i]) report(table, {{}, lock, {}, ranges[i], *sum});
   }
-  return locked;
+  return checksums;
 }
 
 bool LockSet::awaits_writers(Locking locking) const {

@@ -58,10 +58,11 @@ class LockSet {
   // As client::Transaction::try_lock_rows(). Only the rows that are wanted stay locked, and are returned.
   Result<RowsOfRange> try_lock_rows(const client::Table& table, const client::RangeOptions& range, Locking locking,
                                     const std::function<bool(Bytes image)>& is_wanted);
-  // In one round trip, without waiting. False: that one is not locked, and its owner has to wait for it alone.
-  Result<std::vector<bool>> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
-                                            client::Lock lock);
-  // As those of client::Transaction. REQUIRES for the last two: awaits_writers().
+  // In one round trip, without waiting. No checksum: that one is not locked, and its owner has to wait for it alone.
+  using Checksums = std::vector<std::optional<std::uint64_t>>;
+  Result<Checksums> try_lock_ranges(const client::Table& table, std::span<const client::RangeOptions> ranges,
+                                    client::Lock lock);
+  // As those of client::Transaction. REQUIRES for the last two: can_try_locks().
   bool awaits_writers(Locking locking) const;
   Failure await_writers(const client::Table& table, const std::optional<client::RangeOptions>& range,
                         client::Wait wait);

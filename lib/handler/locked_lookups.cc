@@ -1,6 +1,8 @@
 #include "handler/locked_lookups.h"
 
 #include "client/constraints/unique_key.h"
+#include "handler/directory_locks.h"
+#include "store/filter.h"
 
 namespace ndb::handler {
 namespace {
@@ -70,7 +72,7 @@ std::vector<client::RangeOptions> ranges_of(const client::Table& table, const cl
 
 Result<FoundRows> lock_ranges_then_read(Transaction& x, const client::Table& table, const client::Lookups& lookups,
                                         std::span<const std::string> keys, Locking locking) {
-  const Result<std::vector<bool>> locked =
+  const Result<LockSet::Checksums> locked =
       x.locks().try_lock_ranges(table, ranges_of(table, lookups, keys), locking.lock);
   if (!locked) return locked.failure();
   Result<FoundRows> found = x.read_view().newest().look_up(lookups, keys);
@@ -113,6 +115,25 @@ Result<FoundRows> read_then_lock_rows(Transaction& x, const client::Table& table
   return found;
 }
 
+// Empty: the index has no directory that can serve these keys.
+Result<FoundRows> lock_in_directory(Transaction& x, const client::Table& table, const client::Access& access,
+                                    std::span<const std::string> keys, Locking locking) {
+  const Result<store::Filter> filter = store::Filter::parse(access.filter, table.shape());
+  if (!filter) return FoundRows();
+  const auto locked = lock_values(x, table, table.orders()[access.index]->id(), keys, locking,
+                                  [&](Bytes image) { return filter->matches(image); });
+  if (!locked) return locked.failure();
+  FoundRows found(locked->size());
+  for (std::size_t i = 0; i < found.size(); i++) {
+    const LockedValue& value = (*locked)[i];
+    if (!value.rows || value.lacks_own_rows) continue;  // the answer may outlast the transaction's change
+    Writer rows;
+    for (const std::string& image : *value.rows) rows.bytes32(image);
+    found[i] = rows.view();
+  }
+  return found;
+}
+
 Result<FoundRows> lock_by_access(Transaction& x, const client::Table& table, const client::Lookups& lookups,
                                  std::span<const std::string> keys, Locking locking) {
   const client::Access& access = lookups.access();
@@ -122,6 +143,8 @@ Result<FoundRows> lock_by_access(Transaction& x, const client::Table& table, con
   if (locking.wait == client::Wait::skip) return FoundRows(keys.size());
   locking.wait = client::Wait::refuse;
   if (access.way == client::Access::unique) return lock_unique_keys(x, table, access.index, keys, locking);
+  Result<FoundRows> found = lock_in_directory(x, table, access, keys, locking);
+  if (!found || !found->empty()) return found;
   return (x.locks_ranges() ? lock_ranges_then_read : read_then_lock_rows)(x, table, lookups, keys, locking);
 }
 
@@ -136,7 +159,8 @@ Failure withhold_changed(Transaction& x, const client::Table& table, client::Acc
                          std::span<const std::string> keys, FoundRows& found) {
   const bool is_filtered = !std::exchange(access.filter, {}).empty();
   const client::Lookups lookups(x.cluster(), table, access);
-  const Result<FoundRows> then = x.read_view().committed().look_up(lookups, keys);
+  access.uses_directory = true;  // a snapshot has each commit whole
+  const Result<FoundRows> then = x.read_view().committed().look_up({x.cluster(), table, access}, keys);
   if (!then) return then.failure();
   const Result<FoundRows> now = is_filtered ? x.read_view().newest().look_up(lookups, keys) : found;
   if (!now) return now.failure();

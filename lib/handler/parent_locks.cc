@@ -2,6 +2,7 @@
 
 #include "client/constraints/key_values.h"
 #include "client/reads/index_range.h"
+#include "handler/directory_locks.h"
 
 namespace ndb::handler {
 namespace {
@@ -21,6 +22,8 @@ Failure lock_parent_range(Transaction& x, const client::Table& parent, const met
     const Error e = set_range(store::SortOrder(*index, parent.shape()), values, {}, {}, &range.emplace());
     if (e != Error::ok) return {};  // no row can have these values
   }
+  const Result<LockSet::RowsOfRange> rows = lock_value(x, parent, range, {.lock = client::Lock::shared});
+  if (!rows || *rows) return rows.failure();
   return x.locks().lock_range(parent, range, {.lock = client::Lock::shared}).failure();
 }
 

@@ -4,10 +4,12 @@
 
 namespace ndb::handler {
 
-Failure RangeConflicts::open(const std::optional<client::RangeOptions>& range) {
+Failure RangeConflicts::open(const client::ScanOptions& locked) {
+  const std::optional<client::RangeOptions>& range = locked.range;
   NDB_CHECK(range.has_value() == (order_ != nullptr));
-  if (Failure failure = start(then_, x_.read_view().committed(), range)) return failure;
-  if (Failure failure = start(now_, x_.read_view().newest(), range)) return failure;
+  if (Failure failure = start(then_, x_.read_view().committed(), {.range = range})) return failure;
+  const client::ScanOptions newest{.range = range, .uses_directory = locked.uses_directory};
+  if (Failure failure = start(now_, x_.read_view().newest(), newest)) return failure;
   if (range) {
     const meta::Table& definition = table_.definition();
     descends_ = range->descending;
@@ -22,9 +24,7 @@ Failure RangeConflicts::open(const std::optional<client::RangeOptions>& range) {
   return new_sum.failure();
 }
 
-Failure RangeConflicts::start(Side& side, const CommittedRows& rows, const std::optional<client::RangeOptions>& range) {
-  client::ScanOptions options{.range = range};
-  options.uses_directory = false;
+Failure RangeConflicts::start(Side& side, const CommittedRows& rows, client::ScanOptions options) {
   options.allows_moved_rows = true;
   Result<client::Scan> scan = rows.scan(table_, options);
   if (!scan) return scan.failure();

@@ -14,9 +14,9 @@ class RangeConflicts {
   RangeConflicts(Transaction& x, const client::Table& table, const store::SortOrder* order, Locking locking)
       : x_(x), table_(table), order_(order), locking_{locking.lock, locking.wait} {}
 
-  Failure open(const std::optional<client::RangeOptions>& range);
-  Failure check_through(Bytes image);  // the scan returns this row
-  Failure check_rest();                // the scan has ended
+  Failure open(const client::ScanOptions& locked);  // only its range counts, and whether it uses a directory
+  Failure check_through(Bytes image);               // the scan returns this row
+  Failure check_rest();                             // the scan has ended
 
  private:
   struct Side {
@@ -26,7 +26,7 @@ class RangeConflicts {
     std::string place;
   };
 
-  Failure start(Side& side, const CommittedRows& rows, const std::optional<client::RangeOptions>& range);
+  Failure start(Side& side, const CommittedRows& rows, client::ScanOptions options);
   Failure advance(Side& side);
   Result<std::uint64_t> sum_of_rest(Side& side);
   bool precedes(Bytes a, Bytes b) const { return descends_ ? a > b : a < b; }

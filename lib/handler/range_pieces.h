@@ -11,22 +11,25 @@ namespace ndb::handler {
 class RangePieces {
  public:
   // `order`: of the range. Null: all of it is one piece. The first two have to outlive it.
-  RangePieces(Transaction& x, const client::Table& table, client::ScanOptions options, const store::SortOrder* order);
+  RangePieces(Transaction& x, const client::Table& table, client::ScanOptions options, const store::SortOrder* order,
+              bool may_use_directory);
 
   bool at_end() const { return at_end_; }
-  // Returns the scan of that piece, which is needless if its rows have come with the lock.
+  // Returns the scan of that piece, which is needless if its rows have come with the lock. It uses the index's
+  // directory only if the lock is there.
   Result<client::ScanOptions> lock_next(Locking locking, LockSet::RowsOfRange* rows = nullptr);
   Bytes reached() const { return reached_; }  // the last sort key of that piece. REQUIRES: !at_end()
 
  private:
   Failure look_ahead();
   std::pair<client::ScanOptions, client::ScanOptions> split() const;  // into that piece and the rest
-  Result<LockSet::RowsOfRange> lock(const client::ScanOptions& piece, Locking locking);
+  Result<LockSet::RowsOfRange> lock(client::ScanOptions& piece, Locking locking);
 
   Transaction& x_;
   const client::Table& table_;
   client::ScanOptions rest_;
   const store::SortOrder* order_;
+  const bool may_use_directory_;
   std::uint32_t rows_;  // in the next piece
   std::string reached_;
   bool is_first_ = true;

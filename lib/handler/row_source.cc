@@ -333,6 +333,7 @@ Failure RowSource::hand_out(SortedRows rows) {
 Failure RowSource::set_options(client::ScanOptions options, bool sorted) {
   nothing();
   options_ = std::move(options);
+  may_use_directory_ = options_.uses_directory;
   if (locks()) options_.uses_directory = false;
   filter_.reset();
   order_ = nullptr;
@@ -356,7 +357,7 @@ Failure RowSource::scan(client::ScanOptions options, bool sorted) {
   if (locks() && x_.locks_ranges() && locking_.wait != client::Wait::skip) {
     Result<client::ScanOptions> rest = skip_shadowed_prefix(true);
     if (!rest) return rest.failure();
-    pieces_.emplace(x_, table_, std::move(*rest), locking_.to_end || !sorted_ ? nullptr : order_);
+    pieces_.emplace(x_, table_, std::move(*rest), locking_.to_end || !sorted_ ? nullptr : order_, may_use_directory_);
     open_own_rows();
     piece_ = 0;
     if (Failure f = scan_next_piece()) return f;
@@ -396,14 +397,14 @@ Failure RowSource::start_scan() {
   if (!goes_by_pieces) return goes_by_pieces.failure();
   open_own_rows();
   if (*goes_by_pieces) {
-    pieces_.emplace(x_, table_, std::move(*rest), order_);
+    pieces_.emplace(x_, table_, std::move(*rest), order_, may_use_directory_);
     return scan_next_piece();
   }
   auto s = committed_.scan(table_, *rest);
   if (!s) return s.failure();
   scan_.emplace(std::move(*s));
   scan_over_ = false;
-  return compare_with_snapshot(rest->range);
+  return compare_with_snapshot(*rest);
 }
 
 Failure RowSource::next() {
@@ -490,10 +491,10 @@ Failure RowSource::check_locked(Bytes key, Bytes image) {
   return locking_.ignores_snapshot ? Failure{} : x_.read_view().check_locked(table_, key, image);
 }
 
-Failure RowSource::compare_with_snapshot(const std::optional<client::RangeOptions>& range) {
+Failure RowSource::compare_with_snapshot(const client::ScanOptions& locked) {
   if (!locks() || !x_.locks_ranges() || x_.read_view().conflicts() == nullptr || locking_.ignores_snapshot) return {};
   auto conflicts = std::make_unique<RangeConflicts>(x_, table_, order_, locking_);
-  if (Failure f = conflicts->open(range)) return f;
+  if (Failure f = conflicts->open(locked)) return f;
   conflicts_ = std::move(conflicts);
   return {};
 }

@@ -103,7 +103,7 @@ class RowSource {
   Result<bool> lock_while_reading();
   void take_locked(const std::vector<std::string>& images);
   Result<bool> next_committed(Bytes* image);
-  Failure compare_with_snapshot(const std::optional<client::RangeOptions>& range);
+  Failure compare_with_snapshot(const client::ScanOptions& locked);
   Failure check_locked(Bytes key, Bytes image);
   Failure check_scanned_row();
   Failure check_end_of_range();
@@ -178,6 +178,7 @@ class RowSource {
   std::string one_;
   Bytes image_;
   bool sorted_ = false;
+  bool may_use_directory_ = false;  // for locks; the scans that follow other locks ask every fragment
   bool scan_over_ = true;
   bool seeks_successors_ = false;  // the scan has returned no row, and may start again
   bool counting_ = false;

@@ -1,4 +1,5 @@
 // The scans of a RowSource that lock their range, or all its rows, before they return the first one.
+#include "handler/directory_locks.h"
 #include "handler/row_source.h"
 
 namespace ndb::handler {
@@ -17,7 +18,7 @@ Failure RowSource::scan_next_piece() {
     scan_.emplace(std::move(*s));
     scan_over_ = false;
   }
-  return compare_with_snapshot(piece->range);
+  return compare_with_snapshot(*piece);
 }
 
 // For a scan whose owner may stop before it reaches them. One without an order has no row that it must reach.
@@ -32,8 +33,10 @@ Result<bool> RowSource::may_meet_writers(const std::optional<client::RangeOption
 Result<bool> RowSource::lock_while_reading() {
   if (!options_.range) return false;
   const Locking locking{.lock = locking_.lock, .provisional = locking_.provisional};
-  const Result<LockSet::RowsOfRange> locked =
-      x_.locks().try_lock_rows(table_, *options_.range, locking, [&](Bytes image) { return matches(image); });
+  const IsWanted is_wanted = [&](Bytes image) { return matches(image); };
+  Result<LockSet::RowsOfRange> locked = LockSet::RowsOfRange();
+  if (may_use_directory_) locked = lock_value(x_, table_, options_.range, locking, is_wanted);
+  if (locked && !*locked) locked = x_.locks().try_lock_rows(table_, *options_.range, locking, is_wanted);
   if (!locked) return locked.failure();
   const LockSet::RowsOfRange& rows = *locked;
   if (!rows) return false;

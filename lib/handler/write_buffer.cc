@@ -10,9 +10,8 @@ namespace {
 void add_to_footprint(const Write& write, Footprint* footprint) {
   constexpr std::size_t kWordBytes = 6, kHiddenRowBytes = 48;
   const meta::Table& table = write.table->rows().definition();
-  const auto directories = std::ranges::count(table.ordered, true, &meta::OrderedIndex::global);
   const std::size_t words = table.fulltext.size() * write.image.size() / kWordBytes;
-  const std::size_t hidden_rows = table.unique.size() + static_cast<std::size_t>(directories) + words;
+  const std::size_t hidden_rows = table.unique.size() + table.directories() + words;
   const std::size_t copies = 1 + table.copies.size();
   footprint->rows += copies + hidden_rows;
   footprint->bytes += copies * write.image.size() + hidden_rows * kHiddenRowBytes;

@@ -182,6 +182,15 @@ struct Destinations : std::shared_ptr<const std::vector<Destination>> {
 // Node groups get buckets in proportion to these (meta/weights.h).
 using Weights = std::map<GroupId, std::uint64_t>;
 
+// An ordered index gets an automatic directory, or loses it (meta/directory_table.h).
+struct DirectoryChange {
+  TableId table = 0;
+  std::uint64_t index = 0;  // OrderedIndex::id
+  bool adds = false;
+  bool is_begun = false;  // an alteration has been started for it
+  friend bool operator==(const DirectoryChange&, const DirectoryChange&) = default;
+};
+
 // A reorganisation takes its tables through the phases in lots of limits::kLotTables.
 struct Job {
   std::uint64_t id = 0;
@@ -213,6 +222,8 @@ struct Job {
   std::vector<TableId> retired;  // dropped at its end; after a rebuild the old version is the first
   bool spreads = false;          // its tables were built where there was room, so a reorganisation follows it
   Destinations destinations{};   // of an active reorganisation
+  // What an active reorganisation has yet to do behind its last lot; the one that an alteration does for it.
+  std::vector<DirectoryChange> directories{};
   bool alters() const { return kind == JobKind::alter && active(); }
   bool active() const { return state == JobState::running || state == JobState::waiting; }
   friend bool operator==(const Job&, const Job&) = default;
@@ -358,6 +369,7 @@ const Group* lost_target(const Catalog& c);
 std::string lost_target_text(const Group& g);
 // Fragments that a new table gets on this group: by default, replicas for each worker that every member has.
 std::uint32_t fragments_on(const Catalog& c, const Group& g, Balance balance = {});
+bool has_table_lock(const Catalog& c, const std::string& table);
 bool being_drained(const Catalog& c, GroupId g);  // it is leaving, or an active job drains it
 // Those that should each have a copy of this table.
 std::vector<GroupId> groups_for_copies(const Catalog& c, const Table& t, const std::vector<GroupId>& drain);

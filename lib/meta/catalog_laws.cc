@@ -45,7 +45,7 @@ bool indexes_hold(const Catalog& c, const Table& t) {
     if (hidden == nullptr || !is_word_table(*hidden) || hidden->columns != word_table(t, i).columns) return false;
   }
   for (const OrderedIndex& i : t.ordered) {
-    if (!i.global) continue;
+    if (!i.has_directory()) continue;
     const Table* hidden = c.table(i.directory);
     if (hidden == nullptr || !is_directory(*hidden) || hidden->columns != directory_table(t, i).columns) return false;
   }

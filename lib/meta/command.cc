@@ -1,5 +1,6 @@
 #include "meta/command.h"
 
+#include "meta/automatic_directories.h"
 #include "meta/codec/catalog_codec.h"
 #include "meta/codec/codec.h"
 #include "meta/destinations.h"
@@ -173,8 +174,10 @@ void put(Writer& w, const StartReorg& x) {
     count(w, x.tables.size());
     for (const std::string& name : x.tables) w.bytes32(name);
   }
-  if (x.pace != Pace{} || x.destinations) put(w, x.pace);
-  if (x.destinations) meta::encode(w, x.destinations);
+  const bool has_plan = x.destinations || !x.directories.empty();
+  if (x.pace != Pace{} || has_plan) put(w, x.pace);
+  if (has_plan) meta::encode(w, x.destinations);
+  if (!x.directories.empty()) meta::encode(w, x.directories);
 }
 void take(Reader& r, StartReorg* x) {
   x->tables.clear();
@@ -191,6 +194,7 @@ void take(Reader& r, StartReorg* x) {
   }
   if (r.left() > 0) take(r, &x->pace);
   if (r.left() > 0) meta::decode(r, &x->destinations);
+  if (r.left() > 0) meta::decode(r, &x->directories);
 }
 
 void put(Writer& w, const AdvanceReorg& x) {

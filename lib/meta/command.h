@@ -104,7 +104,8 @@ struct StartReorg {
   std::uint64_t rows_to_move = 0;
   Pace pace;
   Spread spread = Spread::workers;
-  Destinations destinations{};  // from kLevelWithPlacement on
+  Destinations destinations{};                 // from kLevelWithPlacement on
+  std::vector<DirectoryChange> directories{};  // from kLevelWithAutomaticDirectories on
 };
 // Changes the pace of an active job; what is not given stays.
 struct ChangePace {
@@ -119,7 +120,8 @@ struct AdvanceReorg {
   Phase phase = Phase::none;
   std::uint64_t rows_moved = 0;
 };
-// The driver begins with the next tables of the next job. Every target group has a member that serves.
+// The driver begins with the next tables of the next job, or with its next directory. Every target group has a member
+// that serves.
 struct ContinueReorg {
   std::uint64_t job = 0;
 };

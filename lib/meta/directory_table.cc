@@ -52,9 +52,15 @@ Failure check_global_indexes(const Table& t) {
   return {};
 }
 
+bool has_valid_directory(const Table& t, const OrderedIndex& index) {
+  const Table directory = directory_table(t, index);
+  return !definition::check_columns(directory) && !definition::check_keys(directory);
+}
+
 TableId kept_directory(const Table& old, const OrderedIndex& index) {
-  const auto same = std::ranges::find(old.ordered, index.as_defined(), &OrderedIndex::as_defined);
-  return same == old.ordered.end() ? 0 : same->directory;
+  const auto same = std::ranges::find(old.ordered, index.name, &OrderedIndex::name);
+  if (same == old.ordered.end() || same->parts != index.parts) return 0;
+  return index.has_directory() ? same->directory : 0;
 }
 
 }  // namespace ndb::meta

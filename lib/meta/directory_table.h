@@ -1,5 +1,6 @@
-// The hidden table of a global index, its *directory*. It tells which fragments hold the rows with a value, and these
-// then answer from their own ordered indexes. It has a row for each row whose first indexed column is not null:
+// The hidden table of a global index, its *directory*; other indexes may get one, too (automatic_directories.h). It
+// tells which fragments hold the rows with a value, and these then answer from their own ordered indexes. It has a row
+// for each row whose first indexed column is not null:
 //
 //   $value   the hash of that column's sort key. It alone places the row, so a look-up asks one fragment
 //   $entry   a shorter hash for each further column, and then the u16 bucket of the owner's row
@@ -18,7 +19,8 @@ inline constexpr std::size_t kGlobalIndexesMax = 8;
 Table directory_table(const Table& t, const OrderedIndex& index);  // without id and distribution
 bool is_directory(const Table& t);
 Failure check_global_indexes(const Table& t);  // REQUIRES: its columns and its other keys are valid
-// The directory in `old` of a global index with the same name and columns, or 0.
+bool has_valid_directory(const Table& t, const OrderedIndex& index);  // whatever its name is
+// The directory in `old` of an index with the same name and columns, if this one has a directory, too; or 0.
 TableId kept_directory(const Table& old, const OrderedIndex& index);
 
 }  // namespace ndb::meta

@@ -71,6 +71,7 @@ Disruption of_tables(const CommandBody& body, const Catalog& before, const Catal
   });
   std::ranges::sort(d.scope.tables);
   if (const auto* step = std::get_if<AdvanceReorg>(&body)) d.work = fmt::format("job {}", step->job);
+  if (const auto* step = std::get_if<ContinueReorg>(&body)) d.work = fmt::format("job {}", step->job);
   if (const auto* end = std::get_if<AbortReorg>(&body)) d.work = fmt::format("the cancellation of job {}", end->job);
   return d;
 }
@@ -96,9 +97,8 @@ bool is_used_alike(TableId table, const Catalog& before, const Catalog& after) {
 std::optional<Disruption> disruption_by(const Command& command, const Catalog& catalog) {
   const CommandBody& body = command.body;
   const bool is_of_group = is_command_of<NodeDown, NodeInSync, ChangeMembers, DropGroup>(body);
-  const bool is_of_tables =
-      is_command_of<StartReorg, AdvanceReorg, AbortReorg, AdvanceAlteration, AlterTable, RedefineTable, ChangeTable>(
-          body);
+  const bool is_of_tables = is_command_of<StartReorg, ContinueReorg, AdvanceReorg, AbortReorg, AdvanceAlteration,
+                                          AlterTable, RedefineTable, ChangeTable>(body);
   if (!is_of_group && !is_of_tables) return std::nullopt;
   Catalog after = catalog;
   const CommandResult result = apply(&after, catalog.version + 1, command);
@@ -108,6 +108,7 @@ std::optional<Disruption> disruption_by(const Command& command, const Catalog& c
   // A change of a definition waits for its table's transactions, as under one server's metadata lock.
   const bool moves_rows = is_of_group || is_command_of<StartReorg, AdvanceReorg, AbortReorg>(body);
   d.scope.allows_replays = moves_rows && catalog.feature_level >= kLevelWithReplays;
+  d.is_patient = is_command_of<ContinueReorg>(body);  // it removes a directory
   return d;
 }
 

@@ -14,7 +14,8 @@ bool keeps_branches(const Table& before, const Table* after);
 
 struct Disruption {
   wire::DrainScope scope;
-  std::string work;  // "the stop of node 2"
+  std::string work;         // "the stop of node 2"
+  bool is_patient = false;  // the work waits for as long as it takes, and aborts no transaction
 };
 // Nothing: the command is no planned work, would be refused, or disturbs no transaction.
 std::optional<Disruption> disruption_by(const Command& command, const Catalog& catalog);

@@ -13,6 +13,8 @@ inline constexpr std::uint8_t kLevelWithRenewal = 13;  // os/successor.h
 inline constexpr std::uint8_t kLevelWithOutages = 13;       // Node::outages, Node::last_generation
 inline constexpr std::uint8_t kLevelWithReplacements = 13;  // of members that run, or that have missed a restart
 
+inline constexpr std::uint8_t kLevelWithAutomaticDirectories = 13;  // OrderedIndex::automatic
+
 inline constexpr std::uint8_t kNewestLevel = 13;
 
 // No lower level is served, and no peer that knows only lower ones gets past the hello (control/level_gate.h).

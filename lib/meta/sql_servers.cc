@@ -28,13 +28,6 @@ SqlServer take_server(Reader& r) {
           r.u16(), r.u32(), r.u8()};
 }
 
-bool has_table_lock(const Catalog& c, const std::string& table) {
-  return std::ranges::any_of(c.locks, [&](const auto& entry) {
-    const TableLock& lock = entry.second;
-    return !lock.ended && !lock.is_named() && std::ranges::count(lock.tables, table, &LockedTable::name) != 0;
-  });
-}
-
 void put_holds(Writer& w, const std::map<Version, Hold>& holds) {
   codec::count(w, holds.size());
   for (const auto& [id, hold] : holds) {
@@ -57,12 +50,19 @@ void take_holds(Reader& r, std::map<Version, Hold>* holds) {
 
 }  // namespace
 
+bool has_table_lock(const Catalog& c, const std::string& table) {
+  return std::ranges::any_of(c.locks, [&](const auto& entry) {
+    const TableLock& lock = entry.second;
+    return !lock.ended && !lock.is_named() && std::ranges::count(lock.tables, table, &LockedTable::name) != 0;
+  });
+}
+
 bool is_held(const Catalog& c, const Job& job) {
   return std::ranges::any_of(c.sql_servers.holds, [&](const auto& hold) { return hold.second.job == job.id; });
 }
 
 bool is_switching(const Job& job) {
-  if (!job.alters() || job.copies || job.rows_pending) return false;
+  if (!job.alters() || job.copies || !job.directories.empty() || job.rows_pending) return false;
   return job.phase == Phase::switched || (job.phase == Phase::deciding && !job.pace.paused);
 }
 

@@ -198,7 +198,8 @@ struct FullTextIndex {
 
 // An ordered index: every replica of a fragment keeps one over its rows (engine/tree.h). It is made with its table, or
 // online: then the replicas build it in the background, and it is ready when all that count have done so
-// (IndexesReady). A *global* one also has a hidden table, which clients maintain (meta/directory_table.h).
+// (IndexesReady). A *global* one also has a hidden table, which clients maintain (meta/directory_table.h). So has one
+// to which a reorganisation has given an *automatic* directory, but that is no part of the definition.
 struct OrderedIndex {
   struct Part {
     std::uint16_t column = 0;
@@ -211,7 +212,9 @@ struct OrderedIndex {
   std::uint64_t id = 0;  // no other index of any table ever has it: the version of its creation, and its place in that
   bool ready = false;    // clients may read through it
   bool global = false;
-  TableId directory = 0;  // of a global one
+  TableId directory = 0;
+  bool automatic = false;  // never together with `global`
+  bool has_directory() const { return global || automatic; }
   OrderedIndex as_defined() const { return {.name = name, .parts = parts, .global = global}; }
   static constexpr unsigned kPlaceBits = 6;
   static constexpr std::uint64_t kHighPlace = std::uint64_t{1} << 61;  // in an id: one more bit of the place
@@ -348,10 +351,11 @@ struct Table {
   // Even an insert has consequences or conditions (client/constraints/write_plan.h).
   bool has_insert_rules() const {
     return !unique.empty() || !foreign.empty() || !checks.empty() || !copies.empty() || alteration.target ||
-           !fulltext.empty() || has_global_index();
+           !fulltext.empty() || has_directory();
   }
   std::size_t global_indexes() const;
-  bool has_global_index() const { return global_indexes() != 0; }
+  std::size_t directories() const;  // those of global indexes, and the automatic ones
+  bool has_directory() const { return directories() != 0; }
   bool has_rules() const { return has_insert_rules() || has_long_values() || !children.empty(); }
   bool has_long_values() const;
   // The number of the column that is the key of a table that was defined without one; -1: there is none.
@@ -368,14 +372,8 @@ struct Table {
   friend bool operator==(const Table&, const Table&) = default;
 };
 
-// Whether the two differ in their distributions at most.
-inline bool same_definition(const Table& a, const Table& b) {
-  return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique && a.ordered == b.ordered &&
-         a.foreign == b.foreign && a.checks == b.checks && a.side == b.side && a.revision == b.revision &&
-         a.database == b.database && a.local_name == b.local_name && a.comment == b.comment &&
-         a.first_number == b.first_number && a.collation == b.collation && a.on_disk == b.on_disk &&
-         a.tablespace == b.tablespace && a.fulltext == b.fulltext;
-}
+// Whether the two differ in their distributions and their automatic directories at most.
+bool same_definition(const Table& a, const Table& b);
 
 inline std::uint16_t bucket_of(std::uint64_t hash) {
   return static_cast<std::uint16_t>(static_cast<std::uint32_t>(hash) % limits::kBuckets);
@@ -436,7 +434,7 @@ bool needs_rebuild(const Table& from, const Table& to);  // rows change their sh
 std::uint64_t fingerprint(const Table& t);               // of what a user has defined
 
 // Format 1; 2 when the table has unique indexes or holds one; 3 when it has ordered indexes, added columns or defaults
-// that are the time; 4 when it has rules; 5 with a revision; 6 with details; 7 with a full-text index, a global index
+// that are the time; 4 when it has rules; 5 with a revision; 6 with details; 7 with a full-text index, a directory
 // or ForeignKey::to_index. A program that does not support them can read neither the table nor its catalog.
 //
 // `before`: the table in front of this one in the same bytes, if any; a map that both share is written once.

@@ -12,7 +12,7 @@ bool uses_unicode_14(const Table& t) {
 
 bool has_newest_format(const Table& t) {
   if (has_latest_format(t)) return true;
-  return uses_unicode_14(t) || !t.fulltext.empty() || t.has_global_index() ||
+  return uses_unicode_14(t) || !t.fulltext.empty() || t.has_directory() ||
          std::ranges::any_of(t.foreign, &ForeignKey::to_index);
 }
 

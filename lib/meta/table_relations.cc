@@ -26,6 +26,22 @@ std::size_t Table::global_indexes() const {
   return static_cast<std::size_t>(std::ranges::count_if(ordered, &OrderedIndex::global));
 }
 
+std::size_t Table::directories() const {
+  return static_cast<std::size_t>(std::ranges::count_if(ordered, &OrderedIndex::has_directory));
+}
+
+bool same_definition(const Table& a, const Table& b) {
+  const auto same_index = [](const OrderedIndex& x, const OrderedIndex& y) {
+    if (x.global && x.directory != y.directory) return false;
+    return x.name == y.name && x.parts == y.parts && x.id == y.id && x.ready == y.ready && x.global == y.global;
+  };
+  return a.id == b.id && a.name == b.name && a.columns == b.columns && a.unique == b.unique &&
+         std::ranges::equal(a.ordered, b.ordered, same_index) && a.foreign == b.foreign && a.checks == b.checks &&
+         a.side == b.side && a.revision == b.revision && a.database == b.database && a.local_name == b.local_name &&
+         a.comment == b.comment && a.first_number == b.first_number && a.collation == b.collation &&
+         a.on_disk == b.on_disk && a.tablespace == b.tablespace && a.fulltext == b.fulltext;
+}
+
 int Table::column(std::string_view column_name) const {
   const auto c = std::ranges::find_if(columns, [&](const Column& x) { return same_name(x.name, column_name); });
   return c == columns.end() ? -1 : static_cast<int>(c - columns.begin());
@@ -42,7 +58,7 @@ std::vector<TableId> Table::hidden() const {
   for (const UniqueIndex& u : unique) all.push_back(u.table);
   for (const FullTextIndex& i : fulltext) all.push_back(i.table);
   for (const OrderedIndex& i : ordered) {
-    if (i.global) all.push_back(i.directory);
+    if (i.has_directory()) all.push_back(i.directory);
   }
   if (side != 0) all.push_back(side);
   return all;

@@ -136,7 +136,7 @@ std::string cure_of(const meta::Table& t, const meta::OrderedIndex& index, std::
   };
   if (columns.empty() || is_within(t.distribution_key.empty() ? t.primary_key : t.distribution_key, columns)) return {};
   const auto serves_them = [&](const meta::OrderedIndex& i) {
-    return i.global && i.parts.front().column == columns.front();
+    return i.has_directory() && i.parts.front().column == columns.front();
   };
   if (std::ranges::any_of(t.ordered, serves_them)) return {};
   if (is_within(columns, t.primary_key)) return alter_statement(t, "PARTITION BY KEY", columns);

@@ -114,7 +114,7 @@ void start_as_planned(Context& context, Session& s, const Request& r, const Reor
   const view::Forecast forecast = plan.forecast([](const meta::Table&) { return false; });
   if (plan.moves_tables()) context.sizes.keep_forecast(context.seen->next_job, forecast.nodes);
   Json j;
-  if (!forecast.warnings.empty() || !forecast.large_keys.empty()) {
+  if (!forecast.warnings.empty() || !forecast.large_keys.empty() || !forecast.directories.empty()) {
     write_forecast(j.object(), plan, s);
     j.end_object();
   }

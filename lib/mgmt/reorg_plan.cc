@@ -149,8 +149,42 @@ ReorgPlan::ReorgPlan(const meta::Catalog& c, meta::StartReorg x, const Sizes& si
     }
   }
   const bool is_sampled = std::ranges::any_of(sizes, [](const auto& size) { return size.second.has_census; });
-  room_ = check_room(c, reports, demand(), is_sampled ? kDoubtOfSamples : 0, "the rows to move");
+  const Demand of_moves = demand();
+  room_ = check_room(c, reports, of_moves, is_sampled ? kDoubtOfSamples : 0, "the rows to move");
   if (!room_.refusal && command_.drain.empty() && adds_fragments_) room_.refusal = check_room_for_clients(room_);
+  if (!room_.refusal) plan_directories(requested, of_moves, reports);
+}
+
+// No move depends on a directory, so one that would leave a node little room is left out.
+void ReorgPlan::plan_directories(const std::vector<TableId>& requested, Demand demand, const LastReports& reports) {
+  constexpr std::uint64_t kFullPercent = 75;
+  const meta::Catalog& c = *catalog_;
+  directories_ = DirectoryPlan::make(c, requested, command_.drain, *sizes_);
+  meta::Weights memory;
+  double all_memory = 0;
+  for (const auto& [id, group] : c.groups) {
+    if (directories_.steps.empty() || std::ranges::contains(command_.drain, id)) continue;
+    all_memory += static_cast<double>(memory[id] = std::max<std::uint64_t>(memory_of_group(c, group, reports), 1));
+  }
+  for (PlannedDirectory& step : std::exchange(directories_.steps, {})) {
+    Demand with_step = demand;
+    for (const auto& [group, bytes] : memory) {
+      const Amount share{.bytes = static_cast<double>(step.forecast.bytes) * static_cast<double>(bytes) / all_memory};
+      step.change.adds ? with_step.take(group, share, 0) : with_step.free(group, share, 0);
+    }
+    Room room = check_room(c, reports, with_step, 0, "the directories");
+    const auto is_full = [](const view::NodeForecast& n) { return n.percent(n.memory_after) > kFullPercent; };
+    if (step.change.adds && std::ranges::any_of(room.nodes, is_full)) {
+      room_.warnings.push_back(
+          fmt::format("index '{}' of table '{}' gets no directory, because a node would be more than {} % full",
+                      step.forecast.index, step.forecast.table, kFullPercent));
+      continue;
+    }
+    demand = std::move(with_step);
+    room_.nodes = std::move(room.nodes);
+    command_.directories.push_back(step.change);
+    directories_.steps.push_back(std::move(step));
+  }
 }
 
 const TableSize& ReorgPlan::size_of(TableId table) const {
@@ -309,6 +343,8 @@ view::Forecast ReorgPlan::forecast(const MayRead& may_read) const {
   constexpr double kNamedShare = 1.0 / 16;  // of the bucket
   const meta::Catalog& c = *catalog_;
   view::Forecast all{room_.nodes, {}, room_.warnings};
+  for (const PlannedDirectory& step : directories_.steps) all.directories.push_back(step.forecast);
+  all.lacks_lookups = directories_.lacks_lookups;
   for (const auto& [id, group] : c.groups) {
     if (group.leaving && std::ranges::count(command_.drain, id) == 0)
       all.warnings.push_back(fmt::format("node group {} was drained, and gets rows again", id));
@@ -359,9 +395,10 @@ void ReorgPlan::write_table(text::Json& j, TableId table, bool with_moves) const
   }
   double most = 0;
   for (const auto& [group, bytes] : needed) most = std::max(most, bytes);
+  const bool changes_directory = std::ranges::contains(command_.directories, table, &meta::DirectoryChange::table);
   j.member("format_version", 1)
       .member("changed", false)
-      .member("would_change", !needed.empty())
+      .member("would_change", !needed.empty() || changes_directory)
       .member("table", t.name);
   view::write_json(j.name("groups_before"), groups_with_buckets(groups, route.before));
   view::write_json(j.name("groups_after"), groups_with_buckets(groups, route.after));

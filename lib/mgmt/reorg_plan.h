@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "mgmt/directory_plan.h"
 #include "mgmt/placer.h"
 #include "mgmt/room.h"
 #include "mgmt/table_names.h"
@@ -44,6 +45,7 @@ class ReorgPlan {
   std::map<Way, Amount> moves_of(TableId table) const;
   std::vector<double> base_changes(TableId table, const std::map<Way, Amount>& moves) const;
   Demand demand();
+  void plan_directories(const std::vector<TableId>& requested, Demand demand, const LastReports& reports);
   bool can_save_memory(const LastReports& reports) const;
 
   const meta::Catalog* catalog_;
@@ -54,6 +56,7 @@ class ReorgPlan {
   std::vector<Route> routes_;
   std::map<TableId, std::size_t> family_numbers_;
   std::vector<LargeBucket> large_;
+  DirectoryPlan directories_;
   bool moves_tables_ = false;
   bool adds_fragments_ = false;  // that get rows
   Room room_;

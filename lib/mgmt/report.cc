@@ -239,6 +239,7 @@ void write_job(Json& j, const meta::Job& job, const Progress& progress, const me
   progress.seconds_left != 0 ? j.value(progress.seconds_left) : j.null();
   j.member("rate", job.pace.rows_per_s).member("max_p99_us", job.pace.max_p99_us).member("paused", job.pace.paused);
   if (is_switching(job)) j.member("verified", true);
+  if (!job.directories.empty()) j.member("directories", job.directories.size());
   if (next != nullptr) j.member("next_table", next->name);
   j.member("error", static_cast<unsigned>(job.error)).member("detail", job.detail);
   j.end_object();
@@ -431,6 +432,16 @@ void read_fresh(std::string_view report, NodeId node, Fresh* fresh) {
   }
 }
 
+static void read_index_use(std::string_view word, Replica* r) {
+  IndexUse use;
+  const std::array figures{&use.index, &use.lookups, &use.rows, &use.changes, &use.thousandths};
+  const std::vector<std::string_view> digits = split_words(word.substr(word.find('=') + 1), ":");
+  if (digits.size() < figures.size() || r->index_uses.size() == 2 * limits::kOrderedIndexesMax) return;
+  for (std::size_t i = 0; i < figures.size(); i++)
+    std::from_chars(digits[i].data(), digits[i].data() + digits[i].size(), *figures[i]);
+  r->index_uses.push_back(use);
+}
+
 void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replicas>* tables) {
   for (std::string_view line : split_words(text, "\n")) {
     const std::size_t equal = line.find('=');
@@ -444,6 +455,7 @@ void read_replicas(std::string_view text, NodeId node, std::map<TableId, Replica
     const std::vector<std::string_view> words = split_words(line.substr(equal + 1), " ");
     for (std::size_t i = 0; i < words.size(); ++i) {
       if (i == 0) r = {.role = std::string(words[i])};
+      if (words[i].starts_with("index=")) read_index_use(words[i], &r);
       for (auto [key, number] : {std::pair<std::string_view, std::uint64_t*>{"rows=", &r.rows},
                                  {"bytes=", &r.bytes},
                                  {"surplus=", &r.surplus},

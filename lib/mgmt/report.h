@@ -75,6 +75,10 @@ struct Seen {
   view::Recovery recovery;
   std::string page;  // the URL of the answering server's status page
 };
+// As in txn/monitoring/index_uses.h.
+struct IndexUse {
+  std::uint64_t index = 0, lookups = 0, rows = 0, changes = 0, thousandths = 0;
+};
 // What nodes report of the replicas they hold; what is missing is unknown.
 struct Replica {
   std::string role;  // primary, backup, takeover, joining
@@ -82,6 +86,7 @@ struct Replica {
   std::uint64_t surplus = 0;     // of `rows`, those that clients read in another fragment while the table moves
   std::uint64_t disk_bytes = 0;  // in data files
   std::uint64_t slot_bytes = 0, charged_bytes = 0;  // of `bytes`: the rows alone, and all that takes DataMemory
+  std::vector<IndexUse> index_uses{};
 };
 using Replicas = std::map<std::pair<FragmentId, NodeId>, Replica>;
 // Adds the lines of one node's report about these tables: "fragment.<table>.<fragment>=<role> rows=N bytes=N checksum=N

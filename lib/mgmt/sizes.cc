@@ -34,6 +34,28 @@ bool is_sparse(const meta::Distribution& d, double rows, double used) {
   return 2 * used <= fragments || rows < kRowsOfSettledFragment * fragments;
 }
 
+// Snapshots read all replicas, and each replica has all changes.
+void add_traffic(const Replicas& replicas, TableSize* size) {
+  const double all_rows = std::max(size->total().rows, 1.0);
+  std::map<std::pair<std::uint64_t, FragmentId>, IndexUse> largest;
+  for (const auto& [place, replica] : replicas) {
+    for (const IndexUse& use : replica.index_uses) {
+      const std::uint64_t index = use.index & ~meta::OrderedIndex::kByKey;
+      size->traffic[index].requests += static_cast<double>(use.lookups);
+      size->traffic[index].rows += static_cast<double>(use.rows);
+      IndexUse& of_fragment = largest[{index, place.first}];
+      of_fragment.changes = std::max(of_fragment.changes, use.changes);
+      of_fragment.thousandths = std::max(of_fragment.thousandths, use.thousandths);
+    }
+  }
+  for (const auto& [name, use] : largest) {
+    const auto& [index, fragment] = name;
+    const double rows = fragment < size->fragments.size() ? size->fragments[fragment].amount.rows : 0;
+    size->traffic[index].changes += static_cast<double>(use.changes);
+    size->traffic[index].largest_share += static_cast<double>(use.thousandths) / 1000 * rows / all_rows;
+  }
+}
+
 // Takes a number and the character after it. Anything else ends the line.
 std::uint64_t take_figure(std::string_view* line) {
   std::uint64_t n = 0;
@@ -158,6 +180,7 @@ TableSize size_from_replicas(const meta::Distribution& d, const Replicas& replic
     if (fragment.amount.rows == 0) continue;
     fragment.amount.bytes += size.base_bytes + fragment.amount.rows * size.index_bytes_per_row;
   }
+  add_traffic(replicas, &size);
   return size;
 }
 

@@ -39,6 +39,11 @@ struct TableSize {
   bool has_census = false;  // it has rows, and their nodes can measure buckets
   // The same as base_bytes, where that is 0. It is a part of index_bytes_per_row then.
   double sparse_base_bytes = 0;
+  struct Traffic {                               // in an ordered index (txn/monitoring/index_uses.h)
+    double requests = 0, rows = 0, changes = 0;  // of all fragments together
+    double largest_share = 0;                    // of the most common value
+  };
+  std::map<std::uint64_t, Traffic> traffic{};  // by the index's id, without kByKey
 
   Amount total() const;
   Amount movable(std::size_t fragment) const;  // without base_bytes

@@ -8,6 +8,7 @@ void EpochSteps::begin(std::uint64_t number, wire::EpochStep step, Epoch epoch, 
   epoch_ = epoch;
   time_ms_ = time_ms;
   has_begun_ = is_visible_ = false;
+  if (step == wire::EpochStep::flush && round_ == Round::of_peers) worker_.note_visible(epoch);
   if (step != wire::EpochStep::enter) return;
   sits_out_ = false;
   if (round_ == Round::of_leader) worker_.clients().note_round(epoch);

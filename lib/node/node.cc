@@ -307,9 +307,8 @@ void Node::on_workers() {
 }
 
 void Node::raise_epoch(Epoch e) {
-  epoch_ = e;
-  context_.out->epoch = e;
-  workers_.set_epoch(e);
+  epoch_ = context_.out->epoch = std::max(e, context_.out->epoch);  // its only worker may be further
+  workers_.set_epoch(epoch_);
 }
 
 void Node::tell_state() {

@@ -38,29 +38,30 @@ struct Directive {
   enum class Kind : std::uint8_t {
     messages,   // from `link` and `node` (0 = a client): bytes [a, b) of the parcel; backlog = unsent bytes of the link
     client_up,  // link, session a, wire::PublicId b, node
-    client_here,  // the same; its link comes with this parcel (env::Parcel::links)
-    client_down,  // link
-    node_up,      // node, link
-    node_down,    // node
-    catalog,      // the node obeys this one from here on
-    state,        // a: bits of State
-    lease,        // serve until a; the read lease ends at b
-    memory,       // a bytes
-    lock_wait,    // a ns
-    inactive,     // a ns
-    heartbeats,   // of clients: every a ns
-    old_rows,     // a: changes carry before images
-    epoch_step,   // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
-    peer_step,    // the same in a peer round, with PeerStatus::done
-    peer_stored,  // a peer round has stored epoch a
-    target,       // a: wire::RestartTarget::epoch
-    no_new,       // if a is 1, no new transactions: the node is about to stop; if b is 1, at once and alone
-    stored,       // an order to its disk has ended: tag a, status
-    report_on,    // table a: its fragments are in the reports that follow; b: so are its buckets
-    report,       // report your counters, and those fragments; the reports before number a are answered
-    survey,       // wire::Survey with the request `number` from `link`, for a items
-    kill,         // wire::Kill likewise, of the id a; b: it is a dry run
-    drains,       // all their orders
+    client_here,   // the same; its link comes with this parcel (env::Parcel::links)
+    client_down,   // link
+    node_up,       // node, link
+    node_down,     // node
+    catalog,       // the node obeys this one from here on
+    state,         // a: bits of State
+    lease,         // serve until a; the read lease ends at b
+    memory,        // a bytes
+    lock_wait,     // a ns
+    inactive,      // a ns
+    heartbeats,    // of clients: every a ns
+    old_rows,      // a: changes carry before images
+    epoch_step,    // step a of closing epoch b: Status::epoch_done becomes `number` when it is done here
+    peer_step,     // the same in a peer round, with PeerStatus::done
+    peer_stored,   // a peer round has stored epoch a
+    peer_closure,  // `closure` holds for all nodes in view a
+    target,        // a: wire::RestartTarget::epoch
+    no_new,        // if a is 1, no new transactions: the node is about to stop; if b is 1, at once and alone
+    stored,        // an order to its disk has ended: tag a, status
+    report_on,     // table a: its fragments are in the reports that follow; b: so are its buckets
+    report,        // report your counters, and those fragments; the reports before number a are answered
+    survey,        // wire::Survey with the request `number` from `link`, for a items
+    kill,          // wire::Kill likewise, of the id a; b: it is a dry run
+    drains,        // all their orders
   } kind = Kind::messages;
   NodeId node = 0;
   env::LinkId link = 0;
@@ -70,6 +71,7 @@ struct Directive {
   std::shared_ptr<const env::Identity> identity{};  // of a client
   std::uint64_t backlog = 0;
   std::uint64_t time_ms = 0;  // epoch_step: as in wire::EpochOrder
+  wire::Closure closure{};
   std::shared_ptr<const meta::Catalog> catalog = nullptr;
   std::shared_ptr<const wire::DrainOrders> drains = nullptr;
 };
@@ -87,6 +89,8 @@ struct PeerStatus {
   Epoch wanted = 0;  // to be stored, for commits that wait
   std::uint64_t done = 0;
   bool is_visible = false;
+  View view = 0;  // of `closure`
+  wire::Closure closure{};
   friend bool operator==(const PeerStatus&, const PeerStatus&) = default;
 };
 

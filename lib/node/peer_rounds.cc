@@ -5,23 +5,27 @@
 namespace ndb::node {
 namespace {
 
-constexpr std::size_t kNodesWithoutHub = 4;
 constexpr Time kPeersAwaited = 100 * kMillisecond;  // then the leader is asked as well, who notices what is wrong
 constexpr Time kRecordedAfter = 100 * kMillisecond;
+constexpr Time kRoundAwaited = kMillisecond;  // by readers, before they ask for a closure of their own
 
 }  // namespace
 
 void PeerRounds::on_progress(NodeId from, Bytes body) {
-  if (from == 0 || body.size() < sizeof(Progress)) return;
-  heard_.at(from) = load<Progress>(body.data());
+  if (from == 0) return;
+  exchange_.hear(from, body);
   has_news_ = true;
 }
 
 void PeerRounds::on_link_up(NodeId node) {
-  for (Peer& peer : peers_) {
-    if (peer.node == node) peer.told = {};
-  }
+  exchange_.on_link_up(node);
   has_news_ = true;
+}
+
+bool PeerRounds::is_busy() const {
+  if (has_news_ || step_ || closed_.wanted > closed_.left) return true;
+  return context_.workers.any(
+      [&](const Status& s) { return s.peer.wanted != 0 || s.peer.closure.wanted > closed_.left; });
 }
 
 Epoch PeerRounds::wanted() const {
@@ -32,8 +36,7 @@ Epoch PeerRounds::wanted() const {
 
 bool PeerRounds::is_allowed() const {
   const meta::Catalog& c = *context_.catalog;
-  return c.peer_view == c.view && entered_.allows_peer_rounds(c.view) && !is_retired_ && context_.in_sync() &&
-         context_.self()->group != kNoGroup;
+  return c.peer_view == c.view && entered_.allows_peer_rounds(c.view) && !is_retired_ && takes_part();
 }
 
 Epoch PeerRounds::wanted_of_leader() {
@@ -45,34 +48,77 @@ Epoch PeerRounds::wanted_of_leader() {
 }
 
 bool PeerRounds::step() {
-  if (!is_allowed()) return false;  // the news may be of a view that is yet to come
+  if (!takes_part()) return false;  // the news may be of a view that is yet to come
   if (own_.view != context_.catalog->view) begin_view();
-  if (step_) take_report();
-  bool has_ordered = false;
-  if (const Epoch flushed = sum().flushed; flushed > stored_) {
-    NDB_PROBE("node.peers_store_epoch");
-    stored_ = flushed;
-    context_.workers.tell_all({.kind = Directive::Kind::peer_stored, .a = stored_});
-    has_ordered = true;
-  }
-  if (!step_) has_ordered = order_next_step() || has_ordered;
+  bool has_ordered = is_allowed() && step_storing();
+  if (context_.catalog->feature_level >= wire::kLevelWithClosures) has_ordered = step_closure() || has_ordered;
   // The only worker runs at once, and may have more to say in the same message.
-  if (!has_ordered || !context_.workers.alone()) tell_peers(is_hub_ ? sum() : own_);
+  if (!has_ordered || !context_.workers.alone()) exchange_.tell(own_);
   return has_news_ = has_ordered;
 }
 
 void PeerRounds::begin_view() {
   own_ = {.view = context_.catalog->view};
+  closed_ = {};
   step_.reset();
-  peers_.clear();
-  for (const auto& [id, node] : context_.catalog->nodes) {
-    const bool takes_part = node.state == meta::NodeState::in_sync && node.group != kNoGroup;
-    if (takes_part && node.type == meta::NodeType::data && id != context_.options.node) peers_.push_back({id});
+  exchange_.begin_view();
+}
+
+// ---- closing
+
+bool PeerRounds::step_closure() {
+  Epoch wanted = std::max(Epoch{own_.closure.wanted}, exchange_.wanted());
+  own_.closure = closure_of_workers();
+  wire::Closure all = exchange_.sum(own_).closure;
+  // One closure at a time, or ever later ones could keep each other from ending.
+  const bool is_over = wanted <= std::max(Epoch{all.left}, Epoch{closed_.left});
+  if (is_over && own_.closure.wanted > all.left && may_ask_for_closure(own_.closure.wanted))
+    wanted = std::max(wanted, Epoch{own_.closure.wanted});
+  own_.closure.wanted = all.wanted = wanted;
+  if (all.left <= closed_.left && wanted <= closed_.wanted) return false;
+  if (all.left > closed_.left) {
+    closed_ = all;
+    asks_at_ = kNever;
   }
-  const bool needs_hub = peers_.size() >= kNodesWithoutHub;
-  is_hub_ = needs_hub && context_.options.node < peers_.front().node;
-  if (is_hub_) NDB_PROBE("node.hub_of_peers");
-  if (needs_hub && !is_hub_) peers_.resize(1);
+  closed_.wanted = wanted;
+  closed_.is_used = all.is_used;
+  enter_(wanted + 1);
+  context_.workers.tell_all({.kind = Directive::Kind::peer_closure, .a = own_.view, .closure = closed_});
+  return true;
+}
+
+// Nothing, until all of them have reached this view.
+wire::Closure PeerRounds::closure_of_workers() const {
+  wire::Closure all{.left = UINT64_MAX, .oldest = UINT64_MAX};
+  for (const WorkerProxy& w : context_.workers) {
+    if (w.status.peer.view != own_.view) return {};
+    all.add(w.status.peer.closure);
+  }
+  return all;
+}
+
+// A round for commits closes its epoch, too. With a hub, it pays to wait a moment for that.
+bool PeerRounds::may_ask_for_closure(Epoch wanted) {
+  const Epoch closing = std::max(Epoch{own_.closing}, exchange_.closing());
+  if (!exchange_.has_hub() || wanted > closing) return true;
+  asks_at_ = std::min(asks_at_, context_.now + kRoundAwaited);
+  if (context_.now >= asks_at_) return true;
+  context_.out->wake_at(asks_at_);
+  return false;
+}
+
+// ---- storing
+
+bool PeerRounds::step_storing() {
+  if (step_) take_report();
+  bool has_ordered = false;
+  if (const Epoch flushed = exchange_.sum(own_).flushed; flushed > stored_) {
+    NDB_PROBE("node.peers_store_epoch");
+    stored_ = flushed;
+    context_.workers.tell_all({.kind = Directive::Kind::peer_stored, .a = stored_});
+    has_ordered = true;
+  }
+  return (!step_ && order_next_step()) || has_ordered;
 }
 
 void PeerRounds::take_report() {
@@ -88,32 +134,19 @@ void PeerRounds::take_report() {
   own_.time_ms = context_.out->unix_ms(context_.now);
 }
 
-// What holds for all nodes, as far as this one knows.
-wire::PeerProgress PeerRounds::sum() const {
-  Progress all = own_;
-  for (const Peer& peer : peers_) {
-    const Progress other = heard_[peer.node].view == own_.view ? heard_[peer.node] : Progress{};
-    all.flushed = std::min(Epoch{all.flushed}, Epoch{other.flushed});
-    all.flags &= other.closing == own_.closing ? other.flags : std::uint8_t{0};
-    all.time_ms = std::max(std::uint64_t{all.time_ms}, std::uint64_t{other.time_ms});
-  }
-  all.flags |= Progress::kWaits;
-  return all;
-}
-
 // A node whose commits are in the present round lets that end first, so the next one has more to share it.
-Epoch PeerRounds::next_epoch() const {
-  Epoch next = own_.closing;
-  for (const Peer& peer : peers_) {
-    if (heard_[peer.node].view == own_.view) next = std::max(next, Epoch{heard_[peer.node].closing});
-  }
+bool PeerRounds::may_begin_round() const {
   const bool is_over = own_.flushed == own_.closing && (stored_ >= own_.closing || !own_.has(Progress::kWaits));
-  if (next > own_.closing || !is_over || wanted() <= stored_) return next;
-  return std::max({next + 1, wanted(), context_.out->epoch});
+  return is_over && wanted() > stored_;
 }
 
 bool PeerRounds::order_next_step() {
-  if (const Epoch next = next_epoch(); next > own_.closing) {
+  Epoch next = exchange_.closing();
+  if (next <= own_.closing && may_begin_round()) {
+    next = std::max({own_.closing + 1, wanted(), context_.out->epoch});
+    exchange_.take_turn();
+  }
+  if (next > own_.closing) {
     own_.closing = next;
     own_.flags = 0;
     entered_.note_peer_round(own_.view, next);
@@ -121,7 +154,7 @@ bool PeerRounds::order_next_step() {
     order(wire::EpochStep::enter, 0);
     return true;
   }
-  const Progress all = sum();
+  const Progress all = exchange_.sum(own_);
   if (own_.flushed == own_.closing || !all.has(Progress::kEntered)) return false;
   if (all.has(Progress::kVisible) || all.has(Progress::kShown)) {
     order(wire::EpochStep::flush, all.time_ms);
@@ -139,18 +172,6 @@ void PeerRounds::order(wire::EpochStep step, std::uint64_t time_ms) {
                              .b = own_.closing,
                              .number = ++number_,
                              .time_ms = time_ms});
-}
-
-void PeerRounds::tell_peers(const Progress& progress) {
-  for (Peer& peer : peers_) {
-    const bool has_advanced = progress.closing != peer.told.closing || progress.flags != peer.told.flags;
-    const bool is_awaited = progress.flushed != peer.told.flushed && heard_[peer.node].has(Progress::kWaits);
-    const env::LinkId link = context_.plane.peers().link_of(peer.node);
-    if (progress.closing == 0 || (!has_advanced && !is_awaited) || link == 0) continue;
-    peer.told = progress;
-    Writer& w = context_.out->link(link);
-    save(wire::add_message(w, wire::Type::peer_progress, kControl, kControl, sizeof progress), progress);
-  }
 }
 
 }  // namespace ndb::node

@@ -1,26 +1,25 @@
-// Closes epochs for durable commits among the data nodes, without the leader and its log
-// (docs/decisions/0071-peer-rounds.md). The steps are those of control/epochs.h. A node whose commits wait begins, and
-// all tell each other how far they have come:
+// Ends epochs among the data nodes, without the leader and its log (docs/decisions/0071-peer-rounds.md). A node that
+// waits for an epoch begins a round, and all tell each other how far they have come (peer_exchange.h):
 //
 //   node 1                                node 2
-//     | closing e ------------------------->|  enters, and shows its streams
-//     |<------------------------- entered --|
-//     | entered --------------------------->|
+//     | closing e ------------------------->|  leaves e, and shows its streams
+//     |<------------------- left, entered --|
+//     | left, entered --------------------->|  e is *closed*: a snapshot
 //     |  "complete e", fsync                |  "complete e", fsync
 //     |<------------------------- flushed --|
 //     |  e is *stored*: it answers
 //
-// Of two epochs that begin at once, all close the higher one. With many nodes, the lowest one is a *hub*: the others
-// tell only that one, and it tells them what holds for all.
+// Of two epochs that begin at once, all end the higher one. If only readers wait (txn/reads/closed_epochs.h), the round
+// is over when the epoch is closed. Such a *closure* waits for no commit and no disk, and overtakes a round that does.
 //
-// A round needs every node in sync, in the view of meta::Catalog::peer_view. Otherwise the commits wait for the leader.
+// Storing needs every node in sync, in the view of meta::Catalog::peer_view. Otherwise the commits wait for the leader.
 // It also records the stored epochs now and then, for feeds, backups and checkpoints.
 #pragma once
 #include <functional>
 
 #include "node/context.h"
 #include "node/entered_epochs.h"
-#include "wire/peer_progress.h"
+#include "node/peer_exchange.h"
 
 namespace ndb::node {
 
@@ -33,37 +32,37 @@ class PeerRounds {
   void on_progress(NodeId from, Bytes body);
   void on_link_up(NodeId node);
   void on_catalog() { has_news_ = true; }
-  void set_retired(bool is_retired) { is_retired_ = is_retired; }  // it takes part no more
-  // Whether step() has anything to do.
-  bool is_busy() const { return has_news_ || step_ || wanted() != 0; }
+  void set_retired(bool is_retired) { is_retired_ = is_retired; }  // it stores no more
+  bool is_busy() const;                                            // whether step() has anything to do
   bool step();  // true: it has told the workers something, so it should be called again when they have run
 
-  Epoch wanted() const;  // by commits that wait here; 0 = none
-  bool is_allowed() const;
+  Epoch wanted() const;      // by commits that wait here; 0 = none
+  bool is_allowed() const;   // to store epochs
   Epoch wanted_of_leader();  // to become durable; 0 = none
 
  private:
   using Progress = wire::PeerProgress;
-  struct Peer {
-    NodeId node = 0;
-    Progress told{};
-  };
 
+  bool takes_part() const { return context_.in_sync() && context_.self()->group != kNoGroup; }
   void begin_view();
+  // ---- closing
+  bool step_closure();
+  wire::Closure closure_of_workers() const;
+  bool may_ask_for_closure(Epoch wanted);
+  // ---- storing
+  bool step_storing();
   void take_report();
-  Progress sum() const;
-  Epoch next_epoch() const;
+  bool may_begin_round() const;
   bool order_next_step();
   void order(wire::EpochStep step, std::uint64_t time_ms);
-  void tell_peers(const Progress& progress);
 
   const Context& context_;
   EnteredEpochs& entered_;
   const std::function<void(Epoch)> enter_;
-  std::vector<Peer> peers_;  // with which it speaks in this view
-  bool is_hub_ = false;
-  std::vector<Progress> heard_ = std::vector<Progress>(limits::kNodeIdMax + 1);  // by node; also of a later view
+  PeerExchange exchange_{context_};
   Progress own_;
+  wire::Closure closed_;                 // of all nodes, as the workers have been told
+  Time asks_at_ = kNever;                // for a closure that a round under way has not brought
   std::optional<wire::EpochStep> step_;  // that the workers are doing
   std::uint64_t number_ = 0;             // of that
   Epoch stored_ = 0;

@@ -132,6 +132,8 @@ void WorkerPart::obey(const Directive& w) {
       return peer_steps_.begin(w.number, static_cast<wire::EpochStep>(w.a), w.b, w.time_ms);
     case Kind::peer_stored:
       return worker_.clients().on_stored(w.a);
+    case Kind::peer_closure:
+      return worker_.snapshots().on_closure(w.a, w.closure);
     case Kind::target:
       return worker_.persistence().on_restart_target(w.a);
     case Kind::no_new:
@@ -256,7 +258,8 @@ Time WorkerPart::wake() const {
 // ---- out
 
 PeerStatus WorkerPart::peer_status() const {
-  return {worker_.clients().stored_wanted(), peer_steps_.done(), peer_steps_.is_visible()};
+  return {worker_.clients().stored_wanted(), peer_steps_.done(), peer_steps_.is_visible(), worker_.catalog().view,
+          worker_.snapshots().closure()};
 }
 
 [[gnu::flatten]] bool WorkerPart::tell_briefly(Status* s) const {
@@ -357,6 +360,7 @@ std::string WorkerPart::fragments_text() const {
                        r->rows.bytes());
       if (r->rows.rows() != 0) t += fmt::format(" slots={} charged={}", r->rows.row_bytes(), r->rows.charged_bytes());
       if (r->rows.disk_bytes() != 0) t += fmt::format(" disk={}", r->rows.disk_bytes());
+      t += r->counters.index_uses.words(*r, now_);
       const std::uint64_t surplus = r->rows.rows() - txn::owned_rows(*r, table->distribution);
       t += surplus == 0 ? "\n" : fmt::format(" surplus={}\n", surplus);
     }

@@ -94,14 +94,16 @@ struct Context {
   // ---- time
   Time now = 0;
   Epoch epoch = 1;
-  Epoch top = 0;  // the highest epoch of any record that it has appended or received
+  Epoch top = 0;      // the highest epoch of any record that it has appended or received
+  Epoch visible = 0;  // a peer round has found all changes up to this epoch in all replicas
   void enter(Epoch e) {
     epoch = std::max(epoch, e);
     out->epoch = std::max(out->epoch, e);
   }
-  Time serve_until = 0;   // the lease
-  Time read_until = 0;    // the read lease, which ends no later; between the two, requests wait
-  bool stopping = false;  // new transactions go elsewhere, and commits are answered when they are durable
+  bool guards_epochs = false;  // nobody may learn of a change before its epoch is closed (reads/closed_epochs.h)
+  Time serve_until = 0;        // the lease
+  Time read_until = 0;         // the read lease, which ends no later; between the two, requests wait
+  bool stopping = false;       // new transactions go elsewhere, and commits are answered when they are durable
   bool serving() const { return now < serve_until; }
   bool has_read_lease() const { return now < read_until; }
   // A read lease that covers a message's arrival is enough, even if it has ended since.
@@ -197,6 +199,7 @@ struct Context {
   class TableGate* gate = nullptr;
   class HeldMessages* held = nullptr;
   class Fences* fences = nullptr;
+  class ClosedEpochs* closed = nullptr;
   class LockHistory* lock_history = nullptr;  // null unless it is recording
   // Replicas with a later Replica::precedence_view admit only replays. It is at its maximum if there are none.
   View replayed_view = kAllReplayed;

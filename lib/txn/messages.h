@@ -60,6 +60,8 @@ inline constexpr std::uint8_t kBranchWrote = 1;
 // This second fragment is being compared and will soon be read: the client's answer waits until the changes are visible
 // here, too. Before that phase a second fragment is not read, and the comparison waits for unfinished commits there.
 inline constexpr std::uint8_t kBranchReadSoon = 2;
+// Its results may show a change of an epoch that is not closed (reads/closed_epochs.h).
+inline constexpr std::uint8_t kBranchShowsOpenEpoch = 4;
 // All other messages of the commit protocol: branch_prepare, branch_prepared, branch_commit, branch_abort,
 // branch_done; branch_ask and branch_answer (a participant that is prepared asks the anchor's primary for the
 // outcome).

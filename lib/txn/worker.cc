@@ -297,7 +297,7 @@ void Worker::set_catalog(std::shared_ptr<const meta::Catalog> catalog) {
   compactor_.catalog_changed();
   if (context_.catalog->view == before->view) return;
   disk_data_.catalog_changed();
-  snapshots_.view_changed();
+  snapshots_.view_changed(*before);
   numbers_.view_changed();
   fill_sender_.view_changed();
   takeover_.view_changed(*before);

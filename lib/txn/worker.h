@@ -12,7 +12,7 @@
 //                        RecordEffects ◀┘     └── Takeover, FillSender, FillReceiver      roles, joining replicas
 //
 //                                       └──▶ ChangeRecorder ──▶ BackupWriter    what is committed, for backups
-//   Snapshots ──▶ Keeper, Holds, SettledEpochs                          one moment of the cluster, for clients
+//   Snapshots ──▶ ClosedEpochs, Keeper, Holds, SettledEpochs            one moment of the cluster, for clients
 //   Precedence ──▶ LockHistory                                          replays lock first at a new primary
 //   Deadlocks                                                           cycles of waits for locks, across workers
 //   Counters                                                            AUTO_INCREMENT numbers, for clients
@@ -99,6 +99,7 @@ class Worker {
   void node_down(NodeId node);
   void set_epoch(Epoch e) { context_.epoch = e; }
   Epoch epoch() const { return context_.epoch; }
+  void note_visible(Epoch e) { context_.visible = e; }
   // The ends of the lease and of the read lease. Between them, the caller must hold the messages of clients back.
   void serve_until(Time lease_end, Time read_lease_end = kNever) {
     context_.serve_until = lease_end;
@@ -149,6 +150,8 @@ class Worker {
   Clients& clients() { return clients_; }
   const Clients& clients() const { return clients_; }
   Coordinator& coordinator() { return coordinator_; }
+  Snapshots& snapshots() { return snapshots_; }
+  const Snapshots& snapshots() const { return snapshots_; }
   DrainGate& drains() { return drains_; }
   const DrainGate& drains() const { return drains_; }
   Surveyor& surveyor() { return surveyor_; }

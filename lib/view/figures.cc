@@ -29,6 +29,7 @@ std::string job_activity(const Job& j) {
   if (j.state == "waiting") return "waiting for another job";
   if (j.state == "rolling_back") return "rolling back";
   if (j.paused) return "paused";
+  if (j.kind == "reorganise" && j.directories != 0 && j.tables_moved == j.tables) return "changing directories";
   return j.phase == "none" ? "between two tables" : j.phase;
 }
 

@@ -24,6 +24,7 @@ Job read_job(const JsonValue& v) {
   j.started_s = static_cast<std::int64_t>(v["started_s"].number());
   j.resume_on_failure = v["resume_on_failure"].boolean();
   j.copies = v["copies"].boolean();
+  j.directories = v["directories"].number();
   j.next_table = v["next_table"].text;
   for (const JsonValue& group : v["drain"].items) j.drain.push_back(group.number());
   j.verified = v["verified"].boolean();

@@ -22,7 +22,8 @@ struct Job {
   std::uint64_t rows_per_s = 0, seconds_left = 0;  // 0 = not known
   std::string json;                                // the server's own words
   bool verified = false;                           // an alteration has passed over all rows, and is about to commit
-  std::string next_table{};  // of an alteration in a list: the first table whose copies wait for its end
+  std::string next_table{};       // of an alteration in a list: the first table whose copies wait for its end
+  std::uint64_t directories = 0;  // automatic ones that a reorganisation has yet to change; 1 if an alteration adds one
 
   bool running() const { return state == "running" || state == "rolling_back" || state == "waiting"; }
   std::string what() const;  // "table 'ips'", "150 tables"

@@ -30,11 +30,22 @@ struct LargeKey {
   std::string advice() const;
 };
 
+// An index that gets an automatic directory, or loses it.
+struct DirectoryForecast {
+  std::string table, index;
+  std::string change;                     // "add", "remove"
+  std::uint64_t lookups = 0, writes = 0;  // that the nodes have counted lately
+  std::uint64_t bytes = 0;                // of DataMemory, in one replica
+  NDB_FIELDS(table, index, change, lookups, writes, bytes)
+};
+
 struct Forecast {
   std::vector<NodeForecast> nodes;
   std::vector<LargeKey> large_keys;
   std::vector<std::string> warnings;
-  NDB_FIELDS(nodes, large_keys, warnings)
+  std::vector<DirectoryForecast> directories{};
+  bool lacks_lookups = false;  // the tables could get directories, but no node has counted a look-up in them
+  NDB_FIELDS(nodes, large_keys, warnings, directories, lacks_lookups)
 };
 
 // The groups whose DataMemory is more than five points fuller than that of another, which is not drained.

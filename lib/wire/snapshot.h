@@ -18,7 +18,16 @@ enum class SnapshotStep : std::uint8_t {
   confirm = 7,
   // `snapshot`: the epoch of the round under way, or 0. The epochs in use follow, a u64 each. It has no answer
   retain = 8,
+  // To a worker 0 (txn/reads/named_snapshots.h). `snapshot`: the least epoch that will do; `argument`: the client's
+  // view. Answer: a u64 epoch
+  name = 9,
+  // To the same worker. `snapshot`: the least epoch of the questions under way, or 0. The named epochs in use follow, a
+  // u64 each. It has an answer only if there are any
+  named = 10,
 };
+
+inline constexpr Time kNamingLasts = 250 * kMillisecond;  // the nodes stay prepared for so long after a question
+inline constexpr Time kNamingPatience = 500 * kMillisecond;
 
 enum KeepFlags : std::uint8_t {
   kKeepOpen = 1,   // a new snapshot is wanted

@@ -115,6 +115,16 @@ meta::CommandBody about_groups(Prng& prng, const meta::Catalog& c) {
   return x;
 }
 
+// It draws nothing at a lower level, whose recorded logs must stay as they are.
+void draw_directories(Prng& prng, const meta::Catalog& c, meta::StartReorg* x) {
+  if (c.feature_level < meta::kLevelWithAutomaticDirectories) return;
+  for (const auto& [id, table] : c.tables) {
+    for (const meta::OrderedIndex& index : table->ordered) {
+      if (prng.chance(0.3)) x->directories.push_back({id, index.id, prng.chance(0.7)});
+    }
+  }
+}
+
 meta::CommandBody about_jobs(Prng& prng, const meta::Catalog& c) {
   const meta::Job* j = c.next_job_to_run();
   if (!j || prng.chance(0.1)) {
@@ -123,6 +133,7 @@ meta::CommandBody about_jobs(Prng& prng, const meta::Catalog& c) {
     x.resume_on_failure = prng.chance(0.5);
     if (prng.chance(0.3)) x.drain = {static_cast<GroupId>(prng.below(4))};
     if (prng.chance(0.2)) x.pace = {prng.below(2000), static_cast<std::uint32_t>(prng.below(9000)), false};
+    draw_directories(prng, c, &x);
     return x;
   }
   if (prng.chance(0.1)) return meta::AbortReorg{j->id, Error::cancelled, "tired"};

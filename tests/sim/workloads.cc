@@ -16,6 +16,8 @@ Verdict run_follow(std::uint64_t seed);
 Verdict run_two_way(std::uint64_t seed);
 Verdict run_unique(std::uint64_t seed);
 Verdict run_index(std::uint64_t seed);
+Verdict run_directories(std::uint64_t seed);
+Verdict run_planted_directories(std::uint64_t seed);
 Verdict run_scan(std::uint64_t seed);
 Verdict run_alter(std::uint64_t seed);
 Verdict run_locks(std::uint64_t seed);
@@ -28,6 +30,8 @@ Verdict run_planted_objects(std::uint64_t seed);
 Verdict run_isolation(std::uint64_t seed);
 Verdict run_planted(std::uint64_t seed);
 Verdict run_unique_reads(std::uint64_t seed);
+Verdict run_fresh(std::uint64_t seed);
+Verdict run_planted_fresh(std::uint64_t seed);
 Verdict run_quiet(std::uint64_t seed);
 Verdict run_planted_quiet(std::uint64_t seed);
 Verdict run_statements(std::uint64_t seed);
@@ -55,6 +59,8 @@ const std::vector<Workload>& workloads() {
       {"two_way", "two clusters that write to each other end with the same definitions and rows (I10)", run_two_way},
       {"unique", "no two rows share a unique value, and every index row stands for a row", run_unique},
       {"index", "ordered indexes give every row once, in order, while they come and go (I9)", run_index},
+      {"directories", "look-ups, locks and foreign keys miss no row while directories come and go", run_directories},
+      {"planted_directories", "the checker of `directories` notices a missing entry", run_planted_directories},
       {"scan", "a scan shows each fragment as of one moment, and never misses or repeats a row", run_scan},
       {"alter", "rows, hidden tables and constraints hold while a table is altered (I8, I9)", run_alter},
       {"locks", "table locks keep others out, and a copy replaces its table with every row (I19)", run_locks},
@@ -69,6 +75,8 @@ const std::vector<Workload>& workloads() {
        run_planted},
       {"unique_reads", "a read through a unique index in one round trip never misses a value that moves",
        run_unique_reads},
+      {"fresh", "a snapshot has all that anybody was told before, also if one node names it (I15)", run_fresh},
+      {"planted_fresh", "the checker of `fresh` notices clients that keep an outdated epoch", run_planted_fresh},
       {"quiet", "a read from leased rows is never older than a commit or a read before it", run_quiet},
       {"planted_quiet", "the checker of `quiet` notices clients that outstay their leases", run_planted_quiet},
       {"statements", "buffered statements give the rows and errors of statements that go row by row", run_statements},

@@ -41,6 +41,14 @@ std::uint16_t bucket_of_directory_key(Bytes key) {
   return meta::bucket_of(key_hash(key.substr(0, meta::kValueHashBytes)));
 }
 
+std::string owner_key_in(const store::RowShape& directory, Bytes entry, const store::RowShape& owner) {
+  std::vector<store::Value> values;
+  for (std::uint16_t column = meta::kDirectoryKeyColumn; column < directory.columns(); column++)
+    values.push_back(directory.get(entry, column));
+  Writer key;
+  return owner.encode_key(values, key) == Error::ok ? std::string(key.view()) : std::string();
+}
+
 std::optional<Buckets> buckets_in(const store::RowShape& directory, Bytes rows) {
   Buckets buckets;
   for (Reader r(rows); r.left() > 0;) {

@@ -1,4 +1,4 @@
-// Writes and reads the directory of a global index (meta/directory_table.h).
+// Writes and reads the directory of an ordered index (meta/directory_table.h).
 //
 // A reader needs no answer from it. If a value has too many rows, a node fails, or the directory is newer than the
 // snapshot or has been dropped, the reader asks every fragment, as it does for a local index.
@@ -29,6 +29,8 @@ class DirectoryRows {
 // rows may differ in the first column, or it is null.
 std::string directory_key(const store::SortOrder& order, Bytes first, Bytes last);
 std::uint16_t bucket_of_directory_key(Bytes key);
+// The encoded primary key of the row that an entry stands for. Empty: it does not fit this shape of the owner.
+std::string owner_key_in(const store::RowShape& directory, Bytes entry, const store::RowShape& owner);
 
 using Buckets = std::vector<std::uint16_t>;
 // `rows`: of the directory, each u32 bytes and image. Nothing: they are malformed.

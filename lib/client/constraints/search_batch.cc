@@ -29,6 +29,8 @@ SearchBatch::SearchBatch(WritePlan& plan, Scans& scans, Calls& calls) : plan_(pl
       const std::size_t items = 2 * leader.columns * (searches_.size() + 1);
       if (items > limits::kFilterItemsMax || options_.filter.size() + filter.size() >= limits::kFilterBytesMax) break;
       options_.filter.append(filter).push_back(store::kOr);
+      if (options_.bucket) options_.parallel = UINT32_MAX;
+      options_.bucket.reset();
     }
     searches_.push_back(*other);
   }

@@ -58,7 +58,7 @@ class WritePlan {
 
   // The rows that refer to a locked row: first those of open transactions, then the committed ones.
   struct Search {
-    TableId table = 0;
+    TableId table = 0;               // that it scans: the one with these rows, or a directory of it
     std::vector<ScanOptions> scans;  // still to be made, from the back
     std::set<RowName> found{};
     const meta::OrderedIndex* index = nullptr;  // in which they are one range
@@ -69,6 +69,8 @@ class WritePlan {
   const std::deque<Search*>& open_searches() const { return open_searches_; }  // some may be complete
   const store::RowShape& shape_of(const Search& s) const { return rules_->of(s.table).shape; }
   void take_found(Search& search, Bytes rows);
+  // One may have been dropped: all searches begin again, in their tables. False: none has used a directory.
+  bool avoid_directories();
 
   const Findings& findings() const { return findings_; }
   Bytes operations() const { return operations_; }
@@ -149,6 +151,7 @@ class WritePlan {
   bool refers(const Reference& ref, const Row& child, const RowName& target);
   const Search* search(const TableRules& t, const std::vector<std::uint16_t>& columns, const meta::OrderedIndex* index,
                        std::span<const store::Value> values);
+  bool search_directory(const TableRules& t, const meta::OrderedIndex& index, const RangeOptions& range, Search* s);
   const Search* search_children(const Reference& ref, Bytes parent);
   const Search* search_parents(const Reference& ref, Bytes child);
   bool share_parent(const RowName& target);
@@ -166,6 +169,7 @@ class WritePlan {
   std::map<std::pair<TableId, std::string>, Search> searches_;  // by table and filter
   std::deque<Search*> open_searches_;
   LongTexts texts_{std::bind_front(&WritePlan::parts, this)};
+  bool avoids_directories_ = false;
   CascadeLimit exceeded_ = CascadeLimit::none;
   // Of the last advance():
   std::deque<RowName> wanted_;

@@ -4,8 +4,10 @@
 #include "base/text.h"
 #include "client/reads/index_range.h"
 #include "client/constraints/constraint_walk.h"
+#include "client/constraints/directory.h"
 #include "client/constraints/plan_flags.h"
 #include "client/constraints/write_plan.h"
+#include "meta/directory_table.h"
 #include "meta/origin.h"
 #include "store/filter.h"
 
@@ -274,9 +276,41 @@ const WritePlan::Search* WritePlan::search(const TableRules& t, const std::vecto
   if (index != nullptr && index->ready) {
     s.index = index;
     s.alone = set_range(store::SortOrder(*index, t.shape), values, {}, {}, &s.scans[0].range.emplace()) != Error::ok;
+    if (!s.alone && search_directory(t, *index, *s.scans[0].range, &s)) NDB_PROBE("client.search_in_directory");
   }
   open_searches_.push_back(&s);
   return nullptr;
+}
+
+// A request writes a row and its entries, so the entries tell of the same rows. Those with equal hashes come, too.
+bool WritePlan::search_directory(const TableRules& t, const meta::OrderedIndex& index, const RangeOptions& range,
+                                 Search* s) {
+  if (!index.has_directory() || avoids_directories_) return false;
+  const store::SortOrder order(index, t.shape);
+  const std::string key = directory_key(order, range.first, range.last);
+  if (key.empty() || order.home(range.first, range.last)) return false;
+  const meta::Table& directory = *rules_->catalog().table(index.directory);
+  const std::string least_entry = key.substr(meta::kValueHashBytes) + std::string(sizeof(std::uint16_t), '\0');
+  const std::string last_entry = key.substr(meta::kValueHashBytes) + std::string(sizeof(std::uint16_t), '\xff');
+  const auto value = store::Value::of_bytes(Bytes(key).substr(0, meta::kValueHashBytes));
+  store::FilterWriter filter;
+  filter.compare(meta::kDirectoryValueColumn, store::Compare::eq, value);
+  filter.compare(meta::kDirectoryEntryColumn, store::Compare::ge, store::Value::of_bytes(least_entry)).op_and();
+  filter.compare(meta::kDirectoryEntryColumn, store::Compare::le, store::Value::of_bytes(last_entry)).op_and();
+  const ScanOptions committed{.range = RangeOptions{directory.ordered.front().id, key, key}};
+  const ScanOptions uncommitted{
+      .filter = std::string(filter.view()), .flags = wire::kScanUncommitted, .bucket = bucket_of_directory_key(key)};
+  *s = {.table = directory.id, .scans = {committed, uncommitted}, .index = &directory.ordered.front(), .columns = 3};
+  return true;
+}
+
+bool WritePlan::avoid_directories() {
+  const auto is_in_directory = [](const auto& entry) { return entry.second.table != entry.first.first; };
+  if (std::ranges::none_of(searches_, is_in_directory)) return false;
+  avoids_directories_ = true;
+  open_searches_.clear();
+  searches_.clear();
+  return true;
 }
 
 WritePlan::Search* WritePlan::next_search() {
@@ -285,7 +319,16 @@ WritePlan::Search* WritePlan::next_search() {
 }
 
 void WritePlan::take_found(Search& s, Bytes rows) {
-  for (Reader r(rows); r.left() > 0;) s.found.insert(rules_->of(s.table).name_of(r.bytes32()));
+  const TableRules& scanned = rules_->of(s.table);
+  const TableRules& t = scanned.table.owner == 0 ? scanned : rules_->of(scanned.table.owner);
+  for (Reader r(rows); r.left() > 0;) {
+    const Bytes image = r.bytes32();
+    if (&t == &scanned) {
+      s.found.insert(t.name_of(image));
+    } else if (const std::string key = owner_key_in(scanned.shape, image, t.shape); !key.empty()) {
+      s.found.insert(RowName::of(t.table.id, t.shape, key));
+    }
+  }
 }
 
 }  // namespace ndb::client

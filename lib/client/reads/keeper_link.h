@@ -21,6 +21,7 @@ class KeeperLink {
   Failure open(Time now, env::Outbox& out);
   std::optional<Result<Granted>> take(Time now);  // the answer to that
   void use(Epoch epoch) { used_[epoch]++; }
+  void adopt(Epoch epoch) { use(epoch), lacks_list_ = true; }  // one that another node has kept
   void release(Epoch epoch);
 
   Time due() const;                        // for the next list

@@ -1,11 +1,12 @@
-// Look-ups in a global index first ask its directory for all their keys (directory.h).
+// Look-ups in an index with a directory first ask that for all their keys (directory.h).
 #include "client/reads/lookups.h"
 
 namespace ndb::client {
 
 Result<Lookups::Homes> Lookups::locate(std::span<const std::string> keys, const Snapshot* snapshot) const {
-  if (!access_.uses_directory || !table_.definition().ordered[access_.index].global) return Homes();
   const store::SortOrder& order = *table_.orders()[access_.index];
+  const Table directory = access_.uses_directory ? cluster_->directory(table_, order.id()) : Table();
+  if (!directory) return Homes();
   std::vector<std::string> asked;
   std::vector<std::size_t> places;  // in `keys`
   for (std::size_t k = 0; k < keys.size(); k++) {
@@ -14,7 +15,6 @@ Result<Lookups::Homes> Lookups::locate(std::span<const std::string> keys, const 
     asked.push_back(std::move(key));
     places.push_back(k);
   }
-  const Table& directory = table_.directory(access_.index);
   const auto found = Lookups(*cluster_, directory, {Access::ordered}).by_ordered_index(asked, snapshot);
   if (!found) return found.failure();
   Homes homes(keys.size());

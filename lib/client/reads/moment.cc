@@ -29,7 +29,11 @@ Route Moment::choose_replica(TableId table, FragmentId fragment, Company company
 Route Moment::route(const meta::Catalog& now, TableId table, FragmentId fragment, Company company) const {
   NDB_CHECK(routing->knows(table));
   const meta::Catalog& then = routing->catalog();
-  if (now.view == then.view) return choose_replica(table, fragment, company);
+  if (now.view == then.view) {
+    const Route chosen = choose_replica(table, fragment, company);
+    if (first_node == 0) first_node = chosen.node;
+    return chosen;
+  }
   const auto has_held_it = [&](NodeId id) {
     const meta::Node *was = then.node(id), *is = now.node(id);
     return was != nullptr && is != nullptr && was->state == meta::NodeState::in_sync && is->state == was->state &&

@@ -1,4 +1,4 @@
-// A snapshot from a keeper (txn/reads/keeper.h), and where its rows are read.
+// A snapshot, and where its rows are read.
 #pragma once
 #include <bitset>
 
@@ -15,6 +15,7 @@ struct Moment {
   bool is_proposed = false;  // its round is under way (own_rounds.h), and reads have to follow that on its links
   NodeSet local{};           // the data nodes on the client's host
   mutable bool uses_backups = true;  // until a node has refused a read, or has failed
+  mutable NodeId first_node = 0;     // to which route() has sent a read
 
   // Requests to several fragments that go *together* share a frame for each node group. Long reads are faster apart.
   enum class Company : std::uint8_t { apart, together };

@@ -54,7 +54,7 @@ std::shared_ptr<const Scans::Ordering> Scans::ordering(TableId table, std::uint6
   asked.id = index;  // an owner from before a conversion keeps its order
   const auto made = std::make_shared<Ordering>(asked, std::move(*shape));
   made->directory = i->directory;
-  if (i->global) made->directory_shape = *store::RowShape::make(*context_.catalog->table(i->directory));
+  if (i->has_directory()) made->directory_shape = *store::RowShape::make(*context_.catalog->table(i->directory));
   return known = made;
 }
 

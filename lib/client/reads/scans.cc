@@ -324,6 +324,7 @@ void Scans::follow_rows(Scan& s) {
   }
   std::vector<Cursor> cursors;
   for (const FragmentId f : s.routing->scanned(s.table)) {
+    if (s.options.bucket && f != now[*s.options.bucket % limits::kBuckets]) continue;
     Cursor c;
     c.fragment = f;
     for (Cursor& old : s.cursors) {

@@ -53,8 +53,8 @@ Failure Snapshot::await_moment(bool takes_proposal) {
   if (epoch_ != 0) return {};
   Failure failure{Error::cancelled, {}};
   const auto ask = [&](ClientMachine& m) {
-    if (id_ != 0) return;
-    id_ = takes_proposal ? m.snapshots().propose() : m.snapshots().open();
+    if (id_ != 0) return m.snapshots().insist(id_);
+    id_ = takes_proposal ? m.snapshots().propose(true) : m.snapshots().open();
     core_->name_user(m.snapshots().user(id_));
   };
   core_->exchange(ask, true, [&, known = number_] {

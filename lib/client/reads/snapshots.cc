@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/probe.h"
 #include "client/own_node_id.h"
 #include "client/remedy.h"
 
@@ -18,6 +19,7 @@ bool Snapshots::may_follow(Stage last, Stage next) {
   switch (next) {
     case queued:
     case awaits_round:
+    case guessed:
       return last == pausing;
     case asked:
       return last == queued;
@@ -26,7 +28,7 @@ bool Snapshots::may_follow(Stage last, Stage next) {
     case proposed:
       return last == awaits_round;
     case open:
-      return last == granted || last == proposed;
+      return last == granted || last == proposed || last == guessed;
     case pausing:
     case failed:
       return last < open;
@@ -55,8 +57,6 @@ void Snapshots::flush(Time now, env::Outbox& out) {
     if (Failure f = advance(s, now)) attempt_failed(s, std::move(f), now);
   }
   talk_to_keeper(now, out);
-  std::erase_if(opening_, [&](SnapshotId id) { return !opening(id); });
-  busy_ = !opening_.empty() || !keeper_.is_free() || !rounds_.is_free();
   for (auto& [id, r] : reads_) {
     for (Part& p : r.parts) {
       if (!r.failure) r.failure = advance(r, p, now);
@@ -67,22 +67,73 @@ void Snapshots::flush(Time now, env::Outbox& out) {
     std::erase_if(r.parts, [&read = r](const Part& p) { return read.failure || p.done == p.keys.size(); });
     busy_ = busy_ || !r.parts.empty();
   }
+  for (const SnapshotId id : opening_) {  // after the reads, which choose its node
+    if (Snapshot& s = all_.at(id); s.stage == Stage::guessed) have_named(s, now);
+  }
+  for (const NodeId node : named_.advance(now)) name_users(node, now, out);
+  std::erase_if(opening_, [&](SnapshotId id) { return !opening(id); });
+  busy_ = busy_ || !opening_.empty() || !keeper_.is_free() || !rounds_.is_free() || named_.busy();
 }
 
 // ---- opening and closing
 
 SnapshotId Snapshots::open() {
-  all_[++last_];
-  opening_.insert(last_);
+  const SnapshotId id = ++last_;
+  Snapshot& s = all_[id];
+  opening_.insert(id);
   fresh_ = busy_ = true;
-  return last_;
+  if (!named_.is_ready()) return named_.note_other_snapshot(), id;
+  s.enter(Stage::guessed);
+  s.routing = context_.routing;
+  take_guess(s, named_.guess());
+  return id;
 }
 
-SnapshotId Snapshots::propose() {
+SnapshotId Snapshots::propose(bool awaits_read) {
   const SnapshotId id = open();
-  all_.at(id).enter(Stage::awaits_round);
+  Snapshot& s = all_.at(id);
+  s.awaits_read = awaits_read;
+  if (s.stage == Stage::guessed) return id;
+  s.enter(Stage::awaits_round);
   begin_own_round();
   return id;
+}
+
+void Snapshots::insist(SnapshotId id) {
+  Snapshot& s = all_.at(id);
+  const bool is_unasked = s.stage == Stage::guessed && s.question.call == 0;
+  if (std::exchange(s.awaits_read, false) && is_unasked) fresh_ = true;
+}
+
+void Snapshots::take_guess(Snapshot& s, Epoch epoch) {
+  context_.moments.erase(s.number);
+  s.epoch = epoch;
+  s.number = ++last_;
+  s.guess = make_moment(s, false);
+  context_.moments[s.number] = s.guess;
+}
+
+void Snapshots::have_named(Snapshot& s, Time now) {
+  if (s.question.call == 0) {
+    if (s.awaits_read && s.guess->first_node == 0) return;
+    if (s.guess->first_node == 0) context_.counts.sent++;  // otherwise it shares the trip of the read
+    s.question = named_.ask(s.guess->first_node, s.guess->view(), now);
+    return;
+  }
+  if (!named_.answered(s.question)) return;
+  const std::optional<Epoch> epoch = named_.take(s.question, now);
+  if (!epoch) {
+    release(s);
+    s.enter(Stage::pausing);
+    fresh_ = true;
+    return;
+  }
+  if (*epoch != s.epoch) {
+    NDB_PROBE("client.guess_of_epoch_is_wrong");
+    take_guess(s, *epoch);
+  }
+  s.opened_at = now;
+  s.enter(Stage::open);
 }
 
 void Snapshots::begin_own_round() {
@@ -151,6 +202,8 @@ void Snapshots::close(SnapshotId id) {
 void Snapshots::release(Snapshot& s) {
   if (std::exchange(s.view, 0) != 0) keeper_.release(s.epoch);
   if (std::exchange(s.own, nullptr) != nullptr) rounds_.release(s.epoch);
+  named_.cancel(s.question);
+  if (std::exchange(s.guess, nullptr) != nullptr && s.stage == Stage::open) named_.release(s.epoch);
   context_.moments.erase(s.number);
 }
 
@@ -198,7 +251,7 @@ void Snapshots::name_users(NodeId node, Time now, env::Outbox& out) {
   wire::SnapshotUsers users;
   for (const auto& [id, s] : all_) {
     if (users.items.size() == wire::SnapshotUsers::kMax) break;
-    if (s.stage == Stage::open && (s.view != 0 || s.own != nullptr))
+    if (s.stage == Stage::open)
       users.items.push_back({s.epoch, static_cast<std::uint64_t>((now - s.opened_at) / kMillisecond), s.user});
   }
   if (const Peer* keeper = users.items.empty() ? nullptr : links_.up(node, now, out))
@@ -231,7 +284,7 @@ Failure Snapshots::advance(Snapshot& s, Time now) {
 // ---- reading by key
 
 ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
-  if (!is_proposed(id)) context_.counts.sent++;  // otherwise it shares the trip of the round
+  if (all_.at(id).stage != Stage::proposed) context_.counts.sent++;  // otherwise it shares the trip of the round
   return read_along(id, table, std::move(keys));
 }
 

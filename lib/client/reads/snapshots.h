@@ -1,5 +1,5 @@
-// A client's snapshots: it gets them from a keeper, reads rows by key in them, and closes them. A scan names its
-// snapshot in ScanOptions.
+// A client's snapshots: it opens them, reads rows by key in them, and closes them. A scan names its snapshot in
+// ScanOptions. One data node names a snapshot if it can (named_epochs.h); otherwise it takes a round.
 //
 //   SnapshotId s = m.snapshots().open();
 //   ... until !opening(s); if failure(s), only close(s) is left ...
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "client/reads/keeper_link.h"
+#include "client/reads/named_epochs.h"
 #include "client/reads/own_rounds.h"
 #include "client/types.h"
 #include "wire/snapshot.h"
@@ -32,11 +33,15 @@ class Snapshots {
   Snapshots(Context& context, Links& links, Calls& calls) : context_(context), links_(links), calls_(calls) {}
 
   // ---- for the owner of the machine
+  // Its epoch may be long past, if nothing has been written since.
   SnapshotId open();
-  // The same, by a round of its own if it can. Its epoch may then be long past, if nothing has been written since.
-  // While it is_proposed(), it can be read, but the results count only if it opens with the same number().
-  SnapshotId propose();
-  bool is_proposed(SnapshotId id) const { return all_.at(id).stage == Stage::proposed; }
+  // The same, with a guess of its epoch if it can make one. While it is_proposed(), it can be read, but the results
+  // count only if it opens with the same number().
+  SnapshotId propose(bool awaits_read = false);  // with that, it opens only after a read, or after insist()
+  void insist(SnapshotId id);
+  bool is_proposed(SnapshotId id) const {
+    return all_.at(id).stage == Stage::proposed || all_.at(id).stage == Stage::guessed;
+  }
   wire::SqlUser& user(SnapshotId id) { return all_.at(id).user; }
   bool opening(SnapshotId id) const { return all_.at(id).stage < Stage::open; }
   const Failure& failure(SnapshotId id) const { return all_.at(id).failure; }  // why it could not be opened
@@ -53,7 +58,9 @@ class Snapshots {
 
   // ---- for the machine
   bool busy() const { return busy_; }
-  Time due() const { return std::min(keeper_.due(), rounds_.due()); }  // for a flush(), even if it is not busy
+  Time due() const {
+    return std::min({keeper_.due(), rounds_.due(), named_.due()});
+  }  // for a flush(), even if not busy
   bool wants_flush() const { return fresh_; }
   void flush(Time now, env::Outbox& out);
 
@@ -65,6 +72,7 @@ class Snapshots {
     granted,       // the catalog of its view has not arrived yet
     awaits_round,  // of its own
     proposed,
+    guessed,  // a node is about to name it
     open,
     failed
   };
@@ -78,7 +86,10 @@ class Snapshots {
     Epoch epoch = 0;
     View view = 0;  // 0: it is not from a keeper
     std::shared_ptr<const Routing> routing;
-    std::shared_ptr<Moment> own;  // null: it is not from a round of its own
+    std::shared_ptr<Moment> own;    // null: it is not from a round of its own
+    std::shared_ptr<Moment> guess;  // null: it is not, and will not be, named
+    NamedEpochs::Question question;
+    bool awaits_read = false;
     Retries retries;
     Time reached_at = 0;  // since then some node has been out of reach
     Time opened_at = 0;
@@ -106,6 +117,8 @@ class Snapshots {
   static bool may_follow(Stage last, Stage next);
   Failure advance(Snapshot& s, Time now);
   void talk_to_keeper(Time now, env::Outbox& out);
+  void take_guess(Snapshot& s, Epoch epoch);
+  void have_named(Snapshot& s, Time now);
   void run_own_rounds(Time now, env::Outbox& out);
   void begin_own_round();
   void take_proposal(Snapshot& s);
@@ -123,6 +136,7 @@ class Snapshots {
   Calls& calls_;
   KeeperLink keeper_{context_, links_, calls_};
   OwnRounds rounds_{context_, links_, calls_};
+  NamedEpochs named_{context_, links_, calls_, keeper_};
   std::map<SnapshotId, Snapshot> all_;
   std::set<SnapshotId> opening_;
   std::map<ReadId, Read> reads_;

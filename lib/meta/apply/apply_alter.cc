@@ -43,7 +43,7 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
   if (std::erase_if(t.unique, named) + std::erase_if(t.fulltext, named) != 0) {
     return run(change, RedefineTable{std::move(t)});
   }
-  const bool is_global = std::ranges::any_of(t.ordered, [&](const OrderedIndex& i) { return i.global && named(i); });
+  const bool has_directory = std::ranges::any_of(t.ordered, [&](auto& i) { return i.has_directory() && named(i); });
   if (std::erase_if(t.ordered, named) == 0) {
     auto text = fmt::format("table \"{}\" has no index \"{}\"", t.name, x.name);
     return x.if_needed ? nothing_to_do(std::move(text)) : refuse(Error::no_such_index, std::move(text));
@@ -53,7 +53,7 @@ CommandResult drop_index(Change& change, Table t, const AlterTable& x) {
       return refuse(Error::bad_definition, fmt::format("foreign key \"{}\" needs index \"{}\"", key.name, x.name));
   }
   if (Failure f = check_children(change.c, t)) return refuse(std::move(f));
-  if (is_global) return run(change, RedefineTable{std::move(t)});
+  if (has_directory) return run(change, RedefineTable{std::move(t)});
   const TableId id = t.id;
   change.definition(std::move(t));
   return done({id});
@@ -76,10 +76,10 @@ CommandResult store_with_hidden(Change& change, const Table& t) {
   }
   for (const FullTextIndex& i : t.fulltext) all.emplace_back(*change.c.table(i.table)).name = word_table(t, i).name;
   for (const OrderedIndex& i : t.ordered) {
-    if (!i.global) continue;
+    if (!i.has_directory()) continue;
     Table& hidden = all.emplace_back(*change.c.table(i.directory));
     hidden.columns = directory_table(t, i).columns;
-    hidden.name = directory_table(t, i).name;
+    if (i.global) hidden.name = directory_table(t, i).name;
   }
   for (const TableId id : t.copies) {
     all.emplace_back(*change.c.table(id)).columns = t.columns;

@@ -1,9 +1,11 @@
 // Another definition for a table: at once if no row is concerned, else as a job. docs/internals/TABLES.md explains its
 // phases.
 #include "base/probe.h"
+#include "meta/apply/apply_directories.h"
 #include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/ascii.h"
+#include "meta/automatic_directories.h"
 #include "meta/declared.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
@@ -89,7 +91,8 @@ void commit(Change& change, const Table& old, Job* job) {
       const std::string name = hidden_table(t, u).name;
       if (u.table == id && change.c.table(name) == nullptr) hidden.name = name;
     }
-    if (const auto i = std::ranges::find(t.ordered, id, &OrderedIndex::directory); i != t.ordered.end()) {
+    const auto i = std::ranges::find(t.ordered, id, &OrderedIndex::directory);
+    if (i != t.ordered.end() && i->global) {
       if (std::string name = directory_table(t, *i).name; change.c.table(name) == nullptr)
         hidden.name = std::move(name);
     }
@@ -145,6 +148,7 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
     return t->alteration.tables.emplace_back(id.value_or());
   };
   TableId place = target.id = t->id;
+  inherit_automatic_directories(*t, &target);
   target.side = t->side;
   if (rebuild) {
     for (Table& hidden : tables_of_rebuild(*t, target, change.c.feature_level)) place = add(std::move(hidden));
@@ -161,7 +165,7 @@ Failure prepare_target(Change& change, Table* t, Table target, bool rebuild, con
   }
   for (OrderedIndex& i : target.ordered) {
     i.directory = rebuild ? 0 : kept_directory(*t, i);
-    if (i.global && i.directory == 0) i.directory = add(directory_table(target, i));
+    if (i.has_directory() && i.directory == 0) i.directory = add(directory_table(target, i));
   }
   for (FullTextIndex& i : target.fulltext) i.table = kept_index(*t, i)->table;
   std::vector<TableId>* added = &t->alteration.tables;
@@ -197,7 +201,42 @@ Failure check_new_keys(const Table& t, const Table& target, const Table& request
   return {};
 }
 
-// `reorg`: the reorganisation that asks for new copies, if any.
+// `t` has its target. `reorg`: the reorganisation that asks for new copies, if any.
+CommandResult begin_alteration(Change& change, Table t, const RedefineTable& x, const StartReorg* reorg) {
+  Catalog& c = change.c;
+  if (std::ranges::count_if(c.jobs, [](const auto& j) { return j.second.alters(); }) >= limits::kJobsWaitingMax)
+    return refuse(Error::schema_busy, fmt::format("{} tables are being altered already", limits::kJobsWaitingMax));
+  if (c.single_user != 0 && c.feature_level >= kLevelWithStrictJobs && c.feature_level < kLevelWithSingleUserJobs)
+    return refuse(Error::illegal_change, "the change has to read all rows; leave single user mode first");
+  Job job;
+  job.table_name = t.name;
+  job.id = c.next_job++;
+  job.kind = JobKind::alter;
+  job.state = JobState::running;
+  job.total = 1;
+  job.table = t.id;
+  job.copies = reorg != nullptr && c.feature_level >= kLevelWithQueuedCopies;
+  job.resume_on_failure = true;
+  job.started_s = x.now_s;
+  job.rows_to_move = x.rows;
+  job.phase = t.alteration.phase = Phase::prepare;
+  job.view = t.rules_view = change.index;
+  change.definition(t);
+  link_parents(change, t);
+  c.jobs[job.id] = job;
+  forget_old_jobs(c);
+  return done({job.id});
+}
+
+// `t` has its target, which concerns no row.
+CommandResult commit_at_once(Change& change, const Table& t) {
+  Job job;
+  job.table_name = t.name;
+  commit(change, t, &job);
+  const Failure f = drop_retired(change, &job);
+  return f ? refuse(f) : done();
+}
+
 CommandResult redefine(Change& change, Table t, const RedefineTable& x, const StartReorg* reorg) {
   Catalog& c = change.c;
   Table target = as_defined(x.table);
@@ -218,33 +257,8 @@ CommandResult redefine(Change& change, Table t, const RedefineTable& x, const St
   if (f) return refuse(std::move(f));
   if (!rebuild && target == as_defined(t) && t.alteration.target->copies == t.copies && t.side == c.table(t.id)->side)
     return nothing_to_do("the table is defined like that already");
-  Job job;
-  job.table_name = t.name;
-  if (!validates && t.alteration.tables.empty() && !indexes_disk_column(t, target)) {
-    commit(change, t, &job);
-    f = drop_retired(change, &job);
-    return f ? refuse(std::move(f)) : done();
-  }
-  if (std::ranges::count_if(c.jobs, [](const auto& j) { return j.second.alters(); }) >= limits::kJobsWaitingMax)
-    return refuse(Error::schema_busy, fmt::format("{} tables are being altered already", limits::kJobsWaitingMax));
-  if (c.single_user != 0 && c.feature_level >= kLevelWithStrictJobs && c.feature_level < kLevelWithSingleUserJobs)
-    return refuse(Error::illegal_change, "the change has to read all rows; leave single user mode first");
-  job.id = c.next_job++;
-  job.kind = JobKind::alter;
-  job.state = JobState::running;
-  job.total = 1;
-  job.table = t.id;
-  job.copies = reorg != nullptr && c.feature_level >= kLevelWithQueuedCopies;
-  job.resume_on_failure = true;
-  job.started_s = x.now_s;
-  job.rows_to_move = x.rows;
-  job.phase = t.alteration.phase = Phase::prepare;
-  job.view = t.rules_view = change.index;
-  change.definition(t);
-  link_parents(change, t);
-  c.jobs[job.id] = job;
-  forget_old_jobs(c);
-  return done({job.id});
+  if (!validates && t.alteration.tables.empty() && !indexes_disk_column(t, target)) return commit_at_once(change, t);
+  return begin_alteration(change, std::move(t), x, reorg);
 }
 
 // A restart of the cluster repeats the passes from `doubling` on.
@@ -289,6 +303,29 @@ CommandResult try_to_redefine(Change& change, const RedefineTable& x, const Star
 Definition as_former(Table t, std::uint32_t versions) {
   t.former = versions > 1 && t.former ? as_former(*t.former, versions - 1) : Definition();
   return Definition(std::move(t));
+}
+
+CommandResult change_directory(Change& change, const DirectoryChange& x, std::int64_t now_s) {
+  return all_or_nothing(change, [&](Change& trial) {
+    Table t = *trial.c.table(x.table);
+    Table target = *Definition(t);
+    OrderedIndex& index = target.ordered[static_cast<std::size_t>(t.ordered_index(x.index) - t.ordered.data())];
+    index.automatic = x.adds;
+    index.directory = 0;
+    if (x.adds) {
+      Table directory = directory_table(t, index);
+      directory.name.clear();
+      const Result<TableId> id = add_table(trial, std::move(directory));
+      if (!id) return refuse(id.failure());
+      t.alteration.tables = {index.directory = *id};
+    }
+    target.former = {};
+    t.alteration.target = Definition(std::move(target));
+    if (!x.adds) return commit_at_once(trial, t);
+    CommandResult begun = begin_alteration(trial, std::move(t), {.table = {}, .now_s = now_s}, nullptr);
+    if (begun.changed) trial.c.jobs.at(begun.ids.front()).directories = {x};
+    return begun;
+  });
 }
 
 CommandResult run(Change& change, const RedefineTable& x) { return try_to_redefine(change, x, nullptr); }

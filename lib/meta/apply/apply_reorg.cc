@@ -4,11 +4,13 @@
 // the tables through `settling` and `cleaning` with the old distribution as the new one, which removes the copies.
 //
 //   waiting --ContinueReorg--> a lot moves --AdvanceReorg, seven times--> between two lots --ContinueReorg--> ..
-//                                                                         no table is left: done
+//                                                no table is left: its directories (apply_directories.h), and done
 #include "base/probe.h"
 #include "base/text.h"
+#include "meta/apply/apply_directories.h"
 #include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/automatic_directories.h"
 #include "meta/destinations.h"
 #include "meta/old_levels.h"
 #include "meta/weights.h"
@@ -66,6 +68,7 @@ void end(Catalog& c, Job* j) {
     if (j->error != Error::ok && holds_fragments(c, group)) c.groups.at(group).leaving = false;
   }
   j->destinations = {};
+  j->directories.clear();
   j->tables.clear();
   j->queue = {};
   j->phase = Phase::none;
@@ -73,6 +76,8 @@ void end(Catalog& c, Job* j) {
   j->pace = {};
   j->state = j->error == Error::ok ? JobState::done : JobState::rolled_back;
 }
+
+bool has_directories_left(const Job& j) { return !j.directories.empty() && j.error == Error::ok; }
 
 // In all that planned_distribution() looks at. Most tables do, and a plan takes several passes over the buckets.
 bool lie_alike(const Catalog& c, const Table& a, const Table& b) {
@@ -151,7 +156,7 @@ void begin(Change& change, Job* j, std::vector<Table> lot) {
     change.table(std::move(t));
   }
   j->phase = lot.empty() ? Phase::none : Phase::prepare;
-  if (lot.empty()) end(change.c, j);
+  if (lot.empty() && !has_directories_left(*j)) end(change.c, j);
 }
 
 // An active job that already moves all of these tables as requested; nullptr: none.
@@ -159,6 +164,7 @@ const Job* job_that_does(const Catalog& c, std::vector<TableId> ids, const std::
   if (!std::ranges::is_sorted(ids)) std::ranges::sort(ids);
   for (const auto& [id, j] : c.jobs) {
     if (!j.active() || j.alters() || j.error != Error::ok || j.drain != drain) continue;
+    if (ids.empty() && j.directories.empty()) continue;
     std::vector<TableId> its = j.tables;
     for (std::size_t i = 0; i < j.queue.size(); i++) its.push_back(j.queue[i]);
     if (!std::ranges::is_sorted(its)) std::ranges::sort(its);
@@ -172,7 +178,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   auto tables = tables_of_job(c, x);
   if (!tables) return refuse(tables.failure());
   std::vector<TableId> ids = std::move(*tables);
-  if (ids.empty()) {
+  if (ids.empty() && x.directories.empty()) {
     return nothing_to_do(x.tables.size() == 1 ? fmt::format("table \"{}\" uses all node groups as asked already",
                                                             c.table(x.tables[0])->name)
                                               : std::string("all tables use all node groups as asked already"));
@@ -187,7 +193,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   Job j;
   j.id = c.next_job;
   j.total = static_cast<std::uint32_t>(ids.size());
-  j.table_name = c.table(ids.front())->name;
+  j.table_name = c.table(ids.empty() ? x.directories.front().table : ids.front())->name;
   j.queue = TableQueue(std::move(ids));
   j.drain = x.drain;
   if (c.feature_level >= kLevelWithWorkerSpread) j.spread = x.drain.empty() ? x.spread : Spread::only_groups;
@@ -196,6 +202,7 @@ CommandResult start_moves(Change& change, const StartReorg& x) {
   j.rows_to_move = x.rows_to_move;
   j.pace = x.pace;
   j.destinations = x.destinations;
+  j.directories = x.directories;
   if (c.next_job_to_run() == nullptr) {
     auto lot = next_lot(c, change.index, &j);
     if (!lot) return refuse(lot.failure());
@@ -223,6 +230,7 @@ CommandResult start_moves_and_copies(Change& change, const StartReorg& x) {
 CommandResult mark_and_start(Change& change, StartReorg x) {
   Catalog& c = change.c;
   const std::map<GroupId, Group> before = c.groups;
+  std::erase_if(x.directories, [&](const DirectoryChange& step) { return c.table(step.table) == nullptr; });
   x.drain = groups_to_drain(c, x.drain);
   for (auto& [id, group] : c.groups) {
     const bool is_drained = std::ranges::count(x.drain, id) != 0;
@@ -388,6 +396,8 @@ void copy_again(Change& change, std::uint64_t job) {
 }
 
 CommandResult run(Change& change, const StartReorg& x) {
+  if (Failure f = level_needed(change.c, x.directories.empty() ? 0 : kLevelWithAutomaticDirectories))
+    return refuse(std::move(f));
   if (Failure f = level_needed(change.c, kLevelWithPlacement))
     return x.destinations ? refuse(std::move(f)) : start_moves_and_copies(change, x);
   return all_or_nothing(change, [&](Change& trial) { return mark_and_start(trial, x); });
@@ -400,6 +410,15 @@ CommandResult run(Change& change, const ContinueReorg& x) {
   Job& j = **job;
   if (&j != c.next_job_to_run() || j.phase != Phase::none) {
     return refuse(Error::version_moved, fmt::format("it is not the turn of job {}", x.job));
+  }
+  if (j.queue.empty() && has_directories_left(j)) {
+    if (const Job* other = directory_job(c))
+      return refuse(Error::not_ready, fmt::format("job {} waits for job {}", x.job, other->id));
+    begin(change, &j, {});
+    continue_directories(change, x.job);
+    change.changed();
+    if (Job& now = c.jobs.at(x.job); now.directories.empty()) end(c, &now);
+    return done({x.job});
   }
   auto lot = next_lot(c, change.index, &j);
   change.changed();
@@ -444,7 +463,7 @@ CommandResult run(Change& change, const AdvanceReorg& x) {
     j.rows_moved += x.rows_moved;
   }
   j.tables.clear();
-  if (j.queue.empty()) end(change.c, &j);
+  if (j.queue.empty() && !has_directories_left(j)) end(change.c, &j);
   return done({x.job});
 }
 
@@ -456,6 +475,9 @@ CommandResult run(Change& change, const ChangePace& x) {
                     x.paused.value_or(pace.paused)};
   if (wanted == pace) return nothing_to_do(fmt::format("job {} has this pace already", x.job), {x.job});
   pace = wanted;
+  if (const Job* filling = directory_job(change.c); filling != nullptr && *job == change.c.running_job()) {
+    if ((*job)->tables.empty() && !filling->undoing) change.c.jobs.at(filling->id).pace = wanted;
+  }
   change.changed();
   return done({x.job});
 }
@@ -468,6 +490,8 @@ CommandResult run(Change& change, const AbortReorg& x) {
   if (j.undoing) return nothing_to_do(fmt::format("job {} is being rolled back already", x.job));
   if (j.alters() && !past_commit_point(j.phase)) return abort_alteration(change, j, x);
   if (!past_commit_point(j.phase)) {
+    const Job* filling = !j.directories.empty() && j.directories.front().is_begun ? directory_job(c) : nullptr;
+    if (filling != nullptr && !past_commit_point(filling->phase)) abort_alteration(change, c.jobs.at(filling->id), x);
     roll_back(change, x.job, x.error, x.detail);
     return done({x.job});
   }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
+#include "meta/automatic_directories.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/old_levels.h"
@@ -113,7 +114,7 @@ Failure check_at_level(const Catalog& c, const Table& t) {
   if (has_format_of_level_12(t)) return level_needed(c, kLevelWithWideScales);
   if (has_latest_format(t)) return level_needed(c, kLevelWithManyIndexes);
   if (uses_unicode_14(t)) return level_needed(c, kLevelWithUnicode14);
-  if (t.has_global_index()) return level_needed(c, kLevelWithGlobalIndexes);
+  if (t.has_directory()) return level_needed(c, kLevelWithGlobalIndexes);
   return level_needed(c, !t.fulltext.empty() ? kLevelWithFullText : has_long_keys(t) ? kLevelWithLongKeys : 0);
 }
 
@@ -232,8 +233,10 @@ CommandResult create_table(Change& change, Table t) {
     i.table = *hidden;
   }
   for (OrderedIndex& i : t.ordered) {
-    if (!i.global) continue;
-    const auto hidden = add_table(change, directory_table(t, i));
+    if (!i.has_directory()) continue;
+    Table directory = directory_table(t, i);
+    if (i.automatic) directory.name.clear();
+    const auto hidden = add_table(change, std::move(directory));
     if (!hidden) return refuse(hidden.failure());
     i.directory = *hidden;
   }
@@ -255,6 +258,7 @@ CommandResult run(Change& change, const CreateTable& x) {
   if (auto f = check_at_level(change.c, x.table)) return refuse(std::move(f));
   if (auto f = level_needed(change.c, has_details(x.table) ? kLevelWithDetails : 0)) return refuse(std::move(f));
   Table t = as_defined(x.table);
+  if (change.c.feature_level >= kLevelWithAutomaticDirectories) inherit_automatic_directories(x.table, &t);  // TRUNCATE
   if (auto f = settle_database(change.c, &t)) return refuse(std::move(f));
   const Table* same = change.c.table(full_name(t));
   if (same != nullptr && x.if_not_exists && (t.database.empty() || t.database == same->database))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "meta/automatic_directories.h"
 #include "meta/catalog_laws.h"
 #include "meta/client_tables.h"
 #include "meta/codec/codec.h"
@@ -372,6 +373,9 @@ void encode(Writer& w, const Catalog& c) {
   for (const auto& [id, j] : c.jobs) codec::encode(w, j, newest);
   if (c.feature_level >= kLevelWithPlacement) encode_placement_state(w, c);
   if (c.feature_level >= kLevelWithOutages) encode_outages(w, c);
+  if (c.feature_level >= kLevelWithAutomaticDirectories) {
+    for (const auto& [id, job] : c.jobs) meta::encode(w, job.directories);
+  }
   if (newest) {
     count(w, c.backup_jobs.size());
     for (const auto& [id, b] : c.backup_jobs) codec::encode(w, b);
@@ -404,6 +408,9 @@ void CatalogDecoder::read_jobs(Reader& r) {
   });
   if (c_.feature_level >= kLevelWithPlacement) decode_placement_state(r, &c_);
   if (c_.feature_level >= kLevelWithOutages) decode_outages(r, &c_);
+  if (c_.feature_level >= kLevelWithAutomaticDirectories) {
+    for (auto& [id, job] : c_.jobs) meta::decode(r, &job.directories);
+  }
   if (format_ < codec::kFormatWithBackups) return;
   decode_map(r, limits::kBackupsKept + 1, 95, &c_.backup_jobs, [](Reader& in, Backup* b) {
     codec::decode(in, b);

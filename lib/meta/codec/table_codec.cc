@@ -1,6 +1,7 @@
 // The bytes of a table (docs/internals/FORMATS.md, section 5).
 #include <algorithm>
 
+#include "meta/automatic_directories.h"
 #include "meta/codec/catalog_codec.h"
 #include "meta/codec/codec.h"
 #include "meta/table_formats.h"
@@ -298,7 +299,7 @@ void encode_details(Writer& w, const Table& t) {
   w.bytes32(t.database);
   w.bytes32(t.local_name);
   w.bytes32(t.comment);
-  w.bytes32(t.server_image);
+  w.bytes32(encoded_server_image(t));
   w.bytes32(t.server_rule);
   w.u64(t.first_number);
   w.put(t.collation);
@@ -311,7 +312,7 @@ void decode_details(Reader& r, Table* t) {
   t->database = codec::text(r);
   t->local_name = codec::text(r);
   t->comment = codec::text(r);
-  t->server_image = codec::text(r);
+  decode_server_image(codec::text(r), t);
   t->server_rule = codec::text(r);
   t->first_number = r.u64();
   t->collation = codec::number(r, kLastCollation);
@@ -444,8 +445,8 @@ void encode(Writer& w, const OrderedIndex& i) {
     if (p.prefix != 0) w.u16(p.prefix);
   }
   w.u64(i.id & ~OrderedIndex::kByKey);
-  encode_flags(w, i.ready, i.global);
-  if (i.global) w.u32(i.directory);
+  encode_flags(w, i.ready, i.has_directory());
+  if (i.has_directory()) w.u32(i.directory);
 }
 
 void decode(Reader& r, OrderedIndex* i) {

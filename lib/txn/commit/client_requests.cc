@@ -9,6 +9,7 @@
 #include "txn/commit/operation_input.h"
 #include "txn/locks/fences.h"
 #include "txn/locks/table_gate.h"
+#include "txn/reads/closed_epochs.h"
 #include "txn/reads/sent_rows.h"
 #include "wire/short_rows.h"
 
@@ -283,6 +284,7 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
                                                const wire::Message& m) {
   const WorkerId client = m.from;
   ColdReads cold;
+  bool shows_open_epoch = false;
   Writer& w = context_.writer(link);
   const std::size_t before = w.size();
   const std::size_t at = wire::begin_message(w, wire::Type::execute_reply, client, context_.worker);
@@ -315,6 +317,8 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
       clients_.refuse(link, client, head.request, e);
       return true;
     }
+    if (context_.guards_epochs) [[unlikely]]
+      shows_open_epoch = context_.closed->note_shown(*r, key, op.hash) || shows_open_epoch;
     const store::RowRef ref = r->rows.find_committed(key, op.hash);
     const store::Row* row = ref == 0 ? nullptr : r->rows.row(ref);
     const Bytes image = row == nullptr ? Bytes{} : row->remnant() ? read_remnant(*r, ref, op.hash, &cold) : row->view();
@@ -335,6 +339,8 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
   }
   context_.counters.reads += head.operations;
   wire::end_message(w, at);
+  if (shows_open_epoch) [[unlikely]]
+    context_.closed->hold_back(link, before);
   context_.counters.read_time.add(context_.now - context_.arrival());
   return true;
 }
@@ -394,7 +400,8 @@ void ClientRequests::on_outcome(const wire::Message& m, env::LinkId link) {
   if (epoch == 0) epoch = context_.epoch;
   const bool later = (durable || context_.stopping) && outcome == Outcome::committed && epoch > clients_.stored();
   if (later) clients_.want_durable(std::min(epoch, context_.epoch));
-  Writer& w = context_.writer(link);
+  const bool is_answered_early = outcome == Outcome::committed && !durable && !later;
+  Writer& w = is_answered_early ? context_.closed->writer_for_commit(link, context_.epoch) : context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::outcome_reply, m.from, context_.worker);
   w.u32(request);
   w.u8(later ? kCommittedNotDurable : static_cast<std::uint8_t>(outcome));

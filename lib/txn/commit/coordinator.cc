@@ -2,6 +2,7 @@
 
 #include "base/probe.h"
 #include "txn/commit/operation_input.h"
+#include "txn/reads/closed_epochs.h"
 #include "wire/range_lock.h"
 
 namespace ndb::txn {
@@ -379,6 +380,7 @@ void Coordinator::on_reply(const wire::Message& m) {
   b.branch = r.branch;
   b.wrote = (r.wrote & kBranchWrote) != 0;
   b.awaited = b.awaited || (r.wrote & kBranchReadSoon) != 0;
+  if ((r.wrote & kBranchShowsOpenEpoch) != 0) context_.closed->note_shown_elsewhere();
   b.prepared = r.prepared != 0;
   c.outstanding--;
   if (r.error != Error::ok && !c.doomed) {

@@ -151,7 +151,6 @@ class Coordinator {
   Epoch late_decision_in_ = 0;               // the last epoch in which a decision of an earlier one has ended
   bool adopt_again_ = false;                 // there was no room for an inherited decision
   std::vector<FragmentRef> participants_;    // scratch: of a decision
-  Writer held_;                              // scratch: a reply that waits for its epoch
 };
 
 // The operation in the request, with its key and payload.

@@ -3,6 +3,7 @@
 #include "meta/disruption.h"
 #include "txn/commit/coordinator.h"
 #include "txn/commit/lost_branch.h"
+#include "txn/reads/closed_epochs.h"
 #include "wire/direct.h"
 
 namespace ndb::txn {
@@ -316,10 +317,10 @@ bool Coordinator::decided_upto(Epoch e) {
 void Coordinator::reply(Coordination& c, TxnState state) {
   if (c.link == 0) return;
   if (c.link != kOwnLink) context_.counters.transaction_time.add(context_.now - c.arrived);
-  const bool later =
-      state == TxnState::committed && ((c.flags & wire::kDurable) != 0 || context_.stopping) && c.epoch != 0;
-  if (later) held_.clear();
-  Writer& w = later ? held_ : context_.writer(c.link);
+  const bool has_ended = state == TxnState::committed || state == TxnState::aborted;
+  const ClosedEpochs::End end{state == TxnState::committed ? c.epoch : 0, (c.flags & wire::kDurable) != 0, c.error,
+                              c.kind != Coordination::Kind::whole};
+  Writer& w = has_ended ? context_.closed->writer_for_end(c.link, end) : context_.writer(c.link);
   const std::size_t at = wire::begin_message(w, Type::execute_reply, 0, context_.worker);
   std::uint16_t count = 0;
   Error first = c.error;
@@ -340,7 +341,6 @@ void Coordinator::reply(Coordination& c, TxnState state) {
     w.raw(c.results.view().substr(o.result_at, bytes));
   }
   wire::end_message(w, at);
-  if (later) clients_.reply_when_durable(c.link, c.epoch, w.view());
 }
 
 void Coordinator::abort_branch(std::uint32_t n, std::uint32_t slot, bool keeps_locks) {

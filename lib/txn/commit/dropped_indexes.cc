@@ -44,7 +44,7 @@ bool DroppedIndexes::holds_back(const wire::Execute& head, Bytes operations, Vie
     const meta::Table* t = op.kind >= wire::Op::insert ? c.table(TableId{op.table}) : nullptr;
     if (t == nullptr) continue;
     const bool may_be_dropped =
-        rules > c.view && (!t->unique.empty() || !t->copies.empty() || !t->fulltext.empty() || t->has_global_index());
+        rules > c.view && (!t->unique.empty() || !t->copies.empty() || !t->fulltext.empty() || t->has_directory());
     if (!may_be_dropped && !waiting_.contains(t->id)) continue;
     NDB_PROBE("txn.write_waits_for_dropped_index");
     return true;

@@ -8,6 +8,7 @@
 #include "base/work.h"
 #include "meta/names.h"
 #include "txn/locks/lock_history.h"
+#include "txn/reads/closed_epochs.h"
 #include "txn/reads/sent_rows.h"
 #include "wire/short_rows.h"
 
@@ -170,6 +171,8 @@ const Touched* prefetch_next_row(const Branch& branch) {
 
 Progress Operations::execute(std::uint32_t id, const Operation& op, Bytes key, Bytes payload) {
   Branch& branch = branches_[id];
+  if (context_.guards_epochs) [[unlikely]]
+    context_.closed->note_shown(*branch.replica, (op.flags & wire::kRange) != 0 ? Bytes{} : key, op.hash);
   if (branch.held_in != 0) [[unlikely]] {
     if (!LockHistory::admits(context_, *branch.replica, op, payload, branch.held_in))
       return fail(branch, Error::verify_failed);

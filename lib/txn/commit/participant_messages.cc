@@ -2,6 +2,7 @@
 #include "base/probe.h"
 #include "txn/commit/lost_branch.h"
 #include "txn/commit/participant.h"
+#include "txn/reads/closed_epochs.h"
 
 namespace ndb::txn {
 
@@ -234,10 +235,12 @@ void Participant::write_reply(Writer& w, std::uint32_t id, Error e, bool stays) 
   const Branch& branch = branches_[id];
   // By this node's view: the comparison asks this node, too.
   const bool compared = branch.replica->table.table->distribution.phase >= meta::Phase::deciding;
-  w.put(
-      BranchReply{branch.coordinator, stays ? id : 0, branch.txn.session, branch.txn.number, branch.slot, e,
-                  branch.results_count, static_cast<std::uint8_t>((branch.flags & kBranchPrepare) != 0 ? 1 : 0),
-                  static_cast<std::uint8_t>((branch.live > 0 ? kBranchWrote : 0) | (compared ? kBranchReadSoon : 0))});
+  std::uint8_t news = branch.live > 0 ? kBranchWrote : 0;
+  if (compared) news |= kBranchReadSoon;
+  if (context_.closed->has_shown_open_epoch()) news |= kBranchShowsOpenEpoch;
+  w.put(BranchReply{branch.coordinator, stays ? id : 0, branch.txn.session, branch.txn.number, branch.slot, e,
+                    branch.results_count, static_cast<std::uint8_t>((branch.flags & kBranchPrepare) != 0 ? 1 : 0),
+                    news});
   w.raw(branch.results.view());
 }
 
@@ -281,15 +284,12 @@ void Participant::answer_client(std::uint32_t id, Error e, TxnState state) {
   const Branch& branch = branches_[id];
   const bool committed = state == TxnState::committed;
   if (branch.link != 0) {
-    const bool later = (branch.durable || context_.stopping) && branch.epoch != 0 && committed;
-    if (later) held_.clear();
-    Writer& w = later ? held_ : context_.writer(branch.link);
+    Writer& w = context_.closed->writer_for_end(branch.link, {committed ? branch.epoch : 0, branch.durable, e});
     const std::size_t at = wire::begin_message(w, Type::execute_reply, 0, context_.worker);
     const std::uint16_t results = branch.straight ? 1 : branch.results_count;
     w.put(wire::ExecuteReply{branch.request, e, state, stalled(), results, 0, context_.catalog->view});
     branch.straight ? w.put(wire::OpResult{Error::ok, 0, 0}) : w.raw(branch.results.view());
     wire::end_message(w, at);
-    if (later) clients_.reply_when_durable(branch.link, branch.epoch, w.view());
   }
   context_.counters.transaction_time.add(context_.now - branch.arrived);
   context_.counters.commits += committed;

@@ -4,6 +4,7 @@
 // from `free` to `logging` at once, and has no buffers: its change is in its record, and its only result is "ok".
 // Whatever is unusual is left to the general path, which also words all refusals.
 #include "txn/commit/participant.h"
+#include "txn/reads/closed_epochs.h"
 
 namespace ndb::txn {
 
@@ -38,7 +39,8 @@ namespace ndb::txn {
       continue;
     }
     constexpr std::uint32_t kBytes = sizeof(wire::ExecuteReply) + sizeof(wire::OpResult);
-    Writer& w = branch.durable ? clients_.writer_when_durable(branch.link, run.epoch) : context_.writer(branch.link);
+    Writer& w = branch.durable ? clients_.writer_when_durable(branch.link, run.epoch)
+                               : context_.closed->writer_for_commit(branch.link, run.epoch);
     char* p = wire::add_message(w, wire::Type::execute_reply, 0, context_.worker, kBytes);
     save(p, wire::ExecuteReply{branch.request, Error::ok, wire::TxnState::committed, stalled(), 1, 0,
                                context_.catalog->view});

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/probe.h"
+#include "txn/reads/closed_epochs.h"
 
 namespace ndb::txn {
 
@@ -58,7 +59,7 @@ void Fences::on_call(const wire::Message& m, env::LinkId link) {
   if (clients_.find(link) == nullptr) return;
   wire::FenceState state{context_.catalog->view, 0};
   if (context_.serving() && context_.roles_settled && is_drained()) state.drained = context_.catalog->version;
-  Writer& w = context_.writer(link);
+  Writer& w = state.drained != 0 ? context_.closed->writer_after_all_changes(link) : context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
   w.u32(Reader(m.body).u32());
   w.put(Error::ok);

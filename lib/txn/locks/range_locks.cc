@@ -346,6 +346,11 @@ RangeLocks::Grant RangeLocks::lock(std::uint32_t id, const wire::LockedRange& wa
     return g;
   range.granted = true;
   range.behind_rows = branches_[id].touched.size();
+  Replica& r = *branches_[id].replica;
+  const store::Tree* tree = range.order == nullptr ? nullptr : r.rows.ordered().find(range.order->id());
+  if (tree != nullptr && (range.head.flags & wire::RangeLock::kHome) == 0)
+    TrafficMeter::count_locks(r, *tree, {wanted.first, wanted.last, 1, range.behind_rows - range.first_row},
+                              context_.now);
   State& own = state_of(id);
   own.arrival = 0;
   *sum = range.order == nullptr ? branches_[id].replica->rows.checksum() : range.sum;

@@ -4,6 +4,7 @@
 #include "meta/loads.h"
 #include "meta/names.h"
 #include "txn/commit/operation_input.h"
+#include "txn/reads/closed_epochs.h"
 #include "wire/table_lock.h"
 
 namespace ndb::txn {
@@ -29,7 +30,7 @@ bool is_past_its_operations(const Branch& b) {
 
 }  // namespace
 
-// Every write changes the table itself, so its indexes and its side table need no gate.
+// Every write changes the table itself, so its unique indexes and its side table need no gate.
 bool TableGate::Lock::excludes(std::uint64_t session, TableId table, wire::Op op, const meta::Catalog& c) const {
   const auto locked = tables.find(table);
   if (locked == tables.end() || (locked->second && session == owner)) return false;
@@ -56,6 +57,9 @@ void TableGate::follow_catalog() {
       if (t == nullptr) continue;
       lock.tables[t->id] |= locked.mode == meta::TableLockMode::write;
       for (const TableId copy : t->copies) lock.tables[copy] = lock.tables[t->id];
+      for (const meta::OrderedIndex& index : t->ordered) {  // a value without rows is locked only there
+        if (index.has_directory()) lock.tables[index.directory] = lock.tables[t->id];
+      }
       // Other nodes and clients may know already that the filled copy has taken the place of a sealed table.
       if (const meta::Table* next = c.seals.contains(t->id) ? c.table(meta::copy_name(*t)) : nullptr)
         lock.tables[next->id] = lock.tables[t->id];
@@ -223,7 +227,7 @@ void TableGate::on_call(const wire::Message& m, env::LinkId link) {
   bool gone = lock != locks_.end() && context_.serving();
   if (gone && lock->second.is_global) turn_back_waiting_commits(lock->second);
   if (gone) gone = lock->second.is_global ? commits_are_complete(lock->second) : users_are_gone(lock->second);
-  Writer& w = context_.writer(link);
+  Writer& w = gone ? context_.closed->writer_after_all_changes(link) : context_.writer(link);
   const std::size_t at = wire::begin_message(w, wire::Type::call_reply, 0, context_.worker);
   w.u32(request);
   w.put(Error::ok);

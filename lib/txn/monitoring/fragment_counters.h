@@ -3,6 +3,7 @@
 #include <array>
 #include <string>
 
+#include "txn/monitoring/index_uses.h"
 #include "wire/activity.h"
 #include "wire/inspection.h"
 
@@ -15,6 +16,7 @@ struct FragmentCounters {
   wire::ReplicaCounters totals;
   wire::Traffic reported;
   Time written_at = 0;  // the end of the last period with writes
+  IndexUses index_uses;
 
   // The majority vote of Boyer and Moore among the sampled keys of the period.
   struct Vote {

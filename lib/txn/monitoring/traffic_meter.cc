@@ -36,6 +36,15 @@ wire::FragmentTraffic take_period(Replica& r) {
           is_hot ? std::move(vote.key) : ""};
 }
 
+// The changes of a directory count even if nobody looks anything up, but not those that fill it.
+void watch_directory(const Replicas& replicas, Replica& r, Time now) {
+  const TableId id = r.table.table->owner;
+  const TableState* owner = id == 0 ? nullptr : replicas.table(id);
+  if (owner == nullptr || !std::ranges::contains(owner->table->ordered, r.ref.table, &meta::OrderedIndex::directory))
+    return;
+  r.rows.ordered().each_complete([&](const store::Tree& tree) { r.counters.index_uses.count(r, tree, 0, 0, now); });
+}
+
 }  // namespace
 
 std::string key_as_text(const TableState& table, Bytes key) {
@@ -91,15 +100,26 @@ void TrafficMeter::end_wait(Replica& r, wire::Op kind, bool granted, Time waited
       static_cast<std::uint64_t>(waited / kMicrosecond);
 }
 
-// A look-up that asks all fragments counts once: at the fragment of the first bucket.
-void TrafficMeter::count_lookups(const Replica& r, const store::SortOrder& order, Bytes first, Bytes last,
-                                 std::uint64_t ranges) {
+void TrafficMeter::count_lookups(Replica& r, const store::Tree& tree, const Ranges& ranges, Time now) {
+  const store::SortOrder& order = tree.order();
+  const auto columns = static_cast<std::uint16_t>(order.shared_values(ranges.first, ranges.last).size());
+  if (columns == 0) return;
+  if (r.table.table->owner != 0 || !order.home(ranges.first, ranges.last))
+    r.counters.index_uses.count(r, tree, ranges.count, ranges.rows, now);
+  // For the survey, a look-up that asks all fragments counts once: at the fragment of the first bucket.
   if (r.ref.fragment != r.table.table->distribution.map[0]) return;
-  const std::tuple name(r.ref.table, order.id(), static_cast<std::uint16_t>(order.shared_values(first, last).size()));
-  if (std::get<2>(name) == 0) return;
+  const std::tuple name(r.ref.table, order.id(), columns);
   if (lookups_.size() >= kIndexesCountedMax && !lookups_.contains(name)) return;
   Lookups& lookups = lookups_[name];
-  lookups = {lookups.count + ranges, period_};
+  lookups = {lookups.count + ranges.count, period_};
+}
+
+// Only those that a directory could serve. A lock in a directory follows a look-up there, which has counted.
+void TrafficMeter::count_locks(Replica& r, const store::Tree& tree, const Ranges& ranges, Time now) {
+  const store::SortOrder& order = tree.order();
+  if (r.table.table->owner != 0 || ranges.first != ranges.last) return;
+  if (order.shared_values(ranges.first, ranges.last).size() != order.columns()) return;
+  r.counters.index_uses.count(r, tree, ranges.count, ranges.rows, now);
 }
 
 std::vector<wire::IndexLookups> TrafficMeter::lookups() const {
@@ -120,6 +140,7 @@ bool TrafficMeter::end_period(const Replicas& replicas, Time now, std::size_t mo
     work::add(2);
     busiest.push_back(take_period(*r));
     if (busiest.back().traffic.writes != 0) r->counters.written_at = now;
+    if (busiest.back().traffic.writes != 0) watch_directory(replicas, *r, now);
     std::push_heap(busiest.begin(), busiest.end(), is_busier);
     if (busiest.size() <= most) continue;
     std::pop_heap(busiest.begin(), busiest.end(), is_busier);

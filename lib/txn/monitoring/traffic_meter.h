@@ -26,8 +26,12 @@ class TrafficMeter {
   void count_scan(Replica& r, bool begins, std::uint64_t examined, std::uint64_t returned);
   void count_wait(Replica& r, wire::Op kind);
   static void end_wait(Replica& r, wire::Op kind, bool granted, Time waited);
-  // So many ranges like this one were read.
-  void count_lookups(const Replica& r, const store::SortOrder& order, Bytes first, Bytes last, std::uint64_t ranges);
+  struct Ranges {  // so many like the one between these places have met so many rows
+    Bytes first, last;
+    std::uint64_t count = 0, rows = 0;
+  };
+  void count_lookups(Replica& r, const store::Tree& tree, const Ranges& ranges, Time now);
+  static void count_locks(Replica& r, const store::Tree& tree, const Ranges& ranges, Time now);
 
   // Adds to a report of at most so many fragments. False: call it again in a later step.
   bool end_period(const Replicas& replicas, Time now, std::size_t most, wire::LoadReport* report);

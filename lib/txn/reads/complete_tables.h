@@ -21,6 +21,7 @@ class CompleteTables {
   explicit CompleteTables(Context& context) : context_(context) {}
 
   void catalog_changed();
+  bool has_rewrite() const { return !in_rewrite_.empty(); }
   // For a member that has missed the rewrite of the table, or of its owner. 0: there was none.
   Epoch complete_since(const meta::Table& table) const;
   void note_complete_since(const meta::Table& table, Epoch epoch);

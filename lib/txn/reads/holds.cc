@@ -7,6 +7,7 @@ namespace ndb::txn {
 namespace {
 constexpr std::uint64_t kClientAsKeeper = std::uint64_t{1} << 63;  // in its name
 constexpr std::uint64_t kInheritance = 0;                          // as a keeper, until the real ones have renewed
+constexpr std::uint64_t kLostMembers = 1;                          // as a keeper of the epochs that they have named
 constexpr Time kSecondRoundWithin = kSecond;                       // of a client
 }  // namespace
 
@@ -35,6 +36,7 @@ bool Holds::OfKeeper::any_in(Epoch first, Epoch last) const {
 }
 
 bool Holds::any_in(Epoch first, Epoch last) const {
+  if (has_offer_from(last)) return true;
   return std::ranges::any_of(keepers_, [&](const auto& keeper) { return keeper.second.any_in(first, last); });
 }
 
@@ -77,10 +79,14 @@ void Holds::enter_round(OfKeeper& keeper, Epoch proposed) {
   const Epoch from = std::max(proposed, context_.top);
   keeper.renewed = context_.now;
   if (keeper.open == nullptr || !keeper.open->lasts()) keeper.open = std::make_unique<Hold>(*this, from, true);
+  note_view(from);
+}
+
+void Holds::note_view(Epoch epoch) {
   KnownView& known = views_[context_.catalog->view];
   if (known.catalog == nullptr) known.catalog = context_.catalog;
-  known.first = std::min(known.first, from);
-  known.last = std::max(known.last, from);
+  known.first = std::min(known.first, epoch);
+  known.last = std::max(known.last, epoch);
 }
 
 Result<Epoch> Holds::on_round(env::LinkId link, wire::PublicId client, const wire::SnapshotCall& call) {
@@ -159,6 +165,36 @@ void Holds::forget_views() {
   if (replicas_.versions().has_garbage()) context_.continue_soon();
 }
 
+// ---- offers
+
+void Holds::begin_offer() {
+  if (!has_offer_from(context_.epoch)) offer_ = std::make_unique<Hold>(*this, context_.epoch, true);
+  note_view(context_.epoch);
+}
+
+void Holds::note_offered(View view, Epoch upto) {
+  last_round_ = std::max(last_round_, upto);
+  if (const auto known = views_.find(view); known != views_.end())
+    known->second.last = std::max(known->second.last, upto);
+}
+
+void Holds::narrow_offer(Epoch from) {
+  if (from == 0 || !has_offer_from(from - 1)) return;
+  offer_ = std::make_unique<Hold>(*this, from, true);
+  forget_views();
+}
+
+void Holds::prolong_offer() {
+  NDB_PROBE("txn.offer_outlives_member");
+  OfKeeper& keeper = keepers_[kLostMembers];
+  keeper.renewed = context_.now;
+  if (!keeper.any_in(0, offer_->epoch())) keeper.open = std::make_unique<Hold>(*this, offer_->epoch(), true);
+}
+
+void Holds::end_offer() {
+  if (std::exchange(offer_, nullptr) != nullptr) forget_views();
+}
+
 // ---- inheriting
 
 std::vector<Epoch> Holds::readable_in(View view) const {
@@ -175,10 +211,10 @@ std::vector<Epoch> Holds::readable_in(View view) const {
 bool Holds::may_grant_more_before(View view) const {
   Epoch last = 0;
   for (auto at = views_.begin(); at != views_.end() && at->first < view; ++at) last = std::max(last, at->second.last);
-  return std::ranges::any_of(keepers_, [&](const auto& keeper) {
-    const Hold* open = keeper.second.open.get();
-    return open != nullptr && open->lasts() && open->epoch() <= last;
-  });
+  return has_offer_from(last) || std::ranges::any_of(keepers_, [&](const auto& keeper) {
+           const Hold* open = keeper.second.open.get();
+           return open != nullptr && open->lasts() && open->epoch() <= last;
+         });
 }
 
 void Holds::begin_inheriting(View view, const KnownView& known, const std::vector<Epoch>& epochs) {
@@ -227,6 +263,7 @@ void Holds::view_changed() {
   if (context_.in_sync(context_.node)) return void(member_since_ = std::min(member_since_, context_.catalog->view));
   member_since_ = UINT64_MAX;
   keepers_.clear();
+  offer_.reset();
   awaited_.clear();
   forget_views();
 }

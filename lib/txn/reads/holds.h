@@ -41,6 +41,15 @@ class Holds {
     }
   }
 
+  // ---- the epochs that this worker offers as snapshots (closed_epochs.h)
+  bool can_vouch() const;  // for the rows of its view
+  void begin_offer();      // holds them from the present one on, or goes on holding earlier ones
+  void note_offered(View view, Epoch upto);
+  bool has_offer_from(Epoch epoch) const { return offer_ != nullptr && offer_->lasts() && offer_->epoch() <= epoch; }
+  void narrow_offer(Epoch from);
+  void prolong_offer();  // as if its keeper had died
+  void end_offer();
+
   // ---- snapshots from before a member came into sync (inheritance.h)
   struct KnownView {
     std::shared_ptr<const meta::Catalog> catalog;
@@ -90,7 +99,7 @@ class Holds {
 
   void answer_rounds();
   bool answer(NodeId to, Round round);
-  bool can_vouch() const;
+  void note_view(Epoch epoch);
   void enter_round(OfKeeper& keeper, Epoch proposed);
   void narrow(const HeldEpochs& head, Reader epochs);
   bool any_in(Epoch first, Epoch last) const;
@@ -101,6 +110,7 @@ class Holds {
   Epoch last_round_ = 0;
   std::map<NodeId, Round> waiting_;  // until this worker can vouch for their view
   std::map<std::uint64_t, OfKeeper> keepers_;
+  std::unique_ptr<Hold> offer_;
   std::map<View, KnownView> views_;
   View member_since_ = UINT64_MAX;  // its node has been in sync in this view and in all later ones
   Epoch evicted_upto_ = 0;

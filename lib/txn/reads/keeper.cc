@@ -180,10 +180,17 @@ void Keeper::end_round() {
 
 // ---- holds
 
+void Keeper::list_named(std::vector<Epoch> epochs) {
+  if (epochs == named_) return;
+  named_ = std::move(epochs);
+  holds_changed_ = true;
+  wake_ = context_.now;
+}
+
 void Keeper::tell_holds() {
   for (; !orphans_.empty() && orphans_.front().until <= context_.now; orphans_.pop_front())
     epochs_ -= orphans_.front().used.size();
-  std::vector<Epoch> used;
+  std::vector<Epoch> used = named_;
   for (const auto& [link, client] : clients_) used.insert(used.end(), client.used.begin(), client.used.end());
   for (const Orphans& orphans : orphans_) used.insert(used.end(), orphans.used.begin(), orphans.used.end());
   work::add((clients_.size() + used.size()) / 4);

@@ -1,5 +1,7 @@
-// Hands out snapshots. Clients ask the worker 0 of the lowest data node that they can reach; several keepers at once
-// are safe, so there is no election. A *round* serves all requests that came before it began:
+// Hands out snapshots when no node can name one (named_snapshots.h). Clients ask the worker 0 of the lowest data node
+// that they can reach; several keepers at once are safe, so there is no election.
+//
+// A *round* serves all requests that came before it began:
 //
 //   client          keeper                         every worker in sync, in one view (holds.h)
 //     | keep(open) -->| round(E, its epoch) ------------>| enters E + 1, holds the epochs from max(E, top) on
@@ -34,6 +36,7 @@ class Keeper {
   Time wake() const { return wake_; }
   void disturb();  // the view has changed, or a link between nodes
   void client_down(env::LinkId link);
+  void list_named(std::vector<Epoch> epochs);  // its lists hold these, too (named_snapshots.h)
 
   // ---- for operators
   void on_users(env::LinkId link, Bytes body);  // wire::SnapshotUsers
@@ -74,6 +77,7 @@ class Keeper {
   std::map<env::LinkId, Client> clients_;
   std::set<env::LinkId> asking_;
   std::deque<Orphans> orphans_;
+  std::vector<Epoch> named_;
   std::size_t epochs_ = 0;  // in all lists
   std::set<std::pair<Epoch, wire::PublicId>> revoked_;
 

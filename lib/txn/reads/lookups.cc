@@ -107,7 +107,7 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   context_.counters.lookup_keys += answered;
   context_.counters.lookup_rows += returned;
   context_.traffic.count_scan(r, true, served, returned);
-  context_.traffic.count_lookups(r, tree->order(), first_key, first_key, answered);
+  context_.traffic.count_lookups(r, *tree, {first_key, first_key, answered, served}, context_.now);
   return Error::ok;
 }
 

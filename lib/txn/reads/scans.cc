@@ -8,6 +8,7 @@
 #include "store/projection.h"
 #include "txn/reads/sent_rows.h"
 #include "wire/aggregation.h"
+#include "txn/reads/closed_epochs.h"
 #include "txn/reads/deferred_reads.h"
 #include "wire/columns.h"
 #include "txn/locks/table_gate.h"
@@ -178,6 +179,7 @@ Error Scans::admit(const Wanted& wanted, env::LinkId link, Bytes* rest, Source* 
   if (source->replica->role == Role::takeover) return Error::not_ready;
   const View ours = t->table->distribution.view;
   if (wanted.view != ours) return wanted.view > ours ? Error::not_ready : Error::stale_view;
+  if (context_.guards_epochs) context_.closed->note_shown(*source->replica);
   return Error::ok;
 }
 
@@ -436,7 +438,8 @@ Error Scans::read(const RangeRequest& q, env::LinkId link, const Range& range, W
   context_.counters.scans++;
   const bool begins = q.cursor_use != wire::kContinueCursor;
   context_.traffic.count_scan(r, begins, h->scanned, h->rows);
-  if (begins) context_.traffic.count_lookups(r, range.tree->order(), range.first.key, range.last.key, 1);
+  const TrafficMeter::Ranges counted{range.first.key, range.last.key, 1, h->scanned};
+  if (begins) context_.traffic.count_lookups(r, *range.tree, counted, context_.now);
   context_.counters.scanned_rows += h->scanned;
   return Error::ok;
 }

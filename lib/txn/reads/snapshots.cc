@@ -31,6 +31,7 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   if (in.bad()) return context_.answer_call(link, request, Error::bad_message);
   work::Doing doing("serving a snapshot");
   if (call.step == Step::retain) return holds_.retain(link, client->id, call.snapshot, in);
+  if (call.step == Step::named) return named_.on_list({link, client->id, request}, call.snapshot, in);
   const auto table = static_cast<TableId>(call.argument);
   const env::Right right = right_for(wire::Type::snapshot);
   const bool allowed = call.step == Step::read ? clients_.allows(*client, right, table)
@@ -38,6 +39,7 @@ void Snapshots::on_call(const wire::Message& m, env::LinkId link) {
   if (!allowed) return context_.answer_call(link, request, Error::no_read_right);
   const NodeId single = context_.catalog->single_user;
   if (single != 0 && client->api_node != single) return context_.answer_call(link, request, Error::single_user);
+  if (call.step == Step::name) return named_.on_name({link, client->id, request}, call);
   if (call.step == Step::keep) return keeper_.on_call(link, client->id, request, call, in);
   result_.clear();
   if (call.step == Step::propose || call.step == Step::confirm) return on_round(link, client->id, request, call);
@@ -86,7 +88,7 @@ Result<Snapshots::Moment> Snapshots::moment_of(const Name& name, TableId table) 
   return Error::snapshot_table_changed;
 }
 
-// A backup replica may lack records of the epoch until that is durable, or its primary says otherwise.
+// A backup replica may lack records of the epoch until a round has shown them, or its primary says otherwise.
 Result<Replica*> Snapshots::replica_of(const Moment& moment, FragmentRef fragment) {
   Replica* r = replicas_.find(fragment);
   const bool is_the_same = r != nullptr && r->made <= moment.catalog->view;
@@ -97,7 +99,7 @@ Result<Replica*> Snapshots::replica_of(const Moment& moment, FragmentRef fragmen
   }
   if (r->role == Role::primary) return r;
   if (r->role != Role::backup) return Error::not_ready;
-  if (moment.epoch <= context_.catalog->durable_epoch) {
+  if (moment.epoch <= std::max(context_.visible, context_.catalog->durable_epoch)) {
     NDB_PROBE("txn.snapshot_reads_backup_replica");
     return r;
   }
@@ -161,13 +163,33 @@ Error Snapshots::read(const Name& name, const Clients::Client& client, env::Link
 
 // ---- changes around it
 
-void Snapshots::view_changed() {
+void Snapshots::on_closure(View view, const wire::Closure& all) {
+  closed_.on_closure(view, all);
+  named_.on_closure();
+}
+
+void Snapshots::expire() {
+  holds_.expire();
+  named_.on_time();
+  closed_.on_time();
+}
+
+void Snapshots::catalog_changed() {
+  complete_.catalog_changed();
+  closed_.catalog_changed();
+}
+
+void Snapshots::view_changed(const meta::Catalog& before) {
+  closed_.view_changed(before);
+  named_.view_changed();
   holds_.view_changed();
   inheritance_.view_changed();
   keeper_.disturb();
 }
 
 void Snapshots::client_down(env::LinkId link) {
+  closed_.client_down(link);
+  named_.client_down(link);
   keeper_.client_down(link);
   holds_.client_down(link);
 }

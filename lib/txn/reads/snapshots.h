@@ -1,5 +1,6 @@
 // A worker's part in snapshots. A snapshot is the end of an epoch E, so it holds exactly the transactions that were
-// decided up to E. Clients get it from a keeper (keeper.h), and read it at any member that has held it since.
+// decided up to E. One node names it (named_snapshots.h), or a keeper's round finds it (keeper.h). Clients read it at
+// any member that has held it since.
 //
 // A read finds the rows as they were then: their old versions, or else the rows themselves (engine/old_versions.h). No
 // writer waits for a snapshot. A read waits while a commit of its epoch is not fully visible.
@@ -14,6 +15,7 @@
 #include "txn/reads/holds.h"
 #include "txn/reads/inheritance.h"
 #include "txn/reads/keeper.h"
+#include "txn/reads/named_snapshots.h"
 #include "txn/reads/settled_epochs.h"
 #include "txn/replicas.h"
 
@@ -26,7 +28,9 @@ class Snapshots {
         replicas_(replicas),
         clients_(clients),
         participant_(participant),
-        settled_(context, replicas, replication, participant) {}
+        settled_(context, replicas, replication, participant) {
+    context.closed = &closed_;
+  }
 
   struct Name {
     std::uint64_t number = 0;  // wire::kKeptSnapshot and the epoch
@@ -46,6 +50,7 @@ class Snapshots {
   Result<Source> source(const Name& name, FragmentRef fragment, std::uint64_t index = 0);
 
   void end_step() {
+    closed_.end_step();
     holds_.end_step();
     keeper_.end_step();
     settled_.end_step(holds_.last_round());
@@ -57,10 +62,14 @@ class Snapshots {
   const CompleteTables& complete_tables() const { return complete_; }
   bool reads_departed_replicas() const { return replicas_.has_departed(); }  // no heir gets these
   void link_changed() { keeper_.disturb(); }                                 // between nodes
-  void catalog_changed() { complete_.catalog_changed(); }
-  void view_changed();
+  void catalog_changed();
+  void view_changed(const meta::Catalog& before);
   void client_down(env::LinkId link);
-  void expire() { holds_.expire(); }
+  void expire();
+
+  // ---- for the node's rounds
+  wire::Closure closure() const { return closed_.report(named_.oldest()); }
+  void on_closure(View view, const wire::Closure& all);
 
   // ---- for operators (snapshots_survey.cc)
   void on_users(env::LinkId link, Bytes body) {
@@ -73,7 +82,7 @@ class Snapshots {
   struct Use {
     env::LinkId link = 0;
     Epoch epoch = 0;
-    bool is_own = false;  // its client is its keeper
+    enum class Holder : std::uint8_t { keeper, client, namer } holder = Holder::keeper;
   };
 
   std::vector<Use> uses() const;
@@ -98,6 +107,8 @@ class Snapshots {
   Keeper keeper_{context_};
   Delegate delegate_{context_};
   CompleteTables complete_{context_};
+  ClosedEpochs closed_{context_, replicas_, clients_, holds_, complete_};
+  NamedSnapshots named_{context_, closed_, keeper_};
   Inheritance inheritance_{context_, replicas_, clients_, holds_, complete_};
   Writer result_;  // scratch
 };
