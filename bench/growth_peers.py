@@ -30,8 +30,7 @@ def processor_seconds(pids: list[int]) -> dict[int, float]:
     used = {}
     for pid in pids:
         with contextlib.suppress(OSError):
-            ticks = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(")", 1)[1].split()[11:13]
-            used[pid] = sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+            used[pid] = time.clock_gettime((~pid << 3) + 2)  # the id that clock_getcpuclockid(3) gives
     return used
 
 
