@@ -126,7 +126,8 @@ Failure DirectoryLocks::lock_gaps() {
 }
 
 // All who want one value have to queue in one place, and if it has no row, only the directory can be that. So a waiter
-// gives its rows up, lets the holder of a row finish, and takes the range first. False: the directory cannot serve the value.
+// gives its rows up, lets the holder of a row finish, and takes the range first. False: the directory
+// cannot serve the value.
 Result<bool> DirectoryLocks::wait_in_directory() {
   NDB_PROBE("handler.waits_in_directory");
   if (const auto released = keep_locked_values({}); !released) return released.failure();

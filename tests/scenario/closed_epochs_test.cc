@@ -157,6 +157,17 @@ TEST_CASE("closed epochs: a named snapshot outlives its node, and keeps only its
   CHECK(kept_bytes() == 0);
 }
 
+TEST_CASE("closed epochs: the epochs of a lost node do not crowd out an older snapshot") {
+  NamingCluster c({.groups = 1, .slice_rows = 8});  // with little room for old versions
+  c.write(0, 1);
+  client::Snapshot older = c.a.cluster->snapshot_on_demand();
+  c.read(older, 0);
+  c.warm_up(500);
+  c.run.world.kill(c.run.cluster.data()[1], false);
+  for (std::int64_t n = 2; n < 1000; n++) c.write(0, n);
+  CHECK(c.read(older, 0) == 1);
+}
+
 TEST_CASE("closed epochs: the nodes fall silent when the snapshots have ended") {
   NamingCluster c({.groups = GENERATE(1u, 3u)});
   c.warm_up();

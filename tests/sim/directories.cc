@@ -1,5 +1,5 @@
-// The workload `directories`: clients lock, read, fill and empty the values of an ordered index, while the cluster grows
-// and shrinks beside faults. Its reorganisations so give the index a directory, and take it away again. Laws:
+// The workload `directories`: clients lock, read, fill and empty the values of an ordered index, while the cluster
+// grows and shrinks beside faults. Its reorganisations so give the index a directory, and take it away again. Laws:
 //   * a transaction fills a value only up to kRowsOfValue rows, so nobody ever finds more
 //   * a value that a transaction has locked keeps its rows, and a snapshot finds the same rows in every way
 //   * the removal of a parent, which cascades, leaves no orphan

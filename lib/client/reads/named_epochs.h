@@ -1,5 +1,5 @@
-// Snapshots that a single data node names, without a round (txn/reads/named_snapshots.h). A client asks for one with its
-// first read, which guesses the epoch: the last one that any node is known to have left.
+// Snapshots that a single data node names, without a round (txn/reads/named_snapshots.h). A client asks for one with
+// its first read, which guesses the epoch: the last one that any node is known to have left.
 //
 // The nodes have to prepare for that, and cannot while commits are not durable. So a client whose snapshots follow each
 // other closely first asks in the background, and relies on names only after it has got one.

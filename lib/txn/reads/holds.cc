@@ -269,6 +269,9 @@ void Holds::view_changed() {
 }
 
 void Holds::expire() {
+  // The hold for lost members keeps the versions of all later epochs, too. It must not cost an older snapshot its own.
+  const store::VersionPool& versions = replicas_.versions();
+  if (versions.used_bytes() > versions.budget_bytes() / 2) keepers_.erase(kLostMembers);
   for (auto& [name, keeper] : keepers_) {
     if (keeper.link != 0 && context_.now - keeper.renewed > kSecondRoundWithin) keeper.open.reset();
   }
