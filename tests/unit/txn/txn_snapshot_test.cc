@@ -160,7 +160,7 @@ TEST_CASE("calls for a snapshot that are out of order or malformed get an error"
   CHECK(c.error_of(1, {SnapshotStep::read, kName, c.table_id}, Bytes("\1\0x", 3)) == Error::bad_row_image);
   CHECK(c.error_of(1, {SnapshotStep::read, kName, 999}) == Error::snapshot_table_changed);
   CHECK(c.error_of(1, {SnapshotStep::read, kEpoch, 999}) == Error::bad_message);
-  for (const int unknown : {1, 2, 4, 9})
+  for (const int unknown : {1, 2, 4, 11})
     CHECK(c.error_of(1, {static_cast<SnapshotStep>(unknown), 0, 0}) == Error::bad_message);
 }
 

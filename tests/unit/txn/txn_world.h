@@ -93,11 +93,15 @@ class World {
   }
   // Everybody hears of the present catalog, in the order of node ids.
   void spread() {
-    for (auto& [n, p] : nodes_) step(n, [&](txn::Worker& w) { w.set_catalog(shared_); });
+    for (auto& [n, p] : nodes_) tell(n);
     pump();
   }
+  // No node runs peer rounds here, so the closure that a new member waits for comes with the catalog.
   void tell(NodeId n) {
-    step(n, [&](txn::Worker& w) { w.set_catalog(shared_); });
+    step(n, [&](txn::Worker& w) {
+      w.set_catalog(shared_);
+      w.snapshots().on_closure(shared_->view, {.left = 1, .offered_from = wire::Closure::kRefused});
+    });
   }
 
   template <class F>
