@@ -90,7 +90,8 @@ class GrowingCluster:
         options = {"read_write": [f"--table-size={ROWS}", "--rand-type=uniform"],
                    "tpcc": [f"--settings={self.database.session_settings()}"]}.get(load, [])
         return ["sysbench", self.script(load), f"--mysql-socket={self.database.socket}", "--mysql-user=root",
-                f"--mysql-db={self.database.name}", f"--threads={sessions}", f"--time={seconds}", "--percentile=99", *options, "run"]
+                f"--mysql-db={self.database.name}", f"--threads={sessions}", f"--time={seconds}", "--percentile=99",
+                *options, "run"]
 
     def run(self, load: str, sessions: int, seconds: int) -> Run:
         """A load that ends in _beside_writers shares the sessions with updates by key."""
@@ -160,7 +161,8 @@ def compare_loads(clusters: list[GrowingCluster], options: argparse.Namespace) -
             continue
         sessions = tpcc.THREADS if load == "tpcc" else min(32, SESSIONS_FOR_NODE * nodes)
         turns = [[cluster.run(load, sessions, 2) for cluster in clusters] for _ in range(options.turns)]
-        print(f"{nodes} nodes, {load}:", *(f"{a.events}/{b.events} ({a.p99_ms}/{b.p99_ms} ms)" for a, b in turns), file=sys.stderr)
+        pairs = (f"{a.events}/{b.events} ({a.p99_ms}/{b.p99_ms} ms)" for a, b in turns)
+        print(f"{nodes} nodes, {load}:", *pairs, file=sys.stderr)
         figures[f"{load}_on_{nodes}_vs_rival"] = statistics.median(a.events / b.events for a, b in turns)
         figures[f"{load}_p99_on_{nodes}_vs_rival"] = statistics.median(a.p99_ms / b.p99_ms for a, b in turns)
     return figures

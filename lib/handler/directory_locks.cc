@@ -103,7 +103,7 @@ Failure DirectoryLocks::lock_rows(client::Wait wait) {
   std::vector<LockSet::Key> keys;
   for (const Row& row : rows_) keys.push_back({&table_, row.key, locking_.lock});
   const Locking locking{locking_.lock, wait};
-  const Failure failure = x_.locks().lock(keys, locking, [&](std::size_t i, Bytes image) { rows_[i].image = image; });
+  Failure failure = x_.locks().lock(keys, locking, [&](std::size_t i, Bytes image) { rows_[i].image = image; });
   if (failure && failure.error != Error::row_locked) return failure;
   store::SortBuffer buffer;
   const auto missed = std::ranges::find_if(rows_, [&](const Row& row) {
@@ -139,7 +139,7 @@ Result<bool> DirectoryLocks::wait_in_directory() {
   if (!x_.cluster().directory(table_, order_.id())) return false;
   if (Failure f = name_anchor()) return f;
   if (Failure f = x_.locks().lock_range(directory_, ranges_.front(), {locking_.lock}).failure()) return f;
-  const Result<bool> has_entries = read_entries();
+  Result<bool> has_entries = read_entries();
   if (!has_entries || !*has_entries) return has_entries;
   if (Failure f = lock_rows(client::Wait::wait)) return f;
   return true;

@@ -43,8 +43,8 @@ std::uint16_t bucket_of_directory_key(Bytes key) {
 
 std::string owner_key_in(const store::RowShape& directory, Bytes entry, const store::RowShape& owner) {
   std::vector<store::Value> values;
-  for (std::uint16_t column = meta::kDirectoryKeyColumn; column < directory.columns(); column++)
-    values.push_back(directory.get(entry, column));
+  for (std::size_t column = meta::kDirectoryKeyColumn; column < directory.columns(); column++)
+    values.push_back(directory.get(entry, static_cast<std::uint16_t>(column)));
   Writer key;
   return owner.encode_key(values, key) == Error::ok ? std::string(key.view()) : std::string();
 }

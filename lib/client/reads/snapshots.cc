@@ -116,7 +116,7 @@ void Snapshots::take_guess(Snapshot& s, Epoch epoch) {
 void Snapshots::have_named(Snapshot& s, Time now) {
   if (s.question.call == 0) {
     if (s.awaits_read && s.guess->first_node == 0) return;
-    if (s.guess->first_node == 0) context_.counts.sent++;  // otherwise it shares the trip of the read
+    context_.counts.sent++;
     s.question = named_.ask(s.guess->first_node, s.guess->view(), now);
     return;
   }
@@ -284,7 +284,7 @@ Failure Snapshots::advance(Snapshot& s, Time now) {
 // ---- reading by key
 
 ReadId Snapshots::read(SnapshotId id, TableId table, std::vector<Key> keys) {
-  if (all_.at(id).stage != Stage::proposed) context_.counts.sent++;  // otherwise it shares the trip of the round
+  if (!is_proposed(id)) context_.counts.sent++;  // otherwise it shares the trip of the round
   return read_along(id, table, std::move(keys));
 }
 
