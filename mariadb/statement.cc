@@ -72,8 +72,7 @@ Statement* Statement::existing(THD* thd) {
 
 std::uint64_t Statement::table_lock() const {
   if (rewrite_lock_ != nullptr) return rewrite_lock_->id();
-  const HeldLock* lock = copy_ != nullptr ? copy_->lock() : nullptr;
-  return lock != nullptr ? lock->id() : 0;
+  return copy_ != nullptr ? copy_->lock().id() : 0;
 }
 
 // ---- frames
