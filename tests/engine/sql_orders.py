@@ -1,7 +1,8 @@
 """Runs the steps of several sessions in given orders, on InnoDB and on NDB, and compares the answers and the waits.
 
 A step starts when each earlier one has ended or waits for a lock. InnoDB runs first. In a cluster, a wait can also mean that a
-message is under way, so one that InnoDB did not have counts only if it lasts. Only a failing run spends that time.
+message is under way, so one that InnoDB did not have counts only if it lasts. A server's own threads also hold locks for a
+moment, so the same goes for a wait that only InnoDB had. Only a run that shows a difference spends that time.
 """
 import contextlib
 import difflib
@@ -54,6 +55,7 @@ class Report:
     orders: int = 0
     waits: int = 0
     problems: list = field(default_factory=list)
+    doubts: dict = field(default_factory=dict)  # for (place, order) where only InnoDB had some wait, the cluster's waits
 
 
 def statements_in(race, step):
@@ -130,14 +132,14 @@ class Run:
             return None
         if others and others - self.sessions_among(race, set().union(*map(server_waiters, self.monitors.values()))):
             return None
-        if self.engine == "NDB" and not names <= expected and not race.differs:
+        if expected is not None and not names <= expected and not race.differs:
             return self.options.patience
         if self.engine == "NDB" and others:
             return CLUSTER_STAGE_S
         return POLL_MIN_S if len(names) > 1 else 0  # one look at several sessions is not atomic
 
     def settle(self, race, running, expected):
-        """Returns the sessions that wait, as soon as all others have their answers."""
+        """Returns the sessions that wait, as soon as all others have their answers. `expected` is None if any may wait."""
         deadline, seen_since = time.monotonic() + self.options.timeout, {}
         poll_s = POLL_MAX_S if self.engine == "NDB" and not expected else POLL_MIN_S
         while time.monotonic() < deadline:
@@ -155,7 +157,7 @@ class Run:
         stages = [shown(row) for monitor in self.monitors.values() for row in monitor.run(query)]
         raise Stopped("\n  ".join(["a step neither ends nor waits for a lock", *stages]))
 
-    def play(self, race, order, reference=None):
+    def play(self, race, order, expected_waits=None):
         """A step whose session still waits is postponed. Each session ends with a rollback."""
         self.prepare(race.before)
         turns = [*order, *race.scripts]
@@ -169,7 +171,7 @@ class Run:
                 trace.postponed = position
             steps.remove(step)
             answers[step] = running[step[0]] = self.client(race, step[0]).start(statements_in(race, step), self.folder.name)
-            trace.waiting[step] = self.settle(race, running, reference.waiting[step] if reference else set())
+            trace.waiting[step] = self.settle(race, running, expected_waits and expected_waits[step])
             running = {name: running[name] for name in trace.waiting[step]}
         trace.answers = {step: answer.result(self.options.timeout) for step, answer in answers.items()}
         if race.compares_tables:
@@ -186,12 +188,13 @@ def permutations(left, impossible, start=()):
             yield from permutations(left | {name: count - 1}, impossible, (*start, name))
 
 
-def reference_traces(run, race):
+def reference_traces(run, race, doubts):
     if race.order:
-        return {tuple(race.order): run.play(race, race.order)}
+        order = tuple(race.order)
+        return {order: run.play(race, order, doubts.get((race.place, order)))}
     traces, impossible = {}, set()
     for order in permutations({name: len(script.steps) for name, script in race.scripts.items()}, impossible):
-        trace = run.play(race, order)
+        trace = run.play(race, order, doubts.get((race.place, order)))
         if trace.postponed is None:
             traces[order] = trace
         else:
@@ -217,15 +220,17 @@ def unexpected_errors(race, traces):
             yield f"{race.place}: InnoDB gives error {error} ({message}), which the file does not expect"
 
 
-def first_difference(run, race, references):
+def first_difference(run, race, references, doubts):
     has_differed = False
     for order, reference in references.items():
-        trace = run.play(race, order, reference)
+        trace = run.play(race, order, reference.waiting)
         if trace == reference:
             continue
         has_differed = True
         kind = "waits" if (trace.answers, trace.stored) == (reference.answers, reference.stored) else "answers"
         if race.differs not in (kind, "answers"):
+            if any(waiting - trace.waiting[step] for step, waiting in reference.waiting.items()):
+                doubts[race.place, order] = trace.waiting
             lines = difflib.unified_diff(reference.lines(race), trace.lines(race), "InnoDB", run.name, n=50, lineterm="")
             return "\n  ".join([f"{race.place}: the {kind} differ", f"--order {' '.join(order)}", *lines])
     if race.differs and not has_differed:
@@ -233,16 +238,13 @@ def first_difference(run, race, references):
     return None
 
 
-def compare(case, sockets, options, spreads=(False, True)):
-    """The runs on one server use that of the case's first session."""
-    if len(sockets) < 2:
-        raise Stopped(f"{case.place}: a case with sessions needs two SQL servers")
+def compare_once(case, sockets, options, spreads, doubts):
     home = next(iter(case.races[0].scripts.values())).server
     report, references = Report(), []
     with Run("InnoDB", sockets, home, False, options) as run:
         for race in case.races:
             with prepared(run, race):
-                references.append(reference_traces(run, race))
+                references.append(reference_traces(run, race, doubts))
     for race, traces in zip(case.races, references):
         report.problems += unexpected_errors(race, traces)
         for order, trace in traces.items():
@@ -254,6 +256,16 @@ def compare(case, sockets, options, spreads=(False, True)):
         with Run("NDB", sockets, home, spread, options) as run:
             for race, traces in zip(case.races, references):
                 with prepared(run, race):
-                    if difference := first_difference(run, race, traces):
+                    if difference := first_difference(run, race, traces, report.doubts):
                         report.problems.append(difference)
+    return report
+
+
+def compare(case, sockets, options, spreads=(False, True)):
+    """The runs on one server use that of the case's first session."""
+    if len(sockets) < 2:
+        raise Stopped(f"{case.place}: a case with sessions needs two SQL servers")
+    report = compare_once(case, sockets, options, spreads, {})
+    if report.doubts:
+        return compare_once(case, sockets, options, spreads, report.doubts)
     return report
