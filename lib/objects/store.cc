@@ -71,6 +71,10 @@ std::pair<ObjectName, Value> ObjectStore::object_in(const store::RowShape& shape
   return {{text(kKindColumn), text(kPlaceColumn), text(kNameColumn)}, shape.get(image, kStateColumn)};
 }
 
+std::uint64_t ObjectStore::written_in(const store::RowShape& shape, Bytes image) {
+  return shape.get(image, kWrittenColumn).u;
+}
+
 Result<ObjectStore::Opened> ObjectStore::open(const std::shared_ptr<client::Cluster>& given) const {
   const auto cluster = given ? Result<std::shared_ptr<client::Cluster>>(given) : member_.connection();
   if (!cluster) return cluster.failure();

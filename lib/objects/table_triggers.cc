@@ -21,20 +21,48 @@ meta::TriggerEvents event_called(std::string_view word) {
   return same_name(word, "DELETE") ? meta::kOnDelete : meta::TriggerEvents{0};
 }
 
-// Any data node in sync proposes it. The answer is the version of a catalog that has it.
-Result<Version> propose_note(client::Cluster& cluster, const meta::NoteTriggers& note) {
-  Writer body;
-  encode(body, note);
+Result<std::string> ask_any_node(client::Cluster& cluster, WorkerId worker, wire::Type type, Bytes body) {
   Failure failure{Error::not_ready, "no data node serves"};
   const auto catalog = cluster.catalog();
   for (const auto& [id, node] : catalog->nodes) {
     if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
-    const auto answer = cluster.call({id, kControl, wire::Type::note_triggers, std::string(body.view())});
-    if (answer) return Reader(*answer).u64();
+    auto answer = cluster.call({id, worker, type, std::string(body)});
+    if (answer) return answer;
     failure = answer.failure();
     if (!is_temporary(failure.error) && failure.error != Error::timed_out) break;
   }
   return failure;
+}
+
+// The answer is the version of a catalog that has it.
+Result<Version> propose_note(client::Cluster& cluster, const meta::NoteTriggers& note) {
+  Writer body;
+  encode(body, note);
+  const Result<std::string> answer = ask_any_node(cluster, kControl, wire::Type::note_triggers, body.view());
+  if (!answer) return answer.failure();
+  return Reader(*answer).u64();
+}
+
+enum class Subject : std::uint8_t { sure, possible, other };
+
+// Whether the table that a trigger's row names is still its own.
+Result<Subject> judge_subject(client::Cluster& cluster, const meta::Catalog& catalog, const meta::Table* named,
+                              std::uint64_t identity) {
+  if (named == nullptr) return Subject::other;
+  if (identity == 0 || is_time(identity)) return Subject::sure;
+  Writer request;
+  request.u64(0);
+  request.u32(named->id);
+  request.u8(meta::kNewestLevel);
+  const Result<std::string> answer = ask_any_node(cluster, 0, wire::Type::journal_read, request.view());
+  if (!answer) return answer.failure();
+  Reader r(*answer);
+  const auto page = r.get<meta::JournalPage>();
+  if (page.version < catalog.version) return Error::not_ready;
+  meta::TableIdentity own = meta::identity_by_names(*named);
+  if (r.left() > 0 && r.u32() == named->id) decode(r, &own);
+  if (own.table == identity) return Subject::sure;
+  return page.first > 1 && lacks_claim_to(identity, *named, catalog) ? Subject::other : Subject::possible;
 }
 
 Failure enforce_note(client::Cluster& cluster, const meta::NoteTriggers& note) {
@@ -63,8 +91,12 @@ Result<TableEvents> read_stored_triggers(client::Cluster& cluster, const meta::C
     if (name.family() != kTriggers || value.is_null()) continue;
     std::string state;
     if (Failure failure = snapshot->read_value(*table, value, [&](Bytes piece) { state += piece; })) return failure;
-    add_trigger(name, state, catalog, &tables);
-    if (catalog.table(subject_of(name, state).table_in_cluster()) != nullptr) continue;
+    const meta::Table* named = catalog.table(subject_of(name, state).table_in_cluster());
+    const std::uint64_t identity = ObjectStore::written_in(table->shape(), image);
+    const Result<Subject> subject = judge_subject(cluster, catalog, named, identity);
+    if (!subject) return subject.failure();
+    if (*subject != Subject::other) add_trigger(name, state, catalog, &tables);
+    if (*subject == Subject::sure) continue;
     // Any table may be its own under a new name, which only an SQL server will write into the row.
     for (const auto& [id, note] : catalog.triggered.all()) tables[id] |= note.events;
   }
@@ -92,6 +124,11 @@ TableEvents differences(TableEvents wanted, const meta::TriggeredTables& noted) 
   for (const auto& [table, note] : noted.all()) wanted.try_emplace(table);
   std::erase_if(wanted, [&](const auto& entry) { return noted.of(entry.first).events == entry.second; });
   return wanted;
+}
+
+bool lacks_claim_to(std::uint64_t identity, const meta::Table& t, const meta::Catalog& catalog) {
+  if (identity == 0 || is_time(identity) || catalog.feature_level < meta::kLevelWithTriggerNotes) return false;
+  return catalog.triggered.of(t.id).events == 0 && catalog.table(meta::kApplyStatus) == nullptr;
 }
 
 Failure note_triggers(client::Cluster& cluster, const TableEvents& tables, Version seen) {

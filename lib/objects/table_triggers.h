@@ -14,6 +14,10 @@ void add_trigger(const ObjectName& name, Bytes state, const meta::Catalog& catal
 // The tables of which the catalog says something else. One that should have no note gets no events.
 TableEvents differences(TableEvents wanted, const meta::TriggeredTables& noted);
 
+// A table's note follows it, so `t` can only be the subject of a trigger with another identity if it has a note. That
+// decides where the journal has forgotten the identity. The tables of a cluster that follows another may have any.
+bool lacks_claim_to(std::uint64_t identity, const meta::Table& t, const meta::Catalog& catalog);
+
 // Returns when all data nodes enforce it. The parameters are those of meta::NoteTriggers, without its limit.
 Failure note_triggers(client::Cluster& cluster, const TableEvents& tables, Version seen);
 // For a tool that has written rows of mysql.ndb_objects, or has raised the feature level. It needs no SQL server.

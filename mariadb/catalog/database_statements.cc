@@ -88,11 +88,11 @@ static Failure share_database(THD* thd, const std::string& name) {
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
   if (is_system_database(name)) return unsupported("sharing a system database");
-  if (!is_shared_database(**catalog, name)) {
+  if (is_shared_database(**catalog, name)) return share_objects_in(thd, {name});
+  return share_objects_in(thd, {name}, [&] {
     const OwnDefinitions own(name);
-    if (Failure failure = schema.publish_database(local_database(thd, name))) return failure;
-  }
-  return share_objects_in(thd, {name});
+    return schema.publish_database(local_database(thd, name));
+  });
 }
 
 int share_existing_objects(THD* thd, st_mysql_sys_var*, void* result, st_mysql_value* value) {

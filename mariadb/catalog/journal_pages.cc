@@ -44,6 +44,7 @@ Result<const meta::Lineage*> JournalLineage::at(const meta::Catalog& catalog) {
         version_ = catalog.version;
       } else {
         lineage_.note(e);
+        if (e.number > next_event_) is_cut_ = true;
         next_event_ = e.number + 1;
       }
     }

@@ -12,11 +12,13 @@ class JournalLineage {
   // With the events up to this catalog, as far as the journal has them and the certificate may read them. A failure is
   // temporary.
   Result<const meta::Lineage*> at(const meta::Catalog& catalog);
+  bool is_cut() const { return is_cut_; }  // the journal had forgotten some of those events
 
  private:
   meta::Lineage lineage_;
   std::uint64_t cluster_ = 0, next_event_ = 1;
   Version version_ = 0;  // it has the events up to this one
+  bool is_cut_ = false;
 };
 
 class TableIdentities {

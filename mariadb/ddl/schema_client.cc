@@ -136,14 +136,12 @@ Failure SchemaClient::prepare_name(const TableName& name) {
     return {Error::no_such_database, {}};
   }
   const meta::Database database = thd_ != nullptr ? local_database(thd_, name.database) : meta::Database{name.database};
-  if (Failure f = publish_database(database)) return f;
-  if (thd_ == nullptr || opt_bootstrap || is_system_database(name.database)) return {};
-  Statement::of(thd_).finally([thd = thd_, shared = name.database] {
-    if (thd->is_error()) return;
-    if (const Failure f = share_objects_in(thd, {shared}))
-      warn(thd, "the database's objects stay local until you set ndb_share_existing: " + f.sentence());
-  });
-  return {};
+  if (thd_ == nullptr || opt_bootstrap || is_system_database(name.database)) return publish_database(database);
+  Failure publication{Error::not_ready, "the server could not share the database"};
+  const auto publish = [&] { return publication = publish_database(database); };
+  const Failure failure = share_objects_in(thd_, {name.database}, publish);
+  // A server whose certificate allows no shared objects keeps all of them local.
+  return objects::is_lack_of_right(failure.error) ? publication : failure;
 }
 
 Failure SchemaClient::create(const meta::Table& t) {

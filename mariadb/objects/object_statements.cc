@@ -275,12 +275,14 @@ Failure bring_triggers(THD* thd, const TableName& table) {
   return object_thread().ask<bool>(thd, store).failure();
 }
 
-Failure share_objects_in(THD* thd, const std::vector<std::string>& databases) {
+Failure share_objects_in(THD* thd, const std::vector<std::string>& databases, const std::function<Failure()>& publish) {
   const auto local = object_thread().ask<ObjectNames>(
       thd, [databases](ObjectCache& cache) { return cache.local_objects_in(databases); });
-  if (!local || local->empty()) return local.failure();
+  if (!local) return local.failure();
+  if (local->empty()) return publish();
   if (Failure failure = lock_families(thd, kViews | kRoutines | kEvents)) return failure;
   if (Failure failure = stop_point(thd, "objects.before_commit")) return failure;
+  if (Failure failure = publish()) return failure;
   note_change(thd, Changed::objects);
   return object_thread().ask<bool>(thd, [databases](ObjectCache& cache) { return cache.share(databases); }).failure();
 }

@@ -23,6 +23,8 @@ void warn_of_direct_write(THD* thd, std::string_view system_table);
 // The statement has claimed these names. It waits a bounded time for their views and triggers to be current.
 Failure prepare_tables(THD* thd, const std::vector<TableName>& names);
 Failure bring_triggers(THD* thd, const TableName& table);  // before ALTER TABLE moves it into the cluster
-Failure share_objects_in(THD* thd, const std::vector<std::string>& databases);  // the local ones
+// The local ones. `publish` shares their database, after all that may wait for other statements.
+Failure share_objects_in(THD* thd, const std::vector<std::string>& databases,
+                         const std::function<Failure()>& publish = [] { return Failure{}; });
 
 }  // namespace ndb::mariadb

@@ -2,6 +2,7 @@
 
 #include "local_tables.h"
 #include "meta/names.h"
+#include "objects/table_triggers.h"
 
 namespace ndb::mariadb {
 
@@ -88,11 +89,26 @@ std::uint64_t Triggers::table_identity(const ObjectName& name, Bytes state, cons
   return t != nullptr ? identities_.of(*t, catalog).value_or(0) : 0;
 }
 
+std::uint64_t Triggers::stored_identity(const ObjectName& trigger, Bytes state) const {
+  return store_.state_of(trigger) == state ? store_.entries().at(trigger).written_s : 0;
+}
+
+// Where the journal has a gap, `t` may only have the name of the trigger's table. Null: that table is dropped.
+Result<const meta::Table*> Triggers::confirmed(const meta::Table* t, std::uint64_t identity,
+                                               const meta::Catalog& catalog) {
+  if (t == nullptr || !objects::lacks_claim_to(identity, *t, catalog)) return t;
+  const Result<const meta::Table*> identified = identities_.find(identity, catalog);
+  if (!identified || *identified != nullptr) return identified;
+  const auto lineage = lineage_.at(catalog);
+  if (!lineage) return lineage.failure();
+  return lineage_.is_cut() && !(*lineage)->knows(identity) ? nullptr : t;
+}
+
 // The table may have lost its name while no server could correct the row. 0: the cluster does not tell.
 TableId Triggers::table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog) {
   const TableName name{trigger.database, table_in_trigger(state)};
   const meta::Table* namesake = find_table(catalog, name);
-  const std::uint64_t identity = store_.state_of(trigger) == state ? store_.entries().at(trigger).written_s : 0;
+  const std::uint64_t identity = stored_identity(trigger, state);
   if (namesake != nullptr && (identity == 0 || identity == table_identity(trigger, state, catalog)))
     return namesake->id;
   const Result<const meta::Table*> identified = identities_.find(identity, catalog);
@@ -131,8 +147,11 @@ ObjectChanges Triggers::following(const Objects& triggers, const meta::Catalog& 
       const Result<const meta::Table*> successor = successor_of(subject.table, was, catalog);
       if (!successor) continue;
       t = *successor;
-      if (t != nullptr) subject.table = t->id;
     }
+    const Result<const meta::Table*> own = confirmed(t, stored_identity(trigger, state), catalog);
+    if (!own) continue;
+    t = *own;
+    if (t != nullptr) subject.table = t->id;
     if (t == nullptr || TableName::of(*t).database != trigger.database) {
       changes[trigger].reset();
     } else if (!TableName::of(*t).is(was)) {

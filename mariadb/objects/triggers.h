@@ -27,6 +27,8 @@ class Triggers final : public LocalObjects {
     TableId table = 0;
     std::uint64_t stamp = 0;  // of the trigger's row, when that table was found
   };
+  std::uint64_t stored_identity(const ObjectName& trigger, Bytes state) const;
+  Result<const meta::Table*> confirmed(const meta::Table* t, std::uint64_t identity, const meta::Catalog& catalog);
   TableId table_of(const ObjectName& trigger, Bytes state, const meta::Catalog& catalog);
   Result<const meta::Table*> successor_of(TableId table, const TableName& name, const meta::Catalog& catalog);
 

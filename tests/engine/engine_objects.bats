@@ -163,6 +163,19 @@ shown() {
   fails 1 "SET GLOBAL ndb_share_existing = 'mysql'" 1235
 }
 
+@test "a statement that cannot share the objects of a database fails, and leaves the database local" {
+  for step in "SET GLOBAL ndb_share_existing = '$DB'" 'CREATE TABLE first (n INT) ENGINE=NDB'; do
+    keeps_locally 1 'CREATE VIEW v AS SELECT 7'
+    on 1 "SET GLOBAL ndb_fail_at = 'objects.before_commit'"
+    run on 1 "$step"
+    on 1 'SET GLOBAL ndb_fail_at = DEFAULT'
+    [ "$status" -ne 0 ]
+    [ ! -e "$DIR/box/sql/2/$DB" ]
+    on 1 "$step"
+    gives 2 'SELECT * FROM v' 7
+  done
+}
+
 @test "a local object in a shared database works until the cluster has its name, and can be dropped or shared" {
   keeps_locally 1 'CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS INT RETURN 1; CREATE PROCEDURE p() SELECT f()'
   create_on 2

@@ -136,6 +136,12 @@ restores_unseen() {
   [ "$(state_of "$1")" = "$2" ]
 }
 ANEW='DROP TABLE a; CREATE TABLE a (id INT PRIMARY KEY, n INT)'
+# Statements after which the journal has forgotten all earlier ones.
+overflow_journal() {
+  echo "CREATE TABLE wide ($(printf 'a_column_with_a_name_so_long_that_it_soon_fills_the_journal_%d INT, ' {1..400}) id INT PRIMARY KEY);"
+  printf 'RENAME TABLE wide TO other; RENAME TABLE other TO wide; %.0s' {1..70}
+  echo DROP TABLE wide
+}
 # As release 1.4 writes them.
 store_times() {
   ndb-sql -e "UPDATE mysql.ndb_objects SET written_s = 1700000000, stamp = stamp + 1 WHERE place = '$DB'"
@@ -166,7 +172,17 @@ store_times() {
   [[ $output == *'cannot leave its database'* ]]
 }
 
-@test "a restore leaves a table its guard after a rename that no server has seen" {
+@test "a restore leaves a table its guard after a rename that no server has seen, although another has its name" {
+  kill_server sql/1
+  ndb-sql --database="$DB" -e 'RENAME TABLE a TO c; CREATE TABLE a (id INT PRIMARY KEY, n INT)'
+  ndb-restore "$DIR/$DB" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
+  run ndb-sql --database="$DB" -e 'INSERT INTO c VALUES (9, 0)'
+  start_again
+  until_true on 1 "DROP DATABASE ${DB}_copy"
+  [[ $output == *'has a trigger on INSERT'* ]]
+}
+
+@test "so it does if none has its name" {
   kill_server sql/1
   ndb-sql --database="$DB" -e 'RENAME TABLE a TO c'
   ndb-restore "$DIR/$DB" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
@@ -268,12 +284,10 @@ store_times() {
 }
 
 # bats test_tags=long
-@test "a restore reports a loss if the journal has forgotten what became of a trigger's table" {
-  local columns renames
+@test "if the journal has forgotten the drop of a trigger's table, a server drops the trigger and a restore reports a loss" {
   archive stop
-  columns=$(printf 'a_column_with_a_name_so_long_that_it_soon_fills_the_journal_%d INT, ' {1..400})
-  renames=$(printf 'RENAME TABLE wide TO other; RENAME TABLE other TO wide; %.0s' {1..70})
-  unseen "$DB" "$ANEW; CREATE TABLE wide ($columns id INT PRIMARY KEY); $renames DROP TABLE wide"
+  unseen "$DB" "$ANEW; $(overflow_journal)"
+  [ "$(state_of "$DB")" = 'of_b b;a:;b:;3 3' ]
   run ndb-restore "$DIR/$DB.unseen" --include-databases="$DB" --rewrite-database="$DB,${DB}_copy"
   [ "$status" -ne 0 ]
   [[ $output == *"trigger '$DB.of_a' is not restored: its table was dropped or copied"* ]]
