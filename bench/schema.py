@@ -6,10 +6,14 @@ Two SQL servers are connected to two data nodes. The first one changes tables of
 the medians of the seconds, so less is better.
 """
 import json
+import random
 import statistics
 import sys
 import tempfile
+import threading
+import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 from harness import INNODB, Figures, memory_for, sandbox, sql, write_rows
@@ -21,6 +25,7 @@ INSTANT = ["MODIFY name VARCHAR({width})", "MODIFY kind ENUM({members})", "MODIF
            "ADD new{turn} INT NOT NULL DEFAULT 7 AFTER id", "MODIFY k INT AFTER new{turn}"]
 MIGRATION_TURNS, COPY_TURNS, INSTANT_TURNS = 21, 3, 7
 FEW_ROWS = 1000
+WRITERS, WRITES_PER_SECOND = 8, 1000
 
 
 class Database(harness.Session):
@@ -68,6 +73,38 @@ def instant_growth(database: Database) -> Figures:
     return {"instant_growth": round(many / few, 3), "instant_seconds": round(many, 4)}
 
 
+def write_until(done: threading.Event, session: harness.Session, first_id: int) -> list[float]:
+    """Updates rows of its own at a steady rate. Returns the seconds of each write."""
+    seconds: list[float] = []
+    due = time.perf_counter()
+    while not done.wait(max(0.0, due - time.perf_counter())):
+        seconds.append(session.seconds(f"UPDATE copied SET k = k + 1 WHERE id = {random.randrange(first_id, ROWS + 1, WRITERS)}"))
+        due += WRITERS / WRITES_PER_SECOND
+    return seconds
+
+
+def online_copy(database: Database, second: str) -> Figures:
+    sessions = [harness.Session(harness.Database(second, "ndbcluster")) for _ in range(WRITERS)]
+    total = "SELECT sum(k) FROM copied"
+    online, blocking, longest = [], [], []
+    for _ in range(COPY_TURNS):
+        blocking.append(database.seconds("ALTER TABLE copied MODIFY k INT NOT NULL, ALGORITHM=COPY, LOCK=SHARED"))
+        before, done = database.rows(total)[0][0], threading.Event()
+        with ThreadPoolExecutor(WRITERS) as pool:
+            writers = [pool.submit(write_until, done, session, n + 1) for n, session in enumerate(sessions)]
+            try:
+                online.append(database.seconds("ALTER TABLE copied MODIFY k BIGINT NOT NULL, ALGORITHM=COPY"))
+            finally:
+                done.set()
+        writes = [seconds for writer in writers for seconds in writer.result()]
+        assert database.rows(total)[0][0] == before + len(writes), "the copy has lost writes"
+        longest.append(max(writes))
+        print(f"a copy takes {blocking[-1]:.2f} s with LOCK=SHARED, and {online[-1]:.2f} s beside {len(writes) / online[-1]:.0f} "
+              f"writes a second, of which the longest takes {longest[-1] * 1000:.0f} ms", file=sys.stderr)
+    return {"online_copy_longest_write_ms": round(max(longest) * 1000),
+            "online_copy_vs_blocking": round(statistics.median(online) / statistics.median(blocking), 2)}
+
+
 def compare(name: str, measure: Callable[[Database, int], list[float]], turns: int, statements: list[str],
             databases: list[Database]) -> Figures:
     """`measure` gives the seconds of each of the statements."""
@@ -90,7 +127,7 @@ def measure(directory: str, first: str, second: str) -> Figures:
     figures |= compare("copy", Database.copy, COPY_TURNS, [f"ALGORITHM=COPY of {ROWS} rows"], databases)
     checksum = "SELECT count(*), sum(crc32(concat_ws(' ', id, k, c, pad))) FROM {}.copied"
     assert sql(second, checksum.format("ndbcluster")) == sql(first, checksum.format("innodb")), "the copy has other rows"
-    return figures
+    return figures | online_copy(databases[0], second)
 
 
 with (tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch,

@@ -69,10 +69,10 @@ Digest::Digest(const TABLE& form, const KEY_PART_INFO& part)
     : field_(form.field[part.fieldnr - 1]),
       prefix_((part.key_part_flag & HA_PART_KEY_SEG) != 0 ? part.length / field_->charset()->mbmaxlen : 0) {}
 
-meta::Column Digest::column() const {
+meta::Column Digest::column_for(std::string_view field_name) const {
   std::string source =
-      fmt::format("{} {} {} {} {} {}", view_of(field_->field_name), canonical_name(*field_->charset()),
-                  field_->char_length(), field_->real_type() == MYSQL_TYPE_STRING, field_->real_maybe_null(), prefix_);
+      fmt::format("{} {} {} {} {} {}", field_name, canonical_name(*field_->charset()), field_->char_length(),
+                  field_->real_type() == MYSQL_TYPE_STRING, field_->real_maybe_null(), prefix_);
   if (const TYPELIB* members = typelib_of(*field_)) {
     source += field_->real_type() == MYSQL_TYPE_SET ? " set" : " enum";
     for (uint i = 0; i < members->count; i++)

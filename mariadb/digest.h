@@ -26,7 +26,8 @@ class Digest {
 
   Field& field() const { return *field_; }
   // Its name stands for all that the values depend on, so an ALTER TABLE that changes them adds a new column.
-  meta::Column column() const;
+  meta::Column column() const { return column_for(view_of(field_->field_name)); }
+  meta::Column column_for(std::string_view field_name) const;  // if the field had that name
 
   // The results view `scratch`.
   store::Value of_record(const uchar* record, std::string* scratch) const;

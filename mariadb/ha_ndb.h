@@ -180,6 +180,7 @@ class ha_ndb : public CostedHandler {
   // Of the statement
   std::optional<TableReader> reader_;
   std::optional<TableWriter> writer_;
+  TableCopy* online_copy_ = nullptr;  // it has the rows of the present scan
   std::vector<ha_rows> partition_rows_;
   key_map clustered_keys_{0};
 };

@@ -211,6 +211,7 @@ void ha_ndb::leave_statement() {
     refresh_index_flags(*table, table_share->primary_key);
   }
   reader_.reset();
+  online_copy_ = nullptr;
   SCOPE_EXIT([&] { writer_.reset(); });
   if (writer_) writer_->close();
 }
@@ -232,7 +233,7 @@ int ha_ndb::extra(ha_extra_function operation) {
     hide_partitions_from_foreign_keys();
     disguise_partition_move();
   }
-  if (operation == HA_EXTRA_PREPARE_FOR_ALTER_TABLE && is_copy_) TableCopy::of(ha_thd())->spare_old_values(*table);
+  if (operation == HA_EXTRA_PREPARE_FOR_ALTER_TABLE && is_copy_) TableCopy::of(ha_thd())->begin_rows(*table);
   if (operation == HA_EXTRA_PREPARE_FOR_RENAME) {
     if (const Failure failure = complete_arrival(ha_thd())) return report_change(ha_thd(), failure);
   }

@@ -83,7 +83,8 @@ MYSQL_THDVAR_BOOL(share_accounts, PLUGIN_VAR_OPCMDARG,
                   "New accounts and roles hold on all servers, as if they were granted NDB_STORED_USER", nullptr,
                   nullptr, FALSE);
 MYSQL_THDVAR_BOOL(allow_copying_alter_table, PLUGIN_VAR_OPCMDARG,
-                  "ALTER TABLE may make writers wait even without ALGORITHM=COPY", nullptr, nullptr, TRUE);
+                  "ALTER TABLE may make the writers of all servers wait even without ALGORITHM=COPY", nullptr, nullptr,
+                  TRUE);
 MYSQL_THDVAR_BOOL(explain_alter, PLUGIN_VAR_NOCMDOPT,
                   "ALTER TABLE of a table of the cluster only reports its plan, as an error", nullptr, nullptr, FALSE);
 MYSQL_THDVAR_BOOL(share_read_lock, PLUGIN_VAR_OPCMDARG,

@@ -72,7 +72,8 @@ Statement* Statement::existing(THD* thd) {
 
 std::uint64_t Statement::table_lock() const {
   if (rewrite_lock_ != nullptr) return rewrite_lock_->id();
-  return copy_ != nullptr ? copy_->lock().id() : 0;
+  const HeldLock* lock = copy_ != nullptr ? copy_->lock() : nullptr;
+  return lock != nullptr ? lock->id() : 0;
 }
 
 // ---- frames

@@ -24,8 +24,9 @@
 #include "table_facts.h"
 
 namespace ndb::schema {
+struct AlterFacts;
 struct AlterPlan;
-}
+}  // namespace ndb::schema
 
 namespace ndb::mariadb {
 
@@ -40,7 +41,8 @@ struct StatementNotes {
   std::optional<TableSizes> sizes;
   std::optional<std::string> table_to_fill;  // the path of the new table of CREATE .. SELECT
   std::optional<std::string> arrival;        // the held copy of a table from another engine
-  std::shared_ptr<const schema::AlterPlan> alter_plan;
+  std::shared_ptr<const schema::AlterFacts> alter_facts;
+  std::shared_ptr<const schema::AlterPlan> alter_plan;  // for these
   std::shared_ptr<Renames> renames;
   std::shared_ptr<ObjectClaim> object_claim;
   std::shared_ptr<const meta::Catalog> before_drop;  // DROP DATABASE has dropped the cluster's part at once

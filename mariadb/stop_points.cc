@@ -19,7 +19,9 @@ const char* stop_point_names[] = {
     "alter.prepared",          // the engine is ready, and MariaDB has yet to take its last locks
     "alter.locked",            // it has them
     "alter.committed",         // a job is released, or a copy has replaced its table
-    "copy.begun",              // the table is locked, and its copy is empty
+    "copy.begun",              // the copy is empty; the table is locked, unless the copy is online
+    "copy.scanned",            // an online copy has read the next rows of the table, but not written them
+    "copy.caught_up",          // it is about to lock the table for its last pass
     "copy.filled",             // the copy has all rows
     "deletion.before_commit",  // the rows of a partition are found, and the table is locked
     "load.part_committed",     // of a load that exceeds one transaction

@@ -38,10 +38,10 @@ Failure unlock_soon(client::Cluster& cluster, meta::TableLockId id) {
   });
 }
 
-Failure may_wait_on(const THD& thd, const Failure& obstacle) {
+Failure may_wait_on(const THD& thd, const Failure& obstacle, ulonglong since_us) {
   if (thd.killed != NOT_KILLED || membership().ends_waits_of(thd)) return {Error::cancelled, {}};
   if (!connections().in_contact()) return {Error::unreachable, connections().trouble()};
-  const ulonglong waited_us = microsecond_interval_timer() - thd.start_utime;
+  const ulonglong waited_us = microsecond_interval_timer() - since_us;
   const bool is_over = obstacle && waited_us / 1'000'000 >= thd.variables.lock_wait_timeout;
   return is_over ? Failure{Error::row_locked, obstacle.sentence()} : Failure{};
 }
@@ -139,7 +139,8 @@ Result<std::unique_ptr<HeldLock>> HeldLock::stop_other_programs(THD* thd, const 
 
 Failure HeldLock::acquire(THD* thd, std::vector<meta::LockedTable> tables, const char* stage) {
   const LockWait shown(thd, stage);
-  const auto patience = [&](const Failure& obstacle) { return may_wait_on(*thd, obstacle); };
+  const ulonglong began_us = microsecond_interval_timer();  // an online copy has run for long by now
+  const auto patience = [&](const Failure& obstacle) { return may_wait_on(*thd, obstacle, began_us); };
   if (Failure f = client::TableLocker(*cluster_).lock(id_, std::move(tables), patience)) return f;
   dictionary().refresh(os::monotonic_now());
   const auto catalog = dictionary().catalog();
@@ -204,8 +205,8 @@ Failure await_access(THD* thd, const meta::Table& t, Access access) {
     }
     last_locked = now;
     if (seems_to_wait_for_us) return {};
-    if (Failure f = may_wait_on(*thd, {Error::row_locked, "another server has locked table '" + t.name + "'"}))
-      return f;
+    const Failure obstacle{Error::row_locked, "another server has locked table '" + t.name + "'"};
+    if (Failure f = may_wait_on(*thd, obstacle, thd->start_utime)) return f;
     // The transaction may have reached the lock's tables in other ways, such as a foreign key. One look does not prove
     // that: workers also deny the grant while a view changes, and once the lock has ended.
     if (now >= look) {

@@ -8,6 +8,8 @@
 namespace ndb::meta {
 namespace {
 
+constexpr std::uint8_t kLevelWithInstantCollations = 13;
+
 // The text for an invalid value of an ENUM is the empty one, or else a sign that is no member (store/domain.h).
 bool appends_members(const Column& from, const Column& to) {
   const auto [old_end, first_new] = std::ranges::mismatch(from.members, to.members);
@@ -34,15 +36,62 @@ bool outgrows_sort_keys(const Table& t, std::size_t column) {
   });
 }
 
-}  // namespace
+bool gains_characters(Collation from, Collation to) {
+  return charset_of(from) == Charset::utf8mb3 && charset_of(to) == Charset::utf8mb4;
+}
 
-bool is_widening(const Column& from, const Column& to) {
-  if (same_type(from, to) || from.type != to.type || from.collation != to.collation) return false;
+// Every stored value of the first is one of the second.
+bool takes_all_values(const Column& from, const Column& to) {
+  if (from.type != to.type) return false;
+  if (charset_of(from.collation) != charset_of(to.collation) && !gains_characters(from.collation, to.collation))
+    return false;
   if (from.domain == Domain::json) return to.domain == Domain::plain && to.size_limit == 0;
+  if (from.type == Type::text) return from.domain == to.domain && from.size_limit == to.size_limit;
+  if (from.type == Type::character) return from.collation != Collation::none && from.characters == to.characters;
   if (from.type != Type::varchar && from.type != Type::varbinary) return false;
   if (to.length < from.length || to.characters < from.characters) return false;
   if (to.domain == Domain::plain) return true;
   return to.domain == from.domain && appends_members(from, to);
+}
+
+// A collation of utf8mb3, and the one of utf8mb4 with the same weights.
+bool are_twins(Collation from, Collation to) {
+  const auto rules = [](Collation c) {
+    return std::string_view(name_of(c)).substr(std::string_view("utf8mb3").size());
+  };
+  return gains_characters(from, to) && rules(from) == rules(to);
+}
+
+// Twins give an ordered index the same sort keys (store/sort_order.cc). They hash the new characters differently, and
+// a backup replica may get such a row before it gets the new definition.
+bool depends_on_collation(const Table& t, std::size_t column, bool has_twin) {
+  const auto has_it = [&](const auto& rule) { return std::ranges::count(rule.columns, column) != 0; };
+  if (std::ranges::count(t.primary_key, column) != 0 || std::ranges::any_of(t.unique, has_it)) return true;
+  if (std::ranges::any_of(t.fulltext, has_it) || std::ranges::any_of(t.foreign, has_it)) return true;
+  if (std::ranges::any_of(t.checks, has_it)) return true;
+  return std::ranges::any_of(t.ordered, [&](const OrderedIndex& index) {
+    const auto part = std::ranges::find(index.parts, column, &OrderedIndex::Part::column);
+    if (part == index.parts.end()) return false;
+    return !has_twin || index.has_directory() || part->prefix != 0;
+  });
+}
+
+bool can_take_collation(const Table& old, const Table& target, std::size_t column, std::uint8_t level) {
+  const Collation from = old.columns[column].collation, to = target.columns[column].collation;
+  if (from == to) return true;
+  if (level < kLevelWithInstantCollations) return false;
+  const bool has_twin = are_twins(from, to);
+  return !depends_on_collation(old, column, has_twin) && !depends_on_collation(target, column, has_twin);
+}
+
+}  // namespace
+
+// Another collation alone widens nothing: readers of backups take the wider of two definitions for the newer one.
+bool is_widening(const Column& from, const Column& to) {
+  if (!takes_all_values(from, to)) return false;
+  if (gains_characters(from.collation, to.collation)) return true;
+  return std::tie(from.length, from.characters, from.domain, from.members) !=
+         std::tie(to.length, to.characters, to.domain, to.members);
 }
 
 bool widens_a_column(const Table& from, const Table& to) {
@@ -55,9 +104,10 @@ bool widens_a_column(const Table& from, const Table& to) {
 Table widened(const Table& old, const Table& target, std::uint8_t level) {
   if (level < kLevelWithInstantChanges) return old;
   Table t = old;
-  const auto type = [](auto& c) { return std::tie(c.length, c.characters, c.domain, c.members); };
+  const auto type = [](auto& c) { return std::tie(c.length, c.characters, c.collation, c.domain, c.members); };
   for (std::size_t c = 0; c < std::min(t.columns.size(), target.columns.size()); c++) {
-    if (is_widening(t.columns[c], target.columns[c])) type(t.columns[c]) = type(target.columns[c]);
+    if (!takes_all_values(old.columns[c], target.columns[c]) || !can_take_collation(old, target, c, level)) continue;
+    type(t.columns[c]) = type(target.columns[c]);
   }
   for (std::size_t c = 0; c < t.columns.size(); c++) {
     if (t.columns[c].length != old.columns[c].length && outgrows_sort_keys(t, c)) return old;

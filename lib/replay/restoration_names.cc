@@ -140,12 +140,14 @@ Failure Restoration::choose(const std::vector<Candidate>& tables, const meta::Da
       return table_names.any_means(names, t.name) || table_names.any_means(names, original);
     };
     // Only a cluster that goes on to follow the source can complete the copy of an ALTER TABLE.
-    if (t.full_name.ends_with(meta::kCopySuffix) && !options_.restore_epoch) continue;
+    const bool is_copy = t.full_name.ends_with(meta::kCopySuffix);
+    if (is_copy && !options_.restore_epoch) continue;
     if (!(takes_whole(options_, database_names, t.database()) || named(options_.include)) || named(options_.exclude))
       continue;
     if (options_.exclude_intermediate && t.name.starts_with("#sql")) continue;
     const bool is_unfinished_copy = t.full_name.find("#sql-alter-") != std::string::npos && !options_.restore_epoch;
-    const feed::Rewrite rewrite = is_unfinished_copy ? feed::Rewrite::filling : t.rewrite;
+    feed::Rewrite rewrite = is_copy ? feed::Rewrite::none : t.rewrite;  // an online copy is held while it is filled
+    if (is_unfinished_copy) rewrite = feed::Rewrite::filling;
     if (!admits_unfinished(rewrite, t.name, named(options_.include), tool_, &losses_)) continue;
     const std::string* new_name = table_names.replacement(options_.renamed, t.full_name);
     if (new_name == nullptr) new_name = table_names.replacement(options_.renamed, t.name);

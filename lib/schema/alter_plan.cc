@@ -13,8 +13,9 @@ class AlterPlanner {
 
   AlterPlan plan() const {
     AlterPlan plan = choose_route();
-    plan.refusal = plan.route == Route::copy ? refusal_of_copy(plan) : refusal_in_place(plan.route);
     plan.waits = waits_on(plan.route);
+    if (plan.route == Route::copy) plan.overrides_clauses = overrides_clauses(plan.waits);
+    plan.refusal = plan.route == Route::copy ? refusal_of_copy(plan) : refusal_in_place(plan.route);
     if (plan.route == Route::copy && facts_.subject != Subject::engine) plan.gate = gate_of(plan);
     if (plan.route != Route::online && plan.route != Route::rebuild) return plan;
     // The primary's writes must all succeed here, also one that has made the primary give the change up.
@@ -54,19 +55,13 @@ class AlterPlanner {
   }
 
   bool needs_copy(Doubt::Kind doubt) const {
-    // Whoever insists on an online change gets an error for a value that does not fit, whatever the sql_mode.
-    if (doubt == Doubt::Kind::misfit) return !facts_.is_strict && !insists_on_online();
-    if (doubt == Doubt::Kind::difference) return prefers_exact_copy();
-    if (doubt == Doubt::Kind::counter) return !insists_on_online();
-    if (doubt == Doubt::Kind::unchecked) return leaves_choice();
-    return true;
-  }
-
-  bool prefers_exact_copy() const {
-    if (insists_on_online() || !facts_.may_copy_implicitly) return false;
-    // NOCOPY and INSTANT refuse a rebuild anyway, and their error should name the algorithm that is the default.
-    if (facts_.cost != Cost::rebuilds && !leaves_choice()) return false;
-    return facts_.key_columns == KeyColumns::untouched;
+    using Kind = Doubt::Kind;
+    if (doubt == Kind::obstacle || doubt == Kind::rows) return true;
+    if (doubt == Kind::misfit && facts_.is_strict) return false;
+    if (doubt == Kind::unchecked && facts_.algorithm > Algorithm::inplace) return false;
+    // MariaDB would refuse to copy, and earlier releases have made such a change in place.
+    if (facts_.key_columns != KeyColumns::may_lose_values) return true;
+    return doubt != Kind::difference && !insists_on_online();
   }
 
   const Doubt* obstacle() const {
@@ -92,16 +87,30 @@ class AlterPlanner {
     return {Route::scan, "a copy is too large or ruled out, so the partition must be empty"};
   }
 
-  // Release 1.1 had no copy, and made such changes online. Migrations that were written for it must keep working.
   AlterPlan copy_for(const std::string& reason) const {
     AlterPlan plan{Route::copy, reason};
     plan.keeps_values = !facts_.innodb_copies;
-    plan.spares_values = plan.keeps_values && std::ranges::count(facts_.doubts, Doubt::Kind::rows, &Doubt::kind) == 0;
-    if (facts_.ignores) return plan;
-    plan.hides_key_columns = facts_.key_columns == KeyColumns::keep_values;
-    if (!facts_.was_never_online)
-      plan.overrides_clauses = insists_on_online() && facts_.algorithm <= Algorithm::inplace;
+    plan.hides_key_columns = !facts_.ignores && facts_.key_columns == KeyColumns::keep_values;
     return plan;
+  }
+
+  // Each row of the table becomes one row of the copy, in any order.
+  bool copies_row_by_row() const {
+    if (facts_.ignores || facts_.reorders_rows) return false;
+    return facts_.subject == Subject::definition || facts_.subject == Subject::name ||
+           facts_.subject == Subject::placement;
+  }
+
+  bool copies_online() const {
+    if (facts_.lock > Lock::none || !copies_row_by_row()) return false;
+    return facts_.can_follow_writers && !facts_.tests_parents && !facts_.awaits_primary;
+  }
+
+  // Earlier releases have made changes online that need the copy. Migrations that were written for them must work
+  // even where that blocks.
+  bool overrides_clauses(Waits waits) const {
+    if (!insists_on_online() || !copies_row_by_row() || facts_.algorithm > Algorithm::inplace) return false;
+    return waits == Waits::own_writers || facts_.algorithm != Algorithm::copy;
   }
 
   // ---- what rules it out
@@ -109,7 +118,8 @@ class AlterPlanner {
   Refusal refusal_of_copy(const AlterPlan& plan) const {
     if (!plan.overrides_clauses && facts_.algorithm >= Algorithm::inplace) return Refusal::algorithm;
     if (!plan.overrides_clauses && facts_.lock == Lock::none) return Refusal::lock;
-    return facts_.may_copy_implicitly || facts_.algorithm == Algorithm::copy ? Refusal::none : Refusal::implicit_copy;
+    if (plan.waits == Waits::own_writers || facts_.algorithm == Algorithm::copy) return Refusal::none;
+    return facts_.may_copy_implicitly ? Refusal::none : Refusal::implicit_copy;
   }
 
   Refusal refusal_in_place(Route route) const {
@@ -128,6 +138,7 @@ class AlterPlanner {
     if (route == Route::reorganise && facts_.subject == Subject::placement) return Waits::nobody;
     if (route == Route::instant || route == Route::reorganise) return Waits::all_briefly;
     if (facts_.lock == Lock::exclusive) return Waits::all;
+    if (route == Route::copy && copies_online()) return Waits::own_writers;
     if (route == Route::copy || route == Route::deletion || route == Route::scan) return Waits::writers;
     return facts_.lock == Lock::shared ? Waits::writers : Waits::all_briefly;
   }
@@ -138,8 +149,8 @@ class AlterPlanner {
     using enum AlterPlan::Gate;
     if (!facts_.has_children) return never;
     if (facts_.awaits_primary) return never;  // its verdict may come behind such transactions
-    if (plan.waits != Waits::all_briefly) return throughout;
-    return plan.route == Route::rebuild ? at_commit : never;
+    if (plan.waits >= Waits::writers) return throughout;
+    return plan.route == Route::online ? never : at_commit;
   }
 
   const AlterFacts& facts_;
@@ -156,7 +167,7 @@ bool depends_on_definition(const AlterFacts& facts) {
 
 std::string describe(const AlterPlan& plan) {
   constexpr const char* kRoutes[] = {"instant", "online", "rebuild", "copy", "deletion", "reorganise", "scan"};
-  constexpr const char* kWaits[] = {"nobody", "all, briefly", "writers", "all"};
+  constexpr const char* kWaits[] = {"nobody", "all, briefly", "its server's writers", "writers", "all"};
   constexpr const char* kGates[] = {"", ", and the writers of its children, briefly",
                                     ", and the writers of its children"};
   constexpr const char* kRefusals[] = {"", "ALGORITHM", "LOCK", "ndb_allow_copying_alter_table"};

@@ -16,7 +16,6 @@ struct Doubt {
   enum class Kind : std::uint8_t {
     obstacle,    // it cannot make the change at all
     rows,        // its result is right only for some rows
-    index,       // the same, because it lacks the values of a virtual column that gets an index
     misfit,      // it refuses a value that a lenient sql_mode would adjust
     difference,  // it gives other warnings, or another order of rows
     counter,     // it would not lower the AUTO_INCREMENT counter
@@ -46,21 +45,25 @@ struct AlterFacts {
   Subject subject = Subject::definition;
   Algorithm algorithm = Algorithm::any;
   Lock lock = Lock::any;
-  bool ignores = false;  // ALTER IGNORE
+  bool ignores = false;        // ALTER IGNORE
+  bool reorders_rows = false;  // by ORDER BY, or between partitions
   bool is_strict = true;
   bool may_copy_implicitly = true;
   bool awaits_primary = false;  // a replica runs it before it knows whether it has succeeded
   bool has_children = false;
+  bool can_follow_writers = true;  // with the cluster's change feed, and without a table lock of its session
 
   // ---- the new definition
   Cost cost = Cost::instant;
   std::vector<Doubt> doubts{};
   KeyColumns key_columns = KeyColumns::untouched;
-  bool restricts_rows = false;    // its job refuses some writes that the old definition allows
-  bool affords_copy = false;      // of a table that loses a partition: it has room, and see kAffordableRows
-  bool splits_default = false;    // a new partition takes values from the DEFAULT one
-  bool was_never_online = false;  // release 1.1 has refused it, too
-  bool innodb_copies = true;      // it would not make the change in place
+  bool restricts_rows = false;  // its job refuses some writes that the old definition allows
+  bool affords_copy = false;    // of a table that loses a partition: it has room, and see kAffordableRows
+  bool splits_default = false;  // a new partition takes values from the DEFAULT one
+  bool tests_parents = false;   // a copy has to look up the parents of a foreign key
+  bool innodb_copies = true;    // it would not make the change in place
+  // If it would, a copy tests only these, by their numbers in the new table.
+  std::vector<std::size_t> tested_checks{}, tested_virtual_columns{};
 };
 
 struct AlterPlan {
@@ -73,9 +76,11 @@ struct AlterPlan {
     reorganise,  // the cluster moves or compacts them, and the definition stays
     scan,        // the server makes sure that the change of partitions concerns no row; then as `instant`
   };
-  // Who waits for the table, on all servers.
-  enum class Waits : std::uint8_t { nobody, all_briefly, writers, all };
-  // When transactions wait before they write the table's children (servers::Resource::gate_of()).
+  // Who waits for the table, on all servers. MariaDB's copy holds back `own_writers`, those of its server; all others
+  // then wait briefly.
+  enum class Waits : std::uint8_t { nobody, all_briefly, own_writers, writers, all };
+  // When transactions wait before they write the table's children (servers::Resource::gate_of()). With `own_writers`,
+  // those of its server wait throughout.
   enum class Gate : std::uint8_t { never, at_commit, throughout };
   enum class Refusal : std::uint8_t { none, algorithm, lock, implicit_copy };
 
@@ -85,10 +90,9 @@ struct AlterPlan {
   Gate gate = Gate::never;
   Refusal refusal = Refusal::none;  // what rules the route out
   bool begins_late = false;         // not before the statement is certain to commit
-  bool overrides_clauses = false;   // it copies in spite of LOCK=NONE or ALGORITHM=INPLACE
+  bool overrides_clauses = false;   // MariaDB would refuse its copy for LOCK=NONE or ALGORITHM=INPLACE
   bool hides_key_columns = false;   // from MariaDB's test
   bool keeps_values = false;        // InnoDB would not copy, so this copy stores what InnoDB's change in place would
-  bool spares_values = false;       // it also judges no old value again
   std::vector<std::string> warnings{};
 };
 

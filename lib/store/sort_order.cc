@@ -46,6 +46,15 @@ char* write_text(Bytes text, char* to) {
   return to;
 }
 
+// A tree keeps its order when a column of utf8mb3 becomes one of utf8mb4 (meta/widening.cc). So it sorts by the latter
+// from the start, which gives the rows of the former the same keys.
+const Collator* collator_of_rows(const ColumnShape& c) {
+  if (charset_of(c.column.collation) != meta::Charset::utf8mb3) return c.collator;
+  std::string twin = name_of(c.column.collation);
+  twin.replace(0, twin.find('_'), name_of(meta::Charset::utf8mb4));
+  return &Collator::of(meta::collation_named(twin)->collation);
+}
+
 // A collator cuts by weights, as it writes the key.
 Bytes cut_for_index(const meta::Column& c, Bytes value, std::size_t prefix) {
   if (c.collation != meta::Collation::none) return value;
@@ -101,7 +110,7 @@ SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape)
     }
     p.compact = parts_.size() >= columns_ && is_integer(c.column.type) && c.bytes == sizeof(std::uint64_t);
     p.prefix = part.prefix;
-    p.collator = c.collator;
+    p.collator = collator_of_rows(c);
     if (p.collator != nullptr) p.form = Form::collated;
     plain_ = plain_ && p.prefix == 0 && p.collator == nullptr;
     longest += bytes_max(p, c.bytes);
@@ -201,8 +210,9 @@ Bytes SortOrder::sort_key(Bytes image, std::uint64_t hash, SortBuffer& buffer) c
 }
 
 Error SortOrder::append(std::size_t n, const Value& v, std::string* key) const {
-  const Part& p = parts_[n];
+  Part p = parts_[n];
   const ColumnShape& c = shape_.column(p.column);
+  p.collator = c.collator;  // a character that the column lacks equals none that it has
   if (v.is_null() && !p.nullable) return Error::null_in_not_null;
   std::string fixed;
   Bytes stored = v.bytes;

@@ -10,6 +10,7 @@
 #include "departures.h"
 #include "innodb_route.h"
 #include "key_columns.h"
+#include "meta/online_copies.h"
 #include "meta/rebuild.h"
 #include "partition_move.h"
 #include "partition_removal.h"
@@ -17,19 +18,12 @@
 #include "row_conversion.h"
 #include "schema_client.h"
 #include "settings.h"
-#include "table_rows.h"
 
 namespace ndb::mariadb {
 namespace {
 
 using schema::AlterFacts;
 using DoubtKind = schema::Doubt::Kind;
-
-std::span<Virtual_column_info*> checks_of(const TABLE& form) {
-  std::size_t count = 0;
-  while (form.check_constraints != nullptr && form.check_constraints[count] != nullptr) count++;
-  return {form.check_constraints, count};
-}
 
 std::string expression_of(Virtual_column_info& expression) {
   String text;
@@ -87,32 +81,58 @@ bool may_change_generated_values(const TABLE& form, const Alter_info& statement)
   return false;
 }
 
-// A CHECK that uses only new columns with constant defaults has one outcome for all old rows.
-bool adds_check_that_rows_may_fail(TABLE& old, TABLE& altered, const Alter_info& statement) {
-  const auto fields = items_of(statement.create_list);
-  return std::ranges::any_of(checks_of(altered), [&](Virtual_column_info* check) {
-    const std::string text = expression_of(*check);
-    const std::vector<uint> used = fields_in(altered, *check);
-    const auto is_the_same = [&](Virtual_column_info* passed) {
-      if (text != expression_of(*passed) && text != with_new_names(*passed, statement)) return false;
-      if (!uses_name_of_other_column(old, altered, *check, statement)) return true;
-      // Where names pass from one column to another, only a single column is sure to have kept its place.
-      const Field* origin = used.size() == 1 ? fields[used.front()].get().field : nullptr;
-      return origin != nullptr && fields_in(old, *passed) == std::vector<uint>{origin->field_index};
-    };
-    if (std::ranges::any_of(checks_of(old), is_the_same)) return false;
-    const auto varies = [&](uint f) {
-      const Field& field = *altered.field[f];
-      return fields[f].get().field != nullptr || field.default_value != nullptr || field.vcol_info != nullptr;
-    };
-    if (std::ranges::any_of(used, varies)) return true;
-    const auto is_its_type = [&](uint f) {  // InnoDB leaves a new JSON column empty in the old rows
-      return altered.field[f]->check_constraint == check && text.starts_with("json_valid(");
-    };
-    if (std::ranges::any_of(used, is_its_type)) return false;
-    restore_record(&altered, s->default_values);
-    return !check->expr->val_bool() && !check->expr->null_value;
+bool is_old_check(Virtual_column_info& check, TABLE& old, TABLE& altered, const Alter_info& statement) {
+  const std::string text = expression_of(check);
+  const std::vector<uint> used = fields_in(altered, check);
+  return std::ranges::any_of(checks_of(old), [&](Virtual_column_info* passed) {
+    if (text != expression_of(*passed) && text != with_new_names(*passed, statement)) return false;
+    if (!uses_name_of_other_column(old, altered, check, statement)) return true;
+    // Where names pass from one column to another, only a single column is sure to have kept its place.
+    const Field* origin = used.size() == 1 ? items_of(statement.create_list)[used.front()].get().field : nullptr;
+    return origin != nullptr && fields_in(old, *passed) == std::vector<uint>{origin->field_index};
   });
+}
+
+// A CHECK that uses only new columns with constant defaults has one outcome for all old rows.
+bool may_refuse_old_rows(Virtual_column_info& check, TABLE& altered, const Alter_info& statement) {
+  const auto fields = items_of(statement.create_list);
+  const std::vector<uint> used = fields_in(altered, check);
+  const auto varies = [&](uint f) {
+    const Field& field = *altered.field[f];
+    return fields[f].get().field != nullptr || has_default_for_each_row(field) || field.vcol_info != nullptr;
+  };
+  if (std::ranges::any_of(used, varies)) return true;
+  const auto is_its_type = [&](uint f) {  // InnoDB leaves a new JSON column empty in the old rows
+    return altered.field[f]->check_constraint == &check && expression_of(check).starts_with("json_valid(");
+  };
+  if (std::ranges::any_of(used, is_its_type)) return false;
+  const Strictness quiet(altered.in_use, Strictness::silent);
+  restore_record(&altered, s->default_values);
+  for (const uint f : used) {
+    Field* field = altered.field[f];
+    if (field->default_value != nullptr) (void)field->default_value->expr->save_in_field(field, false);
+  }
+  return !check.expr->val_bool() && !check.expr->null_value;
+}
+
+std::vector<std::size_t> new_checks_that_rows_may_fail(TABLE& old, TABLE& altered, const Alter_info& statement) {
+  std::vector<std::size_t> numbers;
+  const std::span<Virtual_column_info*> checks = checks_of(altered);
+  for (std::size_t number = 0; number < checks.size(); number++) {
+    if (is_old_check(*checks[number], old, altered, statement)) continue;
+    if (may_refuse_old_rows(*checks[number], altered, statement)) numbers.push_back(number);
+  }
+  return numbers;
+}
+
+// An index or a partition follows from it, so the cluster's copy of such a value has to stay right.
+bool decides_place_of_row(const Field& field) {
+  TABLE& altered = *field.table;
+  for (Field** f = altered.vfield; f != nullptr && *f != nullptr; f++) {
+    if ((*f)->stored_in_db() || (!is_stored(**f) && ((*f)->flags & FIELD_IN_PART_FUNC_FLAG) == 0)) continue;
+    if (std::ranges::count(fields_in(altered, *(*f)->vcol_info), field.field_index) != 0) return true;
+  }
+  return (field.flags & FIELD_IN_PART_FUNC_FLAG) != 0;
 }
 
 // Virtual columns count, since a rule may use them.
@@ -146,12 +166,14 @@ void examine_column(const Field& old, const Field& field, const Alter_info& stat
     doubt(rows, "can compute");
     facts->innodb_copies = true;
   } else if (!is_stored(old)) {
-    doubt(field.stored_in_db() ? rows : DoubtKind::index, "can compute");
+    doubt(rows, "can compute");
   }
   if (field.unireg_check == Field::NEXT_NUMBER && old.unireg_check != Field::NEXT_NUMBER) doubt(rows, "can number");
   const bool loses_null = old.real_maybe_null() && !field.real_maybe_null();
+  // InnoDB changes a collation in place, and then neither tests a CHECK nor computes a stored column.
+  const auto has_dependents = facts->innodb_copies ? is_used_by_rule : decides_place_of_row;
   if (conversion == Conversion::needs_copy || (loses_null && field.type() == MYSQL_TYPE_TIMESTAMP) ||
-      (!keeps_type && (field.vcol_info != nullptr || is_used_by_rule(field))))
+      (!keeps_type && (field.vcol_info != nullptr || has_dependents(field))))
     doubt(rows, "can convert");
   if (conversion == Conversion::may_refuse || loses_null) doubt(misfit, "can adjust the values of");
   if (field.cmp_type() == DECIMAL_RESULT && field.decimals() < old.decimals())
@@ -165,25 +187,6 @@ bool shrinks_unseen(const Field& old, const Field& field, const meta::Table& tar
   if (column < 0 || (field.flags & BLOB_FLAG) != 0) return false;
   return is_long(target.columns[static_cast<std::size_t>(column)].type) &&
          conversion_of(old, field, old.table->in_use->variables.sql_mode) == Conversion::may_refuse;
-}
-
-// InnoDB fills them also in place, and the cluster cannot.
-bool must_fill_nulls(TABLE& old, const TABLE& altered, const Alter_info& statement, const meta::Table& t) {
-  std::vector<const Field*> origins;
-  Field** next = altered.field;
-  for (const Create_field& given : items_of(statement.create_list)) {
-    const Field& field = **next++;
-    if (given.field == nullptr || !is_stored(*given.field)) continue;
-    if (given.field->real_maybe_null() && !field.real_maybe_null()) origins.push_back(given.field);
-  }
-  if (origins.empty()) return false;
-  bool has_null = false;
-  const Strictness quiet(old.in_use, Strictness::silent);
-  const Failure unread = TableRows(old, TableName::of(t)).read([&](std::uint64_t) {
-    has_null = std::ranges::any_of(origins, [](const Field* origin) { return origin->is_real_null(); });
-    return !has_null;
-  });
-  return !unread && has_null;  // the online change refuses a NULL that was not found
 }
 
 bool lowers_counter(TABLE& old, std::uint64_t next_number) {
@@ -203,6 +206,18 @@ bool affords_copy_of(TABLE& old, const meta::Table& t, const Alter_info& stateme
   if ((*plan)["rows"].number() <= schema::kAffordableRows) return true;
   const Result<bool> has_rows = PartitionRemoval(old, t).has_rows(statement);
   return !has_rows || *has_rows;
+}
+
+bool can_follow_writers(const THD& thd) {
+  const auto catalog = dictionary().catalog();
+  if (thd.locked_tables_mode != LTM_NONE || !catalog) return false;
+  if ((*catalog)->feature_level < meta::kLevelWithOnlineCopies) return false;
+  const auto has_no_feed = [](const meta::ConfigNode& node) {
+    const auto diskless = node.values.find("Diskless");
+    return diskless != node.values.end() && diskless->second == "1";
+  };
+  const meta::StoredConfig* config = (*catalog)->config();
+  return config == nullptr || std::ranges::none_of(config->nodes, has_no_feed);
 }
 
 AlterFacts::Subject subject_of_alteration(const TABLE& old, const Alter_info& statement) {
@@ -230,13 +245,18 @@ AlterFacts facts_of_statement(const TABLE& old, const Alter_info& statement) {
   static_assert(Alter_info::ALTER_TABLE_LOCK_EXCLUSIVE == static_cast<int>(AlterFacts::Lock::exclusive));
   THD* thd = old.in_use;
   const uint event = thd->rgi_slave != nullptr ? thd->rgi_slave->gtid_ev_flags_extra : 0;
+  const bool tests_keys = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
   return {.subject = subject_of_alteration(old, statement),
           .algorithm = static_cast<AlterFacts::Algorithm>(statement.algorithm(thd)),
           .lock = static_cast<AlterFacts::Lock>(statement.requested_lock),
+          .ignores = thd->lex->ignore,
+          .reorders_rows = orders_rows(*thd->lex) || moves_partitions(statement),
           .is_strict = thd->is_strict_mode(),
           .may_copy_implicitly = settings::allows_copying_alter(thd) || !is_ours(old.s->db_type()),
           .awaits_primary = (event & Gtid_log_event::FL_START_ALTER_E1) != 0,
-          .has_children = old.file->referenced_by_foreign_key()};
+          .has_children = old.file->referenced_by_foreign_key(),
+          .can_follow_writers = can_follow_writers(*thd),
+          .tests_parents = tests_keys && (statement.flags & ALTER_ADD_FOREIGN_KEY) != 0};
 }
 
 AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info& info, const Alteration& alteration) {
@@ -247,6 +267,7 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   const auto doubt = [&](DoubtKind kind, std::string reason) { facts.doubts.push_back({kind, std::move(reason)}); };
   if (altered.s->sequence != nullptr) doubt(obstacle, "a table cannot become a sequence in place");
   facts.innodb_copies = innodb_copies(old, altered, info);
+  facts.tested_virtual_columns = innodb_computed_columns(old, altered, info);
   Field** next = altered.field;
   for (const Create_field& given : items_of(statement.create_list)) {
     const Field& field = **next++;
@@ -254,12 +275,10 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
     if (given.field != nullptr && shrinks_unseen(*given.field, field, alteration.target()))
       doubt(rows, fmt::format("only a copy can test the lengths in column '{}'", field.field_name.str));
   }
-  const bool insists = facts.algorithm == AlterFacts::Algorithm::inplace || facts.lock == AlterFacts::Lock::none;
-  if (insists && !facts.is_strict && must_fill_nulls(old, altered, statement, alteration.old()))
-    doubt(obstacle, "only a copy can replace the NULLs");
   if (may_change_generated_values(altered, statement))
     doubt(rows, "only a copy can compute a column from a new default");
-  const bool adds_check = adds_check_that_rows_may_fail(old, altered, statement);
+  facts.tested_checks = new_checks_that_rows_may_fail(old, altered, statement);
+  const bool adds_check = !facts.tested_checks.empty();
   const bool tests_checks = (old.in_use->variables.option_bits & OPTION_NO_CHECK_CONSTRAINT_CHECKS) == 0;
   if (has(ALTER_ADD_PERIOD) || (tests_checks && (adds_check || has(ALTER_ADD_CHECK_CONSTRAINT))))
     doubt(rows, "only a copy can test the rows against a new CHECK");
@@ -275,14 +294,12 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
     facts.restricts_rows = true;
   if (lowers_counter(old, alteration.next_number())) doubt(counter, "only a copy can lower the AUTO_INCREMENT counter");
 
-  const bool has_new_expression = has(ALTER_STORED_GCOL_EXPR | ALTER_ADD_PERIOD);
   if (facts.subject == AlterFacts::Subject::dropped_partition)
     facts.affords_copy = affords_copy_of(old, alteration.old(), statement);
   facts.splits_default = splits_default_partition(statement, old);
-  facts.ignores = info.ignore;
   facts.cost = alteration.obstacle().empty() ? alteration.cost() : schema::Cost::rebuilds;
   facts.key_columns = examine_key_columns(old, altered, statement);
-  facts.was_never_online = has_new_expression || alteration.computes_column() || !alteration.target().fulltext.empty();
+  facts.tests_parents = alteration.needs_keys_in_copy();
   return facts;
 }
 

@@ -2,6 +2,7 @@
 
 #include "definition.h"
 #include "descending_key.h"
+#include "digest.h"
 #include "disk_data.h"
 #include "foreign_key_changes.h"
 #include "foreign_keys.h"
@@ -10,7 +11,6 @@
 #include "meta/declared.h"
 #include "meta/joined_columns.h"
 #include "meta/names.h"
-#include "meta/features.h"
 #include "meta/widening.h"
 #include "meta/word_table.h"
 #include "schema/instant.h"
@@ -21,16 +21,20 @@
 
 namespace ndb::mariadb {
 
-void Alteration::find_origins(const Alter_info& statement) {
-  bool has_new_source = false;  // another column takes the name of an old one
-  for (const Create_field& field : items_of(statement.create_list)) {
+void Alteration::find_origins(const TABLE& altered, const Alter_info& statement) {
+  const auto fields = items_of(statement.create_list);
+  for (const Create_field& field : fields) {
     const int old = field.field == nullptr ? -1 : old_.column(view_of(field.field->field_name));
     if (old >= 0) origins_[std::string(view_of(field.field_name))] = old_.columns[static_cast<std::size_t>(old)].name;
-    const int namesake = old_.column(view_of(field.field_name));
-    if (namesake >= 0 && namesake != old) has_new_source = true;
   }
-  for (const meta::Column& c : target_.columns) {
-    if (schema::is_digest(c) && !has_new_source && old_.column(c.name) >= 0) origins_[c.name] = c.name;
+  for (uint key = 0; key < altered.s->keys; key++) {
+    for (const KEY_PART_INFO& part : declared_parts(altered, key)) {
+      const Field* origin = fields[part.fieldnr - 1U].get().field;
+      if (origin == nullptr || !Digest::is_possible(*altered.field[part.fieldnr - 1])) continue;
+      const Digest digest(altered, part);
+      const std::string name = digest.column().name, old_name = digest.column_for(view_of(origin->field_name)).name;
+      if (target_.column(name) >= 0 && old_.column(old_name) >= 0) origins_[name] = old_name;
+    }
   }
 }
 
@@ -113,6 +117,14 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
   return add_foreign_keys(thd_, statement, &target_);
 }
 
+// The exchange takes a key that the copy lacks for the old one of that name.
+bool Alteration::needs_keys_in_copy() const {
+  return std::ranges::any_of(std::span(target_.foreign).subspan(kept_keys_), [&](const meta::ForeignKey& key) {
+    const auto is_namesake = [&](const meta::ForeignKey& old) { return same_name(old.name, key.name); };
+    return !key.unchecked || std::ranges::any_of(old_.foreign, is_namesake);
+  });
+}
+
 bool Alteration::had_ascending_ties(const meta::OrderedIndex& index) const {
   const auto is_same = [&](const meta::OrderedIndex::Part& was, const meta::OrderedIndex::Part& is) {
     return renumbered({was.column}) == std::vector{is.column};
@@ -158,7 +170,7 @@ Failure Alteration::plan(TABLE& altered, const Alter_info& statement, const HA_C
   warn_of_missing_key(thd_, *altered.s);
   if ((statement.flags & ALTER_OPTIONS) != 0) warn_of_invalid_options(thd_, *altered.s);
   recreates_ = (statement.flags & ALTER_RECREATE) != 0;
-  find_origins(statement);
+  find_origins(altered, statement);
   keep_hidden_key();
   if (Failure f = keep_constraints(statement)) return f;
   if (Failure f = check_keys_on_generated_columns(altered, target_)) return f;
@@ -176,10 +188,7 @@ Failure Alteration::give_old_rows_a_value(TABLE& altered, meta::Column* c) {
   for (Field** f = altered.field; *f != nullptr; f++) {
     if (view_of((*f)->field_name) != c->name) continue;
     const auto value = (*f)->vcol_info == nullptr && !c->auto_increment ? value_for_old_rows(**f, *c) : unsupported("");
-    if (!value) {
-      computes_column_ = !c->auto_increment;
-      return {Error::not_supported, fmt::format("only a copy can fill column '{}'", c->name)};
-    }
+    if (!value) return {Error::not_supported, fmt::format("only a copy can fill column '{}'", c->name)};
     meta::Column filled = *c;
     filled.default_value = *value;
     filled.now_by_default = false;
@@ -228,13 +237,14 @@ Failure Alteration::make_change(TABLE& altered, const TableName& name) {
   }
   auto change = schema::change_by_origins(old_, std::move(t), std::move(origins));
   if (!change) return change.failure();
-  if (Failure f = dictionary().catalog().failure()) return f;
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
   auto kept = recreates_ ? std::nullopt : schema::keeping_places(old_, *change);
   change_ = std::move(kept && kept->table.server_image.size() <= limits::kMetaTextBytesMax ? *kept : *change);
-  cost_ = schema::cost_after_widening(old_, change_);
+  const meta::Table wide = widened(old_, change_.table, (*catalog)->feature_level);
+  cost_ = schema::cost_of(wide, change_);
   if (Failure f = check_fulltext_can_stay(old_, change_.table, cost() == schema::Cost::rebuilds)) return f;
   if (Failure f = check_new_keys_are_testable()) return f;
-  const meta::Table wide = widened(old_, change_.table, meta::kNewestLevel);
   if (const meta::ForeignKey* key = schema::untestable_key(wide, change_))
     return {Error::not_supported, fmt::format("only a copy can test foreign key '{}' beside this change", key->name)};
   const meta::Table both = bridge(old_, change_);

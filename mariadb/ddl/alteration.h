@@ -18,16 +18,16 @@ class Alteration {
   const meta::Table& target() const { return target_; }       // under the old name
   std::size_t kept_keys() const { return kept_keys_; }        // the first of its foreign keys are old ones
   std::uint64_t next_number() const { return next_number_; }  // AUTO_INCREMENT=N
+  bool needs_keys_in_copy() const;                            // of the other foreign keys
 
   // After plan(): the same as a change that the cluster makes by itself, unless there is an obstacle.
   void plan_online(TABLE& altered, const TableName& name);
   const std::string& obstacle() const { return obstacle_; }
   const meta::TableChange& change() const { return change_; }  // this and the next REQUIRE: there is no obstacle
   schema::Cost cost() const { return cost_; }
-  bool computes_column() const { return computes_column_; }  // the obstacle is the expression of a new one
 
  private:
-  void find_origins(const Alter_info& statement);
+  void find_origins(const TABLE& altered, const Alter_info& statement);
   void keep_hidden_key();
   bool keeps_its_parents(const meta::ForeignKey& key) const;
   Failure keep_constraints(const Alter_info& statement);
@@ -47,7 +47,7 @@ class Alteration {
   meta::TableChange change_;
   schema::Cost cost_ = schema::Cost::rebuilds;
   std::string obstacle_;
-  bool computes_column_ = false, recreates_ = false;
+  bool recreates_ = false;
 };
 
 }  // namespace ndb::mariadb

@@ -26,9 +26,22 @@ bool is_same_type(const Field& from, const Field& to, Form form) {
          (typelib_of(from) == nullptr || members_of(from) == members_of(to));
 }
 
+bool gains_characters(const Field& from, const Field& to) {
+  return view_of(from.charset()->cs_name) == "utf8mb3" && view_of(to.charset()->cs_name) == "utf8mb4";
+}
+
+// From utf8mb3 to utf8mb4, with the same rules of comparison.
+bool only_adds_characters(const Field& from, const Field& to, Form form) {
+  if (!gains_characters(from, to) || !Charset(from.charset()).eq_collation_specific_names(to.charset())) return false;
+  if (form == Form::varying) return to.char_length() >= from.char_length();
+  if (form == Form::padded) return to.char_length() == from.char_length();
+  return form == Form::blob && to.pack_length() == from.pack_length();
+}
+
 // No expression can tell the old values from the new ones, unless it has computed them.
 bool only_adds_values(const Field& from, const Field& to, Form form) {
-  if (from.charset() != to.charset() || to.vcol_info != nullptr) return false;
+  if (to.vcol_info != nullptr) return false;
+  if (from.charset() != to.charset()) return only_adds_characters(from, to, form);
   if (form == Form::varying) return to.field_length > from.field_length;
   if (typelib_of(from) == nullptr || from.pack_length() != to.pack_length()) return false;
   const auto before = members_of(from), after = members_of(to);
@@ -65,7 +78,8 @@ Conversion between_strings(const Field& from, Form form, const Field& to, Form n
   const bool same_charset = my_charset_same(from.charset(), to.charset()) != 0;
   const bool are_known =
       from.has_charset() && to.has_charset() && collation_of(from.charset()) && collation_of(to.charset());
-  if ((!same_charset && !are_known) || (form == Form::blob && new_form != Form::blob)) return needs_copy;
+  const bool can_transcode = same_charset || are_known || gains_characters(from, to);
+  if (!can_transcode || (form == Form::blob && new_form != Form::blob)) return needs_copy;
   const bool has_all_characters = same_charset || view_of(to.charset()->cs_name) == "utf8mb4";
   // No other character set has the bytes above 127 that a column of ascii may hold.
   const bool is_ascii = view_of(from.charset()->cs_name) == "ascii";

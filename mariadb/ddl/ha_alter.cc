@@ -7,6 +7,7 @@
 #include "lock_wait.h"
 #include "online_change.h"
 #include "os/files.h"
+#include "parent_gates.h"
 #include "partition_move.h"
 #include "partitions.h"
 #include "schema_client.h"
@@ -31,7 +32,9 @@ bool is_on_route(THD* thd, AlterPlan::Route route) {
 }
 
 // The plan is shown as an error, so that no binary log and no migration tool takes the statement for done.
-Failure adopt_plan(THD* thd, const AlterPlan& plan) {
+Failure adopt_plan(THD* thd, const AlterFacts& facts) {
+  const AlterPlan plan = plan_alter(facts);
+  notes_of(thd).alter_facts = std::make_shared<AlterFacts>(facts);
   notes_of(thd).alter_plan = std::make_shared<AlterPlan>(plan);
   if (!settings::explains_alter(thd)) return {};
   my_message(ER_UNKNOWN_ERROR, ("NDB has only planned this. " + describe(plan)).c_str(), MYF(0));
@@ -42,7 +45,55 @@ Failure adopt_plan(THD* thd, const AlterPlan& plan) {
 Failure close_gate_for_copy(THD* thd, const AlterPlan& plan, const meta::Table& t) {
   if (plan.route != AlterPlan::Route::copy || plan.gate == AlterPlan::Gate::never) return {};
   if (plan.refusal != AlterPlan::Refusal::none || thd->locked_tables_mode != LTM_NONE) return {};
-  return settings::explains_alter(thd) ? Failure{} : lock_for_change(thd, {servers::Resource::gate_of(t.name)});
+  if (settings::explains_alter(thd)) return {};
+  if (plan.gate == AlterPlan::Gate::at_commit) return close_own_gate(thd, t);
+  return lock_for_change(thd, {servers::Resource::gate_of(t.name)});
+}
+
+void allow_copy(Alter_info& statement) {
+  statement.set_requested_algorithm(Alter_info::ALTER_TABLE_ALGORITHM_COPY);
+  if (statement.requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE)
+    statement.requested_lock = Alter_info::ALTER_TABLE_LOCK_SHARED;
+}
+
+void warn_of_waiting_writers(THD* thd, const AlterPlan& plan) {
+  if (!plan.overrides_clauses) return;
+  const char* who = plan.waits == AlterPlan::Waits::own_writers ? "this server's" : "all";
+  const Abort_on_warning_instant_set goes_on(thd, false);
+  push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ALTER_OPERATION_NOT_SUPPORTED_REASON,
+               fmt::format("NDB copies the table while {} writers wait: {}", who, plan.reason).c_str());
+}
+
+Failure check_copy_is_allowed(THD* thd) {
+  if (notes_of(thd).alter_plan->refusal != AlterPlan::Refusal::implicit_copy) return {};
+  return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "An implicit copy",
+                      "ndb_allow_copying_alter_table is OFF", "ALGORITHM=COPY");
+}
+
+// Only now does it turn out that the plan's copy cannot be online.
+Failure plan_blocking_copy(THD* thd) {
+  AlterFacts facts = *notes_of(thd).alter_facts;
+  facts.can_follow_writers = false;
+  if (Failure f = adopt_plan(thd, facts)) return f;
+  if (notes_of(thd).alter_plan->refusal != AlterPlan::Refusal::lock) return check_copy_is_allowed(thd);
+  return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "LOCK=NONE", "this copy cannot follow the writers",
+                      "LOCK=SHARED");
+}
+
+Result<TableCopy*> begin_planned_copy(TABLE& source, const client::Table& old, const Alteration& alteration) {
+  THD* thd = source.in_use;
+  std::vector<std::string> parents;
+  for (const meta::ForeignKey& key : std::span(alteration.target().foreign).subspan(alteration.kept_keys()))
+    parents.push_back(key.parent);
+  if (notes_of(thd).alter_plan->waits == AlterPlan::Waits::own_writers) {
+    if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, old.definition())) return f;
+    Result<TableCopy*> copy = static_cast<TableCopy*>(nullptr);
+    if (!alteration.needs_keys_in_copy()) copy = TableCopy::begin_online(source, old, parents);
+    if (!copy || *copy != nullptr) return copy;
+    if (Failure f = plan_blocking_copy(thd)) return f;
+  }
+  if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, old.definition())) return f;
+  return TableCopy::begin(source, old.definition(), parents);
 }
 
 // As InnoDB does, whatever MariaDB has copied.
@@ -61,14 +112,7 @@ enum_alter_inplace_result answer_for(THD* thd, const AlterPlan& plan, Alter_inpl
   if (plan.route == AlterPlan::Route::scan) return HA_ALTER_INPLACE_SHARED_LOCK;
   if (plan.route != AlterPlan::Route::copy) return HA_ALTER_INPLACE_COPY_NO_LOCK;
   info.unsupported_reason = thd->strdup(plan.reason.c_str());
-  if (plan.overrides_clauses) {
-    info.alter_info->set_requested_algorithm(Alter_info::ALTER_TABLE_ALGORITHM_COPY);
-    if (info.alter_info->requested_lock == Alter_info::ALTER_TABLE_LOCK_NONE)
-      info.alter_info->requested_lock = Alter_info::ALTER_TABLE_LOCK_SHARED;
-    const Abort_on_warning_instant_set goes_on(thd, false);
-    push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ALTER_OPERATION_NOT_SUPPORTED_REASON,
-                 ("NDB copies the table while writers wait: " + plan.reason).c_str());
-  }
+  if (plan.overrides_clauses) allow_copy(*info.alter_info);
   if (plan.refusal != AlterPlan::Refusal::lock) return HA_ALTER_INPLACE_NOT_SUPPORTED;
   info.report_unsupported_error("LOCK=NONE", "LOCK=SHARED");  // the server's own error may lack the reason
   return HA_ALTER_ERROR;
@@ -133,7 +177,7 @@ Failure ha_ndb::explain_if_decided() {
   const TABLE_LIST* first = thd->lex->query_tables;
   if (!settings::explains_alter(thd) || first == nullptr || first->table != table) return {};
   const AlterFacts facts = facts_of_statement(*table, thd->lex->alter_info);
-  return depends_on_definition(facts) ? Failure{} : adopt_plan(thd, plan_alter(facts));
+  return depends_on_definition(facts) ? Failure{} : adopt_plan(thd, facts);
 }
 
 void ha_ndb::steer_alteration(HA_CREATE_INFO& options) {
@@ -149,8 +193,9 @@ void ha_ndb::steer_alteration(HA_CREATE_INFO& options) {
   const AlterFacts facts = facts_of_statement(*table, statement);
   if (depends_on_definition(facts)) return prevent_unasked_copy(*table, options);
   const AlterPlan plan = plan_alter(facts);
+  if (plan.overrides_clauses) allow_copy(statement);
   if (close_gate_for_copy(thd, plan, definition()) || facts.subject != AlterFacts::Subject::placement) return;
-  if (adopt_plan(thd, plan) || plan.route != AlterPlan::Route::reorganise) return;
+  if (adopt_plan(thd, facts) || plan.route != AlterPlan::Route::reorganise) return;
   if (plan.refusal == AlterPlan::Refusal::none) reorganise_unlocked(*table, definition(), statement);
 }
 
@@ -165,8 +210,9 @@ enum_alter_inplace_result ha_ndb::check_if_supported_inplace_alter(TABLE* altere
   const bool renames = (info->handler_flags & ALTER_RENAME) != 0;
   alteration.plan_online(
       *altered, renames ? TableName{altered->s->db.str, altered->s->table_name.str} : TableName::of(definition()));
-  const AlterPlan plan = plan_alter(facts_of_change(*table, *altered, *info, alteration));
-  if (adopt_plan(thd, plan) || fails(thd, close_gate_for_copy(thd, plan, definition()))) return HA_ALTER_ERROR;
+  if (adopt_plan(thd, facts_of_change(*table, *altered, *info, alteration))) return HA_ALTER_ERROR;
+  const AlterPlan plan = *notes_of(thd).alter_plan;
+  if (fails(thd, close_gate_for_copy(thd, plan, definition()))) return HA_ALTER_ERROR;
   if (plan.route != AlterPlan::Route::copy && plan.refusal == AlterPlan::Refusal::none) {
     warn_of_ignored_order(*table, *altered);
     auto* change = new (thd->mem_root) OnlineChange(*table, *altered, *info->alter_info, std::move(alteration), plan);
@@ -183,13 +229,12 @@ Failure plan_copy(const TABLE& source) {
     AlterFacts facts = facts_of_statement(source, thd->lex->alter_info);
     if (facts.subject < AlterFacts::Subject::dropped_partition) facts.subject = AlterFacts::Subject::definition;
     if (facts.algorithm != AlterFacts::Algorithm::copy) facts.algorithm = AlterFacts::Algorithm::any;
-    if (facts.lock == AlterFacts::Lock::none) facts.lock = AlterFacts::Lock::any;
+    const bool has_asked_for_copy = facts.algorithm == AlterFacts::Algorithm::copy && !thd->slave_thread;
+    if (facts.lock == AlterFacts::Lock::none && !has_asked_for_copy) facts.lock = AlterFacts::Lock::any;
     facts.doubts = {{schema::Doubt::Kind::obstacle, "MariaDB always copies the table for such a statement"}};
-    if (Failure f = adopt_plan(thd, plan_alter(facts))) return f;
+    if (Failure f = adopt_plan(thd, facts)) return f;
   }
-  if (notes_of(thd).alter_plan->refusal != AlterPlan::Refusal::implicit_copy) return {};
-  return server_error(ER_ALTER_OPERATION_NOT_SUPPORTED_REASON, "An implicit copy",
-                      "ndb_allow_copying_alter_table is OFF", "ALGORITHM=COPY");
+  return check_copy_is_allowed(thd);
 }
 
 // ---- in place
@@ -229,16 +274,13 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
   if ((statement.partition_flags & ALTER_PARTITION_CONVERT_IN) != 0)
     return PartitionMove(*table, definition()).convert_to_partition(path, alteration.target(), statement, altered);
   if (Failure f = plan_copy(*table)) return f;
-  if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, definition())) return f;
+  const auto copy = begin_planned_copy(*table, cluster_table(), alteration);
+  if (!copy) return copy.failure();
+  warn_of_waiting_writers(thd, *notes_of(thd).alter_plan);
   const bool drops_partition = (statement.partition_flags & ALTER_PARTITION_DROP) != 0;
   if (drops_partition || notes_of(thd).alter_plan->keeps_values) report_no_rows(thd);
   warn_of_ignored_order(*table, altered);
   meta::Table result = alteration.target();
-  std::vector<std::string> parents;
-  for (const meta::ForeignKey& key : std::span(result.foreign).subspan(alteration.kept_keys()))
-    parents.push_back(key.parent);
-  const auto copy = TableCopy::begin(*table, definition(), parents);
-  if (!copy) return copy.failure();
   if (Failure f = check_default_keeps_rows(statement, *table, altered)) return f;
   result.first_number = 0;
   if (altered.found_next_number_field != nullptr) {
@@ -246,6 +288,7 @@ Failure ha_ndb::create_second_table(const char* path, TABLE& altered, const HA_C
     const bool is_given = (options.used_fields & HA_CREATE_USED_AUTO) != 0 || options.auto_increment_value == 0;
     const ulonglong next = is_given ? options.auto_increment_value : stats.auto_increment_value;
     result.first_number = next > 1 ? next : 0;
+    if (!is_given) (*copy)->keep_counter();
   }
   return (*copy)->create(path, std::move(result), alteration.kept_keys(), statement);
 }

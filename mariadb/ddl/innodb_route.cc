@@ -1,5 +1,7 @@
 #include "innodb_route.h"
 
+#include <set>
+
 #include "alter_facts.h"
 
 namespace ndb::mariadb {
@@ -70,12 +72,11 @@ alter_table_operations flags_for_innodb(const TABLE& altered, const Alter_inplac
 }
 
 bool needs_value_for_each_row(const TABLE& altered, const Alter_info& statement) {
-  constexpr uint kSameForAllRows = VCOL_SESSION_FUNC | VCOL_TIME_FUNC;
   Field** next = altered.field;
   for (const Create_field& given : items_of(statement.create_list)) {
     const Field& field = **next++;
     if (given.field == nullptr) {
-      if (field.default_value != nullptr && (field.default_value->flags & ~kSameForAllRows) != 0) return true;
+      if (has_default_for_each_row(field)) return true;
     } else if (given.field->real_maybe_null() && !field.real_maybe_null()) {
       if (field.type() == MYSQL_TYPE_TIMESTAMP) return true;
     }
@@ -124,7 +125,34 @@ bool innodb_copies_for_keys(const TABLE& old, const TABLE& altered, alter_table_
   return texts > 1 && (flags & kRebuildsOfInnodb) != 0;
 }
 
+// With an index on a virtual column, it adds, drops and moves no column instantly.
+bool innodb_builds_all_indexes(const TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {
+  if ((info.handler_flags & kRebuildsOfInnodb) != 0) return true;
+  if (fulltext_indexes_of(old) == 0 && fulltext_indexes_of(altered) != 0) return true;
+  return (info.create_info->used_fields & (HA_CREATE_USED_ROW_FORMAT | HA_CREATE_USED_KEY_BLOCK_SIZE)) != 0;
+}
+
 }  // namespace
+
+bool has_default_for_each_row(const Field& field) {
+  constexpr uint kSameForAllRows = VCOL_SESSION_FUNC | VCOL_TIME_FUNC;
+  return field.default_value != nullptr && (field.default_value->flags & ~kSameForAllRows) != 0;
+}
+
+std::vector<std::size_t> innodb_computed_columns(const TABLE& old, const TABLE& altered,
+                                                 const Alter_inplace_info& info) {
+  const bool builds_all = innodb_builds_all_indexes(old, altered, info);
+  const std::span added(info.index_add_buffer, info.index_add_count);
+  std::set<std::size_t> columns;
+  for (uint number = 0; number < info.key_count; number++) {
+    if (!builds_all && std::ranges::count(added, number) == 0) continue;
+    const KEY& key = info.key_info_buffer[number];
+    for (const KEY_PART_INFO& part : std::span(key.key_part, key.user_defined_key_parts)) {
+      if (!altered.field[part.fieldnr]->stored_in_db()) columns.insert(part.fieldnr);  // these count from 0
+    }
+  }
+  return {columns.begin(), columns.end()};
+}
 
 bool innodb_copies(const TABLE& old, const TABLE& altered, const Alter_inplace_info& info) {
   const Alter_info& statement = *info.alter_info;

@@ -71,13 +71,15 @@ void OnlineChange::report_misfit() const {
   RowConversion conversion(altered_, statement_);
   const auto convert = [&](std::uint64_t number) -> Result<bool> {
     thd_->get_stmt_da()->reset_current_row_for_warning(static_cast<int>(number));
-    conversion.convert();
+    conversion.copy_plain_columns();
     return !thd_->is_error();
   };
   (void)TableRows(old_, TableName::of(alteration_.old())).read(convert, TableRows::Order::primary);
 }
 
+// The cluster has tested neither generated columns nor zero dates, so they are not the cause.
 Failure OnlineChange::blame_row(Failure failure) const {
+  SCOPE_VALUE(thd_->variables.sql_mode, thd_->variables.sql_mode & ~(MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE));
   const Error e = failure.error;
   const bool is_duplicate = e == Error::unique_violation || e == Error::row_exists;
   if (is_duplicate || e == Error::value_out_of_range || e == Error::null_in_not_null || e == Error::invalid_text)

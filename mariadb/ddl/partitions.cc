@@ -85,6 +85,12 @@ std::optional<std::vector<bool>> named_partitions(const Alter_info& statement, c
   return named;
 }
 
+bool moves_partitions(const Alter_info& statement) {
+  constexpr ulong kMovesRows = ALTER_PARTITION_ADD | ALTER_PARTITION_DROP | ALTER_PARTITION_COALESCE |
+                               ALTER_PARTITION_REORGANIZE | ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT;
+  return (statement.partition_flags & kMovesRows) != 0;
+}
+
 bool keeps_all_rows(const Alter_info& statement, const partition_info* after) {
   if (after == nullptr || takes_any_row(*after)) return true;
   // MariaDB lets a reorganisation of ranges only extend them.

@@ -26,5 +26,6 @@ Failure check_default_keeps_rows(const Alter_info& statement, TABLE& old, TABLE&
 // itself. The first call has it ask the engine instead: it hides the clause, and lets the second one claim that, once.
 void prevent_unasked_copy(const TABLE& table, HA_CREATE_INFO& options);
 uint partition_abilities();
+bool moves_partitions(const Alter_info& statement);  // it changes their list, and nothing else
 
 }  // namespace ndb::mariadb

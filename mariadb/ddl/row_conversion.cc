@@ -17,9 +17,19 @@ RowConversion::RowConversion(TABLE& altered, const Alter_info& statement) : alte
   }
 }
 
-void RowConversion::convert() {
+void RowConversion::copy_plain_columns() {
   for (Copy_field& copy : copies_) copy.do_copy(&copy);
+}
+
+void RowConversion::convert() {
+  copy_plain_columns();
   if (altered_.vfield != nullptr) altered_.update_virtual_fields(altered_.file, VCOL_UPDATE_FOR_WRITE);
+}
+
+std::span<Virtual_column_info*> checks_of(const TABLE& form) {
+  std::size_t count = 0;
+  while (form.check_constraints != nullptr && form.check_constraints[count] != nullptr) count++;
+  return {form.check_constraints, count};
 }
 
 void compute_virtual_columns(TABLE& form) {

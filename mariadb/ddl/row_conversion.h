@@ -3,13 +3,15 @@
 #include "server.h"
 
 #include <deque>
+#include <span>
 
 namespace ndb::mariadb {
 
 class RowConversion {
  public:
   RowConversion(TABLE& altered, const Alter_info& statement);
-  void convert();  // from record[0] of the old table to that of the new one
+  void convert();             // from record[0] of the old table to that of the new one
+  void copy_plain_columns();  // the same without the generated ones
 
  private:
   TABLE& altered_;
@@ -28,6 +30,7 @@ class Strictness {
   Abort_on_warning_instant_set aborts_;
 };
 
+std::span<Virtual_column_info*> checks_of(const TABLE& form);
 // Stored columns keep their values, which may depend on the session that wrote them.
 void compute_virtual_columns(TABLE& form);
 

@@ -33,6 +33,8 @@ Failure check_database_name(const meta::Catalog& catalog, const std::string& nam
       fmt::format("database '{}' beside '{}': the cluster ignores the case of names", name, other->name));
 }
 
+}  // namespace
+
 // This comes just before the commit. If that fails after all, the numbers only have a gap.
 Failure raise_counter_of(const meta::Table& t, std::uint64_t next_number) {
   if (next_number == 0 || std::ranges::none_of(t.columns, &meta::Column::auto_increment)) return {};
@@ -43,8 +45,6 @@ Failure raise_counter_of(const meta::Table& t, std::uint64_t next_number) {
   side.give_up_numbers();
   return side.raise_counter(next_number);
 }
-
-}  // namespace
 
 SchemaClient::SchemaClient(THD* thd) : thd_(thd), schema_(admin::management_schema(*this)) {
   connectstring = connectstring_with_node_id();
@@ -154,7 +154,8 @@ Failure SchemaClient::create(const meta::Table& t) {
   return failure;
 }
 
-Failure SchemaClient::create_copy(const meta::Table& copy, const meta::Table& source) {
+Failure SchemaClient::create_copy(const meta::Table& copy, const meta::Table& source, bool is_held) {
+  SCOPE_VALUE(holds_, is_held);
   copied_ = source.name;
   SCOPE_EXIT([this] { copied_.clear(); });
   return create(copy);
@@ -219,10 +220,13 @@ bool SchemaClient::can_hold() {
 }
 
 SchemaClient::Keys SchemaClient::holder() const {
-  if (!copied_.empty()) return {{"copy_of", copied_}};
-  if (!holds_) return {};
+  Keys keys;
+  if (!copied_.empty()) keys.emplace_back("copy_of", copied_);
+  if (!holds_) return keys;
   const meta::LeaseId lease = std::max<meta::LeaseId>(membership().lease(), 1);  // 0 would mean no hold at all
-  return {{"lease", std::to_string(lease)}, {"connection", std::to_string(thd_->thread_id)}};
+  keys.emplace_back("lease", std::to_string(lease));
+  keys.emplace_back("connection", std::to_string(thd_->thread_id));
+  return keys;
 }
 
 Failure SchemaClient::create_held(const meta::Table& t) {

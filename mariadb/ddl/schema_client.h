@@ -10,6 +10,8 @@
 
 namespace ndb::mariadb {
 
+Failure raise_counter_of(const meta::Table& t, std::uint64_t next_number);  // of its AUTO_INCREMENT column, if any
+
 class SchemaClient final : public admin::Client, private schema::Requester {
  public:
   explicit SchemaClient(
@@ -17,7 +19,7 @@ class SchemaClient final : public admin::Client, private schema::Requester {
 
   Failure reach();                       // a management server answers, and the dictionary is current
   Failure create(const meta::Table& t);  // and its database, if the cluster lacks that
-  Failure create_copy(const meta::Table& copy, const meta::Table& source);  // unless all its rows find no room
+  Failure create_copy(const meta::Table& copy, const meta::Table& source, bool is_held);  // if its rows find room
   Failure drop(const meta::Table& t, bool unchecked);
   Failure rename(const std::vector<std::pair<TableName, TableName>>& pairs);  // from, to
   Failure alter(const meta::AlterTable& change, const meta::Table& t);

@@ -2,9 +2,12 @@
 
 #include "copy_facts.h"
 #include "definition.h"
+#include "errors.h"
+#include "ha_ndb.h"
 #include "meta/names.h"
+#include "online_copy.h"
+#include "os/files.h"
 #include "partitions.h"
-#include "row_conversion.h"
 #include "schema/alter_plan.h"
 #include "schema_client.h"
 #include "session.h"
@@ -12,6 +15,41 @@
 #include "stop_points.h"
 
 namespace ndb::mariadb {
+namespace {
+
+Failure altered_meanwhile(const meta::Table& t) {
+  return {Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", t.name)};
+}
+
+TableId id_of_copy(const meta::Table& t) {  // 0: it has none
+  const auto catalog = dictionary().catalog();
+  const meta::Table* copy = catalog ? (*catalog)->table(copy_name(t)) : nullptr;
+  return copy != nullptr ? copy->id : 0;
+}
+
+// The cluster would do that, too, but the next statement might come first.
+Failure drop_unfinished_copy(THD* thd, TableId id) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  const meta::Table* copy = (*catalog)->table(id);
+  const Failure failure = copy != nullptr ? SchemaClient(thd).drop(*copy, true) : Failure{};
+  return failure.error == Error::no_such_table ? Failure{} : failure;
+}
+
+// MariaDB has counted a row each time that it has copied it.
+void subtract_from_answer(THD* thd, std::uint64_t rows) {
+  Diagnostics_area& answer = *thd->get_stmt_da();
+  if (rows == 0 || !answer.is_ok() || answer.affected_rows() < rows) return;
+  const ulonglong counted = answer.affected_rows();
+  char text[MYSQL_ERRMSG_SIZE];
+  my_snprintf(text, sizeof text, ER_THD(thd, ER_INSERT_INFO), static_cast<ulong>(counted - rows), 0UL,
+              static_cast<ulong>(answer.current_statement_warn_count()));
+  answer.reset_diagnostics_area();
+  thd->affected_rows -= counted;  // my_ok() adds to it
+  my_ok(thd, counted - rows, 0, text);
+}
+
+}  // namespace
 
 meta::Table named_as_copy(meta::Table t) {
   place(&t, std::string(t.database), std::string(own_name(t)) + std::string(meta::kCopySuffix));
@@ -56,29 +94,103 @@ TableCopy* TableCopy::of(THD* thd) {
   return statement != nullptr ? statement->copy().get() : nullptr;
 }
 
+TableCopy::TableCopy(TABLE& source, meta::Table old) : source_(source), thd_(source.in_use), old_(std::move(old)) {}
+TableCopy::~TableCopy() = default;
+
+TableCopy* TableCopy::give_to_statement(std::unique_ptr<TableCopy> copy) {
+  Statement& statement = Statement::of(copy->thd_);
+  statement.copy() = std::move(copy);
+  statement.finally([&statement] {
+    const std::unique_ptr<TableCopy> ending = std::move(statement.copy());
+    if (ending != nullptr) ending->end();
+  });
+  return statement.copy().get();
+}
+
 Result<TableCopy*> TableCopy::begin(TABLE& source, const meta::Table& old, const std::vector<std::string>& parents,
                                     const std::optional<meta::LockedTable>& companion) {
-  THD* thd = source.in_use;
-  Session& session = Session::of(thd);
-  auto catalog = dictionary().catalog();
-  if (!catalog) return catalog.failure();
   if (Failure f = plan_copy(source)) return f;
-  std::vector<meta::LockedTable> tables{{old.name, meta::TableLockMode::alter}};
+  std::unique_ptr<TableCopy> copy(new TableCopy(source, old));
+  if (Failure f = copy->claim_table()) return f;
+  if (Failure f = copy->lock_table(parents, companion)) return f;
+  if (Failure f = copy->check_is_unaltered()) return f;
+  return give_to_statement(std::move(copy));
+}
+
+Result<TableCopy*> TableCopy::begin_online(TABLE& source, const client::Table& old, std::vector<std::string> parents) {
+  std::unique_ptr<TableCopy> copy(new TableCopy(source, old.definition()));
+  if (Failure f = copy->claim_table()) return f;
+  if (Failure f = copy->check_is_unaltered()) return f;
+  if (!SchemaClient(source.in_use).can_hold()) return static_cast<TableCopy*>(nullptr);
+  auto online =
+      OnlineCopy::begin(source.in_use, old, std::bind_front(&TableCopy::stop_writers, copy.get(), std::move(parents)));
+  if (online.error() == Error::no_feed || online.error() == Error::no_read_right)
+    return static_cast<TableCopy*>(nullptr);
+  if (!online) return online.failure();
+  copy->online_ = std::move(*online);
+  return give_to_statement(std::move(copy));
+}
+
+// Nobody else alters it from now on. OPTIMIZE TABLE has not claimed its name.
+Failure TableCopy::claim_table() {
+  if (thd_->locked_tables_mode == LTM_NONE) {
+    if (Failure f = lock_for_change(thd_, {servers::Resource::of(old_, servers::Mode::upgradable)})) return f;
+  }
+  (void)dictionary().refresh_if_in_contact(os::monotonic_now());
+  const TableId earlier = id_of_copy(old_);
+  if (earlier == 0) return {};
+  // Clients do not see holds. The lock accepts a copy that a statement has left, and refuses that of a restore.
+  if (Failure f = lock_table({}, {})) return f;
+  lock_.reset();
+  return drop_unfinished_copy(thd_, earlier);
+}
+
+Failure TableCopy::lock_table(const std::vector<std::string>& parents,
+                              const std::optional<meta::LockedTable>& companion) {
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  std::vector<meta::LockedTable> tables{{old_.name, meta::TableLockMode::alter}};
   if (companion) tables.push_back(*companion);
   for (const std::string& parent : parents) {
     if ((*catalog)->table(parent) != nullptr) tables.push_back({parent, meta::TableLockMode::read});
   }
-  const auto cluster = session.connection();
-  auto lock = cluster ? HeldLock::take(thd, *cluster, std::move(tables)) : cluster.failure();
+  const auto cluster = Session::of(thd_).connection();
+  auto lock = cluster ? HeldLock::take(thd_, *cluster, std::move(tables)) : cluster.failure();
   if (!lock) return lock.failure();
-  catalog = dictionary().catalog();
-  const meta::Table* now = catalog ? (*catalog)->table(old.name) : nullptr;
-  if (now == nullptr || now->id != old.id || now->server_image != old.server_image || now->columns != old.columns ||
-      now->foreign != old.foreign)
-    return Failure{Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", old.name)};
-  session.statement().copy().reset(new TableCopy(source, old, std::move(*lock)));
-  Statement::of(thd).finally([thd] { Statement::of(thd).copy().reset(); });
-  return session.statement().copy().get();
+  lock_ = std::move(*lock);
+  return {};
+}
+
+// During an online copy, parents may get other names. The exchange follows them.
+Failure TableCopy::check_is_unaltered() const {
+  const auto catalog = dictionary().catalog();
+  const meta::Table* now = catalog ? (*catalog)->table(old_.name) : nullptr;
+  if (now == nullptr || now->id != old_.id) return altered_meanwhile(old_);
+  if (now->server_image != old_.server_image || now->columns != old_.columns) return altered_meanwhile(old_);
+  if (online_ == nullptr) return now->foreign == old_.foreign ? Failure{} : altered_meanwhile(old_);
+  const bool has_same_keys =
+      std::ranges::equal(now->foreign, old_.foreign, {}, &meta::ForeignKey::name, &meta::ForeignKey::name);
+  return has_same_keys && now->checks == old_.checks ? Failure{} : altered_meanwhile(old_);
+}
+
+Failure TableCopy::stop_writers(const std::vector<std::string>& parents) {
+  if (Failure f = lock_table(parents, {})) return f;
+  if (Failure f = check_is_unaltered()) return f;
+  const meta::Table copy = named_as_copy(result_);
+  if (Failure f = SchemaClient(thd_).keep(copy.name)) return f;
+  if (!keeps_counter_) return {};
+  source_.file->info(HA_STATUS_AUTO);
+  const std::uint64_t next_number = source_.file->stats.auto_increment_value;
+  return next_number > std::max<std::uint64_t>(result_.first_number, 1) ? raise_counter_of(copy, next_number)
+                                                                        : Failure{};
+}
+
+void TableCopy::end() {
+  if (online_ == nullptr) return;
+  subtract_from_answer(thd_, online_->removed_rows());
+  if (lock_ != nullptr || copy_ == nullptr) return;
+  online_.reset();
+  (void)drop_unfinished_copy(thd_, id_of_copy(old_));
 }
 
 Failure TableCopy::create(const char* path, meta::Table result, std::size_t first_new_key,
@@ -89,15 +201,13 @@ Failure TableCopy::create(const char* path, meta::Table result, std::size_t firs
     dropped_partitions_ = *named;
   }
   reorganises_partitions_ = (statement.partition_flags & ALTER_PARTITION_REORGANIZE) != 0;
-  constexpr ulong kMovesRows = ALTER_PARTITION_ADD | ALTER_PARTITION_DROP | ALTER_PARTITION_COALESCE |
-                               ALTER_PARTITION_REORGANIZE | ALTER_PARTITION_CONVERT_IN | ALTER_PARTITION_CONVERT_OUT;
-  only_moves_rows_ = (statement.partition_flags & kMovesRows) != 0;
+  only_moves_rows_ = moves_partitions(statement);
   keeps_all_rows_ = !only_moves_rows_ && !thd_->lex->ignore;
   path_ = TableName::of_path(path);
-  keeps_values_ = notes_of(thd_).alter_plan->keeps_values;
-  spares_values_ = notes_of(thd_).alter_plan->spares_values;
   for (const Create_field& given : items_of(statement.create_list)) origins_.push_back(given.field);
-  binlog::describe_copy(old_, facts_of_copy(source_, old_, statement), &result);
+  binlog::CopyFacts facts = facts_of_copy(source_, old_, statement);
+  if (online_ != nullptr) facts.has_long_values = old_.has_long_values();  // writers may add the first one
+  binlog::describe_copy(old_, facts, &result);
   return create(std::move(result), first_new_key);
 }
 
@@ -107,8 +217,10 @@ Failure TableCopy::create(meta::Table result, std::size_t first_new_key) {
   copy.foreign.erase(copy.foreign.begin(), copy.foreign.begin() + static_cast<std::ptrdiff_t>(first_new_key));
   // Without a test of the rows, a new key of the table to itself need not fit the old table.
   std::erase_if(copy.foreign, [&](const meta::ForeignKey& key) { return key.unchecked && key.parent == old_.name; });
+  if (online_ != nullptr) copy.foreign.clear();  // the writers of their parents must not meet the copy
+  NDB_CHECK(online_ == nullptr || keeps_all_rows_);
   SchemaClient client(thd_);
-  if (Failure f = keeps_all_rows_ ? client.create_copy(copy, old_) : client.create(copy)) return f;
+  if (Failure f = keeps_all_rows_ ? client.create_copy(copy, old_, online_ != nullptr) : client.create(copy)) return f;
   return stop_point(thd_, "copy.begun");
 }
 
@@ -120,47 +232,31 @@ TableName TableCopy::name() const {
   return name;
 }
 
-// MariaDB restores the sql_mode after the last row, and opens the table anew.
-void TableCopy::spare_old_values(TABLE& copy) const {
-  if (keeps_stored_columns()) {  // MariaDB would not read them
-    for (const Field* origin : origins_) {
-      if (origin != nullptr && origin->stored_in_db()) bitmap_set_bit(source_.read_set, origin->field_index);
-    }
-  }
+void TableCopy::begin_rows(TABLE& copy) {
+  copy_ = &copy;
+  const StatementNotes& notes = notes_of(thd_);
   if (only_moves_rows_) {  // the partition engine neither computes nor tests anything
-    thd_->abort_on_warning = false;
-    thd_->variables.sql_mode &= ~MODE_ERROR_FOR_DIVISION_BY_ZERO;
-  }
-  if (!spares_values_ && !only_moves_rows_) return;
-  thd_->variables.sql_mode &= ~(MODE_NO_ZERO_DATE | MODE_NO_ZERO_IN_DATE);
-  copy.check_constraints = nullptr;
-}
-
-// Where a column becomes NOT NULL, InnoDB stores its former default. MariaDB's copy has stored zero.
-void TableCopy::fill_in_defaults(TABLE& copy) const {
-  const my_ptrdiff_t to_defaults = source_.s->default_values - source_.record[0];
-  for (std::size_t i = 0; i < origins_.size(); i++) {
-    Field* origin = origins_[i];
-    if (origin == nullptr || copy.field[i]->real_maybe_null() || !origin->is_real_null()) continue;
-    if (origin->is_real_null(to_defaults) || origin->default_value != nullptr) continue;
-    origin->move_field_offset(to_defaults);
-    copy.field[i]->store_field(origin);
-    origin->move_field_offset(-to_defaults);
+    kept_.emplace(source_, copy, origins_, schema::AlterFacts());
+  } else if (notes.alter_plan->keeps_values) {
+    kept_.emplace(source_, copy, origins_, *notes.alter_facts);
   }
 }
 
-// MariaDB's copy has computed them again, perhaps in another time zone. InnoDB or the partition engine would not have.
-void TableCopy::restore_stored_columns(TABLE& copy) const {
-  if (keeps_values_) fill_in_defaults(copy);
-  if (!keeps_stored_columns() || copy.vfield == nullptr) return;
-  for (std::size_t i = 0; i < origins_.size(); i++) {
-    Field* field = copy.field[i];
-    if (origins_[i] == nullptr || field->vcol_info == nullptr || !field->stored_in_db()) continue;
-    Copy_field value;
-    value.set(field, origins_[i], false);
-    value.do_copy(&value);
-  }
-  compute_virtual_columns(copy);
+int TableCopy::read_row(Binding& source, uchar* record) {
+  NDB_CHECK(copy_ != nullptr);
+  const Result<bool> has_row = online_->next(source, record, static_cast<ha_ndb*>(copy_->file)->writer());
+  if (!has_row) return report_change(thd_, has_row.failure());
+  return *has_row ? 0 : HA_ERR_END_OF_FILE;
+}
+
+int TableCopy::write_row(TableWriter& writer) {
+  const int verdict = kept_ ? kept_->complete_row() : VIEW_CHECK_OK;
+  if (verdict == VIEW_CHECK_ERROR) return kReported;
+  if (verdict == VIEW_CHECK_SKIP || leaves_out(*copy_)) return 0;
+  const int status = writer.insert(copy_->record[0]);
+  if (status != 0 || online_ == nullptr) return status;
+  const Failure failure = online_->note_written(writer.last_image());
+  return failure ? report_change(thd_, failure) : 0;
 }
 
 bool TableCopy::leaves_out(TABLE& copy) const {
@@ -170,6 +266,7 @@ bool TableCopy::leaves_out(TABLE& copy) const {
 }
 
 Failure TableCopy::exchange(const TableName& name) {
+  NDB_CHECK(lock_ != nullptr);
   meta::ExchangeTable exchange{old_.name, within_first_numbers(result_)};
   if (!name.is(TableName::of(old_))) place(&exchange.result, name.cluster_database(), name.table);
   if (Failure f = stop_point(thd_, "copy.filled")) return f;

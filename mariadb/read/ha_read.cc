@@ -16,14 +16,19 @@ TableReader& ha_ndb::reader() {
 // ---- the whole table
 
 int ha_ndb::rnd_init(bool) {
+  TableCopy* copy = has_trait(*ha_thd()->lex, kMayCopyTable) ? TableCopy::of(ha_thd()) : nullptr;
+  online_copy_ = copy != nullptr && copy->is_online_from(*table) ? copy : nullptr;
   // MariaDB's copy reads no generated column, but a TableCopy needs them to move rows between partitions.
-  const bool is_copied = table->vfield != nullptr && TableCopy::of(ha_thd()) != nullptr;
+  const bool is_copied = table->vfield != nullptr && copy != nullptr;
   if (is_copied && ha_thd()->lex->alter_info.partition_flags != 0) table->use_all_columns();
   reader().begin_scan();
   return 0;
 }
 
-int ha_ndb::rnd_next(uchar* record) { return reader().next_in_scan(record); }
+int ha_ndb::rnd_next(uchar* record) {
+  if (online_copy_ != nullptr) return online_copy_->read_row(*binding_, record);
+  return reader().next_in_scan(record);
+}
 
 void ha_ndb::unlock_row() {
   if (reader_) reader_->reject_current();

@@ -168,7 +168,8 @@ int TableReader::next_in_scan(uchar* record) {
   if (status != HA_ERR_END_OF_FILE || session_.statement().copy() == nullptr) return status;
   // On the way to another engine, this is the last moment at which the statement can fail.
   dictionary().refresh(os::monotonic_now());
-  const Failure failure = session_.statement().copy()->lock().check();
+  const HeldLock* lock = session_.statement().copy()->lock();
+  const Failure failure = lock != nullptr ? lock->check() : Failure{};
   return failure ? report(form_.in_use, failure) : status;
 }
 

@@ -20,11 +20,7 @@ TableWriter& ha_ndb::writer() {
 }
 
 int ha_ndb::write_row(const uchar* record) {
-  if (is_copy_) {
-    const TableCopy& copy = *TableCopy::of(ha_thd());
-    copy.restore_stored_columns(*table);
-    if (copy.leaves_out(*table)) return 0;
-  }
+  if (is_copy_) return TableCopy::of(ha_thd())->write_row(writer());
   return writer().insert(record);
 }
 

@@ -135,6 +135,13 @@ void TableWriter::report_late(int status) {
 
 Failure TableWriter::flush() { return settle_load(loader_.finish()); }
 
+Failure TableWriter::commit_rows() {
+  Failure failure = flush();
+  if (!failure) failure = buffer_.commit_part(false);
+  if (failure) session_.fail(failure);  // it names a refused row
+  return failure;
+}
+
 // MariaDB has failed at a row that it would not have reached if a buffered one is refused.
 void TableWriter::prefer_earlier_refusal() {
   if (thd_->is_fatal_error || thd_->transaction_rollback_request || thd_->killed > KILL_BAD_DATA) return;

@@ -37,6 +37,11 @@ class TableWriter {
   int end_changes();  // an UPDATE or DELETE has stopped reading the table
   void close();       // sends what a trigger's or function's statement has left in the buffer
 
+  // ---- for an online copy, which removes rows between its inserts
+  const client::Table& table() const { return binding_.table(); }
+  Bytes last_image() const { return image_.view(); }
+  Failure commit_rows();  // not durably; the statement goes on
+
   // ---- refusals
   bool has_made(const handler::Write& write) const { return write.table == &rows_.table(); }
   void blame(const handler::Refusal& refusal);  // ends the statement at that earlier row

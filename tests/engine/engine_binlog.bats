@@ -70,7 +70,7 @@ setup() { new_database; }
            INSERT INTO t (id, n) VALUES (1, '1'), (11, '2'), (21, '3'); CREATE VIEW v AS SELECT fax FROM t"
   on 3 'CREATE TRIGGER mirror.own BEFORE INSERT ON mirror.t FOR EACH ROW DO 1'
   rows=$(changes_in 1 | grep -ac '^###')
-  mirrors 'ALTER TABLE t DROP fax; RENAME TABLE v TO w; ALTER TABLE t MODIFY n INT; ALTER TABLE t MODIFY n BIGINT'
+  mirrors 'ALTER TABLE t DROP fax; RENAME TABLE v TO w; ALTER TABLE t MODIFY n INT, LOCK=SHARED; ALTER TABLE t MODIFY n BIGINT'
   [ "$(changes_in 1 | grep -ac '^###')" = "$rows" ]
   mirrors 'ALTER TABLE t ADD u CHAR(36) DEFAULT uuid(), ALGORITHM=COPY; CREATE TABLE x LIKE t; INSERT INTO x (id) VALUES (2)'
   mirrors 'ALTER TABLE t PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (10), PARTITION b VALUES LESS THAN (20),

@@ -45,7 +45,7 @@ END
   has_no_copy
 }
 
-@test "LOCK=NONE and ALGORITHM=INPLACE give a warning for the copies that release 1.1 made online, and refuse the others" {
+@test "LOCK=NONE and ALGORITHM=INPLACE give a warning for a copy" {
   on 1 "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1);
         CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, f FLOAT, d DECIMAL(4,1), s TEXT, e ENUM('a', 'b'), p INT);
         INSERT INTO t VALUES (1, NULL, 1.5, 2.5, '7', 'b', 1)"
@@ -62,7 +62,7 @@ END
   on 1 "ALTER TABLE p RENAME COLUMN id TO k, LOCK = NONE; ALTER TABLE p MODIFY f DOUBLE, LOCK = NONE"
   gives 2 "SELECT id, f, d, s, e, parent, n FROM t" "1 1.5 2.5 7 b 1 1"
   fails 1 "ALTER TABLE t ADD CHECK (id > 1), LOCK = NONE" 4025
-  fails 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE" 1846 "only a copy can fill column 'twice'"
+  [[ $(on 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE" --show-warnings) == *"can fill column 'twice'"* ]]
   fails 1 "ALTER TABLE t ADD CHECK (id < 9), ALGORITHM = NOCOPY" 1846 "new CHECK"
 }
 
@@ -116,9 +116,9 @@ END
   gives 2 'INSERT INTO t VALUES (2); SELECT n FROM t' '7;7'
 }
 
-@test "during a copy, readers go on, and writers wait and then use the new definition" {
+@test "during a copy with LOCK=SHARED, readers go on, and writers wait and then use the new definition" {
   on 1 "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 1); CREATE TABLE log (id INT PRIMARY KEY)"
-  hold_copy "ADD twice INT AS (n * 2) STORED"
+  hold_copy "ADD twice INT AS (n * 2) STORED, LOCK = SHARED"
   gives 2 "SELECT * FROM t; SHOW TABLES" "1 1;log;t"
   on 2 "BEGIN; INSERT INTO log VALUES (1); INSERT INTO t (id, n) VALUES (2, 5); COMMIT" 3>&- &
   writer=$!

@@ -97,12 +97,10 @@ is_silent() {
   [ "$(say 'COMMIT; SELECT * FROM t')" = 1 ]
 }
 
-@test "a change that must stay online says how it differs from a copy" {
-  on 1 'CREATE TABLE t (id INT PRIMARY KEY, d DECIMAL(6, 3)); INSERT INTO t VALUES (1, 1.255)'
-  warns 'ALTER TABLE t MODIFY d DECIMAL(6, 2), LOCK = NONE' "rounded in column 'd'"
-  warns 'SET ndb_allow_copying_alter_table = OFF; ALTER TABLE t MODIFY d DECIMAL(6, 1)' "rounded in column 'd'"
-  warns 'ALTER TABLE t DROP PRIMARY KEY, ALGORITHM = INPLACE' 'former primary key'
-  gives 1 'SELECT * FROM t' '1 1.3'
+@test "a change that MariaDB's copy would refuse says how it differs from a copy" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, d DECIMAL(6, 3)); CREATE TABLE c (t INT REFERENCES t (id)); INSERT INTO t VALUES (1, 1.255)'
+  warns 'ALTER TABLE t MODIFY d DECIMAL(6, 2), RENAME COLUMN id TO k' "rounded in column 'd'"
+  gives 1 'SELECT * FROM t' '1 1.26'
 }
 
 @test "foreign keys whose order depends on their parent's history draw a warning" {

@@ -125,3 +125,9 @@ is_followed() {
 
 @test "a second cluster follows the events, and gets no dropped value" { is_followed --definitions; }
 @test "a second cluster follows without events, and gets no dropped value" { is_followed; }
+
+@test "a column of a long unique key gets another name, and the key goes on refusing its values" {
+  on 1 "CREATE TABLE u (url TEXT, UNIQUE (url)); INSERT INTO u VALUES ('a');
+        ALTER TABLE u RENAME COLUMN url TO address, ALGORITHM = INSTANT"
+  gives 1 "INSERT IGNORE INTO u VALUES ('a'), ('b'); SELECT address FROM u ORDER BY 1" 'a;b'
+}

@@ -95,12 +95,13 @@ waits_for_session() {
   gives 2 'SELECT count(*) FROM t FORCE INDEX (i3) WHERE n = 200' 4
 }
 
-@test "ndb_allow_copying_alter_table = OFF refuses only a copy that was not asked for" {
+@test "ndb_allow_copying_alter_table = OFF refuses only a blocking copy that was not asked for" {
   local off='SET ndb_allow_copying_alter_table = OFF'
-  for change in 'ADD c INT AS (n) STORED' 'ADD CHECK (n < 9), LOCK=NONE' 'ENGINE=InnoDB'; do
+  for change in 'ADD c INT AS (n) STORED, LOCK=SHARED' 'ADD CHECK (n < 9), ADD FOREIGN KEY (n) REFERENCES t (id)' 'ENGINE=InnoDB'; do
     fails 1 "$off; ALTER TABLE t $change" 1846 ALGORITHM=COPY
   done
-  on 1 "$off; ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD c INT AS (id) STORED, ALGORITHM=COPY"
+  on 1 "$off; ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD c INT AS (id) STORED, ALGORITHM=COPY, LOCK=SHARED;
+        ALTER TABLE t ADD CHECK (c > 0)"
   gives 2 'SELECT sum(c) FROM t' 5050
 }
 

@@ -7,7 +7,7 @@ setup_file() { start_sql --sql-servers=1; }
 teardown_file() { stop_sql; }
 setup() { new_database; }
 
-@test "ALGORITHM=INPLACE fills the NULLs, and stays online if there are none" {
+@test "ALGORITHM=INPLACE fills the NULLs" {
   change='ALTER TABLE t MODIFY c INT NOT NULL, ALGORITHM=INPLACE'
   for engine in InnoDB NDB; do
     on 1 "SET ndb_local_tables = ALLOW; CREATE TABLE t (id INT PRIMARY KEY, c INT DEFAULT 5) ENGINE=$engine;
@@ -15,6 +15,4 @@ setup() { new_database; }
     fails 1 "$change" 1265
     gives 1 "SET sql_mode = ''; $change; SELECT c FROM t ORDER BY id; DROP TABLE t" '5;7'
   done
-  on 1 'CREATE TABLE t (id INT PRIMARY KEY, c INT); INSERT INTO t VALUES (1, 1)'
-  fails 1 "SET sql_mode = '', ndb_explain_alter = ON; $change" 1105 'route: rebuild'
 }

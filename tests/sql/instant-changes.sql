@@ -62,3 +62,40 @@ CREATE TABLE u (n INT, id INT PRIMARY KEY);
 ALTER TABLE t EXCHANGE PARTITION a WITH TABLE u;
 ALTER TABLE t ADD PARTITION (PARTITION d VALUES LESS THAN (5));
 ALTER TABLE t DROP PARTITION b;
+
+--case a new JSON column with a constant default tests no old value
+CREATE TABLE t (id INT PRIMARY KEY, born DATE);
+INSERT INTO t VALUES (1, '0000-00-00');
+SET sql_mode = TRADITIONAL;
+ALTER TABLE t ADD a JSON NOT NULL, ALGORITHM = INSTANT;
+ALTER TABLE t ADD b JSON NOT NULL DEFAULT '{}', ADD c JSON DEFAULT (JSON_ARRAY(1, 2)), ALGORITHM = INSTANT;
+ALTER TABLE t ADD d TEXT DEFAULT 'yes' CHECK (d <> ''), ALGORITHM = INSTANT;
+INSERT INTO t (id, a) VALUES (2, '1');
+
+--case utf8mb3 becomes utf8mb4, and a column without an index gets another collation
+--for rules in general_ci | bin | unicode_520_ci
+CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, a VARCHAR(9) CHECK (a <> ''), b CHAR(3), c TEXT, n INT AS (length(a)) STORED,
+  KEY (a), KEY (b DESC, a)) COLLATE utf8mb3_${rules};
+INSERT INTO t (id, a, b, c) VALUES (1, 'é', 'x', 'ä'), (2, 'z', 'ｘ', repeat('€', 20000)), (3, 'A', NULL, NULL);
+ALTER TABLE t MODIFY a VARCHAR(9) COLLATE utf8mb4_${rules} CHECK (a <> ''), MODIFY b CHAR(3) COLLATE utf8mb4_${rules},
+  MODIFY c TEXT COLLATE utf8mb4_${rules}, ALGORITHM = INSTANT;
+INSERT INTO t (id, a, b, c) VALUES (4, '😀', '😀😀😀', '😀'), (5, '𝐀', '𝐁', ''), (6, '😁', 'y', '');
+SELECT id FROM t FORCE INDEX (a) WHERE a = '😀' ORDER BY id; SELECT id FROM t FORCE INDEX (a) WHERE a = 'a' ORDER BY id;
+SELECT id FROM t FORCE INDEX (a) WHERE a > 'b' ORDER BY a, id; SELECT id FROM t FORCE INDEX (b) WHERE b <= '𝐁' ORDER BY id;
+--end
+CREATE TABLE u (id INT PRIMARY KEY, a VARCHAR(9) COLLATE utf8mb4_bin, b VARCHAR(9) COLLATE utf8mb3_polish_ci,
+  CHECK (a <> 'A' OR id = 2));
+INSERT INTO u VALUES (1, 'a', 'ł'), (2, 'A', 'l');
+ALTER TABLE u MODIFY a VARCHAR(9) COLLATE utf8mb4_general_ci, MODIFY b VARCHAR(9) COLLATE utf8mb4_polish_ci, ALGORITHM = INSTANT;
+SELECT id FROM u WHERE a = 'a' ORDER BY id; SELECT count(*) FROM u GROUP BY a;
+ALTER TABLE u MODIFY a VARCHAR(9) COLLATE utf8mb4_bin, ALGORITHM = INSTANT;
+SELECT id FROM u WHERE a = 'a' ORDER BY id;
+
+--case columns whose keys hold digests are renamed
+CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR(9), b VARCHAR(9), KEY ka (a), UNIQUE kb (b)) COLLATE utf8mb4_polish_ci;
+INSERT INTO t VALUES (1, 'ł', 'x'), (2, 'l', 'y');
+ALTER TABLE t RENAME COLUMN a TO b, RENAME COLUMN b TO a, ALGORITHM = INSTANT;
+ALTER TABLE t RENAME COLUMN b TO c, ALGORITHM = INSTANT;
+SELECT id FROM t FORCE INDEX (ka) WHERE c = 'Ł'; SELECT id FROM t WHERE a = 'Y';
+--error 1062
+INSERT INTO t VALUES (3, '', 'X');

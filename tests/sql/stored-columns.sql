@@ -23,7 +23,7 @@ SELECT * FROM t;
 
 --case stored values stay unless InnoDB copies the table
 --large
---for copy in ADD KEY (shop) | ADD tags JSON DEFAULT '[]' | AUTO_INCREMENT = 1 | ADD FULLTEXT (word)
+--for copy in ADD KEY (shop) | AUTO_INCREMENT = 1 | ADD FULLTEXT (word)
 --for beside in COMMENT '' | ADD m INT FIRST | DROP n | MODIFY word VARCHAR(20) | MODIFY word VARCHAR(300) | MODIFY n BIGINT | MODIFY n INT NOT NULL | ADD v INT AS (k) | ADD r DOUBLE DEFAULT (k) | RENAME COLUMN at TO moment | FORCE
 SET time_zone = '+00:00';
 CREATE OR REPLACE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED, n INT,
@@ -43,3 +43,18 @@ INSERT INTO t (id, n, d) VALUES (1, 1, '2024-01-01'), (2, 0, '0000-00-00');
 SET sql_mode = TRADITIONAL, check_constraint_checks = 1;
 ALTER TABLE t DROP PARTITION a;
 SELECT * FROM t ORDER BY id;
+
+--case a copy that InnoDB would not need tests only the virtual columns whose indexes InnoDB builds
+CREATE TABLE t (id INT PRIMARY KEY, due DATE, town VARCHAR(9) COLLATE utf8mb4_polish_ci, s VARCHAR(9), n INT CHECK (n > 0));
+SET check_constraint_checks = 0; INSERT INTO t VALUES (1, '0000-00-00', 'a', 'abc', 0); SET check_constraint_checks = 1;
+ALTER TABLE t ADD v TINYINT AS (length(s) * 100) VIRTUAL, ADD w INT AS (length(s)) VIRTUAL, ALGORITHM = INSTANT;
+SET sql_mode = TRADITIONAL;
+ALTER TABLE t ADD KEY (town); ALTER TABLE t ADD KEY (w);
+--error 1264
+ALTER TABLE t ADD KEY (v);
+SET sql_mode = ''; ALTER TABLE t ADD KEY (v); SET sql_mode = TRADITIONAL;
+ALTER TABLE t ADD KEY (town, id);
+SET STATEMENT sql_mode = '' FOR INSERT INTO t (id, town, s) VALUES (2, 'b', 'abc');
+--error 1062
+ALTER TABLE t ADD UNIQUE (s);
+SELECT id, due FROM t FORCE INDEX (w) WHERE w = 3 ORDER BY id;

@@ -30,7 +30,7 @@ INSERT INTO t VALUES (1, 1, 'c', 0) ON DUPLICATE KEY UPDATE n = n + 7; REPLACE I
 REPLACE INTO t VALUES (16, 2, 'a', 5), (3, 1, 'd', 6);
 SELECT id FROM t WHERE site = 1 AND url = 'c'; SELECT count(*) FROM t FORCE INDEX (u);
 ALTER TABLE t ADD more INT, ADD KEY (url(5)), ALGORITHM=COPY;
-ALTER TABLE t RENAME COLUMN url TO address;
+ALTER TABLE t RENAME COLUMN url TO address, ALGORITHM=COPY;
 SELECT id FROM t WHERE address = 'c';
 --error 1062
 INSERT INTO t (id, site, address) VALUES (20, 1, 'c');

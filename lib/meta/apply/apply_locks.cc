@@ -12,6 +12,7 @@
 #include "meta/apply/apply_rules.h"
 #include "meta/loads.h"
 #include "meta/old_levels.h"
+#include "meta/online_copies.h"
 
 namespace ndb::meta::rules {
 namespace {
@@ -68,9 +69,16 @@ std::string copy_name_for(const Catalog& c, const std::string& name) {
   return c.table(name) != nullptr ? copy_name(*c.table(name)) : name + std::string(kCopySuffix);
 }
 
-Failure check_can_be_copied(const Catalog& c, const std::string& name) {
+bool has_held_copy(const Catalog& c, const std::string& name) {
+  const Table* copy = c.table(copy_name_for(c, name));
+  return c.feature_level >= kLevelWithOnlineCopies && copy != nullptr && c.sql_servers.holds_table(copy->id);
+}
+
+// A lock that rewrites the table would take a copy for the mark of its load.
+Failure check_can_be_copied(const Catalog& c, const TableLock& lock, const std::string& name) {
   if (Failure f = c.table(name) != nullptr ? alteration_lock(c, *c.table(name)) : Failure{}) return f;
   if (c.table(copy_name_for(c, name)) == nullptr) return {};
+  if (has_held_copy(c, name)) return lock.rewritten() == nullptr ? Failure{} : locked_by_another(name);
   return {Error::illegal_change,
           fmt::format("table \"{}\" has a copy from a backup or another cluster; wait for that change, or drop \"{}\"",
                       name, copy_name_for(c, name))};
@@ -308,7 +316,7 @@ CommandResult run(Change& change, const LockTables& x) {
   if (changes_too_much(lock)) return refuse(Error::bad_message, "a lock can alter one table and one companion");
   if (Failure f = check_conflicts(c, lock)) return refuse(std::move(f));
   for (const LockedTable& t : lock.changed()) {
-    if (Failure f = check_can_be_copied(c, t.name)) return refuse(std::move(f));
+    if (Failure f = check_can_be_copied(c, lock, t.name)) return refuse(std::move(f));
   }
   c.locks[x.id] = std::move(lock);
   return done();
@@ -331,6 +339,10 @@ CommandResult run(Change& change, const ExchangeTable& x) {
   const Table* t = c.table(x.table);
   const LockedTable* altered = lock == c.locks.end() ? nullptr : lock->second.altered();
   if (t == nullptr || altered == nullptr || altered->name != t->name) return refuse(lock_is_lost());
+  for (const LockedTable& changed : lock->second.changed()) {  // the end of the hold would drop the table
+    if (has_held_copy(c, changed.name))
+      return refuse(Error::illegal_change, fmt::format("a statement holds the copy of table \"{}\"", changed.name));
+  }
   Catalog copy = c;
   Change trial{copy, change.index};
   if (CommandResult result = exchange_tables(trial, lock->second.changed(), x.result); !result.changed) return result;

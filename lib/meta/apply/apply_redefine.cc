@@ -36,6 +36,8 @@ void retire(Change& change, TableId id, TableId owner, Job* job) {
   job->retired.push_back(id);
 }
 
+bool has_same_types(const Table& a, const Table& b) { return std::ranges::equal(a.columns, b.columns, same_type); }
+
 // The target of an alteration as a table: in the place of the old one, or of the next version that was filled.
 Table completed(const Change& change, const Table& old) {
   Table t = *old.alteration.target;
@@ -46,7 +48,7 @@ Table completed(const Change& change, const Table& old) {
   t.children = old.children;
   t.rules_view = change.index;
   t.former = t.id == old.id ? old.former : as_former(old, limits::kFormerVersionsKept);
-  const bool keeps_types = t.id == old.id && !widens_a_column(old, t);
+  const bool keeps_types = t.id == old.id && has_same_types(old, t);
   t.revision = keeps_types ? old.revision : std::max(t.revision, next_revision(old));
   t.since = t.id == old.id ? old.since : change.c.durable_epoch;
   for (std::size_t i = 0; i < t.ordered.size(); i++) {
@@ -86,7 +88,7 @@ void commit(Change& change, const Table& old, Job* job) {
   for (const TableId id : kept) {
     Table hidden = *change.c.table(id);
     hidden.owner = t.id;
-    if (t.id == old.id && widens_a_column(old, t)) widen_hidden(t, &hidden);
+    if (t.id == old.id && !has_same_types(old, t)) widen_hidden(t, &hidden);
     for (const UniqueIndex& u : t.unique) {
       const std::string name = hidden_table(t, u).name;
       if (u.table == id && change.c.table(name) == nullptr) hidden.name = name;

@@ -18,7 +18,7 @@
 --before CREATE TABLE t (id INT PRIMARY KEY, n INT, f FLOAT); INSERT INTO t VALUES (1, 1, 1.5), (2, 2, 2.5)
 --for change in MODIFY f INT
 --session a on 1: ALTER TABLE t ${change}
---fail a at copy.begun copy.filled
+--fail a at copy.begun copy.scanned copy.caught_up copy.filled
 --end
 
 --case a moved partition

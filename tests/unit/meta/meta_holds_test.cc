@@ -1,6 +1,7 @@
 // Jobs and tables that a statement holds.
 #include "meta/old_levels.h"
 #include "unit/meta/meta_journal.h"
+#include "meta/online_copies.h"
 #include "unit/meta/meta_story.h"
 
 using namespace ndb;
@@ -108,4 +109,31 @@ TEST_CASE("the events of a new table say whether it is held, except to an older 
     decode(r, &e);
     CHECK((e.implied && r.done()));
   }
+}
+
+TEST_CASE("a lock accepts a held copy, which replaces its table only after its release") {
+  using Mode = TableLockMode;
+  constexpr TableLockId kLock = 7;
+  const bool has_level = GENERATE(true, false);
+  HoldStory s(has_level ? kLevelWithOnlineCopies : kLevelWithOnlineCopies - 1);
+  REQUIRE(s.held(s.create("t#sql-copy")).changed);
+  const Version hold = s.c.version;
+  const LockTables lock{kLock, 100, {{"t", Mode::alter}}};
+  if (!has_level) {
+    s.refused(Error::illegal_change, lock);
+    return;
+  }
+  s.refused(Error::schema_busy, LockTables{kLock, 100, {{"t", Mode::alter}, {"t", Mode::write}}});
+  s.ok(lock);
+  const auto exchange = [&] {
+    return s.apply(Command{{78, s.random++}, 0, ExchangeTable{"t", table_named("t")}, {}, kLock});
+  };
+  CHECK(exchange().error == Error::illegal_change);
+  if (GENERATE(true, false)) {
+    s.ok(s.step(ChangeSqlServers::Step::release, hold));
+    CHECK(exchange().changed);
+  }
+  s.ok(UnlockTables{kLock, 100});
+  CHECK(s.c.table("t#sql-copy") == nullptr);
+  CHECK(s.c.sql_servers.holds.empty());
 }

@@ -26,7 +26,11 @@ bool draw_facts(unsigned number, AlterFacts* f) {
   for (bool* fact : {&f->is_strict, &f->may_copy_implicitly, &f->awaits_primary, &f->has_children}) *fact = draw(true);
   if (f->subject == Subject::dropped_partition) f->affords_copy = draw(true);
   if (f->subject != Subject::definition) return number == 0;
-  for (bool* fact : {&f->ignores, &f->innodb_copies, &f->restricts_rows, &f->was_never_online}) *fact = draw(true);
+  for (bool* fact : {&f->ignores, &f->innodb_copies, &f->restricts_rows}) *fact = draw(true);
+  const unsigned obstacle = draw(3U);  // to an online copy
+  f->reorders_rows = obstacle == 1;
+  f->tests_parents = obstacle == 2;
+  f->can_follow_writers = obstacle != 3;
   f->cost = draw(Cost::rebuilds);
   f->key_columns = draw(AlterFacts::KeyColumns::may_lose_values);
   return number == 0;
@@ -34,16 +38,24 @@ bool draw_facts(unsigned number, AlterFacts* f) {
 
 bool has_doubt(const AlterFacts& f, Doubt::Kind kind) { return !f.doubts.empty() && f.doubts.front().kind == kind; }
 
+bool must_block(const AlterFacts& f) {
+  if (f.subject >= Subject::dropped_partition || f.lock >= AskedLock::shared) return true;
+  return f.ignores || f.reorders_rows || f.tests_parents || !f.can_follow_writers || f.awaits_primary;
+}
+
 const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {
-  if (p.waits < Waits::writers) return "writes would be lost";
+  const bool blocks = p.waits >= Waits::writers;
+  if (must_block(f) != blocks) return blocks ? "writers wait without need" : "writes would be lost";
+  if (!blocks && p.waits != Waits::own_writers) return "MariaDB holds back its own writers";
   const bool needs_gate = f.has_children && !f.awaits_primary && f.subject != Subject::engine;
-  if (needs_gate != (p.gate == AlterPlan::Gate::throughout)) return "the gate is wrong";
-  if (!f.may_copy_implicitly && f.algorithm != Algorithm::copy) return "the copy is forbidden";
+  const AlterPlan::Gate gate = blocks ? AlterPlan::Gate::throughout : AlterPlan::Gate::at_commit;
+  if (p.gate != (needs_gate ? gate : AlterPlan::Gate::never)) return "the gate is wrong";
+  if (blocks && !f.may_copy_implicitly && f.algorithm != Algorithm::copy) return "the copy is forbidden";
+  if (f.lock == AskedLock::none && (f.ignores || f.reorders_rows)) return "LOCK=NONE is ignored";
   if (f.algorithm > Algorithm::inplace) return "NOCOPY and INSTANT never copy";
   if (p.overrides_clauses != (f.algorithm == Algorithm::inplace || f.lock == AskedLock::none)) return "wrong warning";
   if (p.hides_key_columns && (f.ignores || f.key_columns != AlterFacts::KeyColumns::keep_values)) return "orphans";
   if (p.keeps_values != (!f.innodb_copies && f.algorithm != Algorithm::copy)) return "InnoDB stores other values";
-  if (p.spares_values && has_doubt(f, Doubt::Kind::rows)) return "a new rule is not tested";
   if (f.subject == Subject::definition && f.algorithm != Algorithm::copy && f.doubts.empty() && !f.ignores)
     return "the copy is needless";
   return nullptr;
@@ -52,6 +64,9 @@ const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {
 const char* fault_of_change_in_place(const AlterFacts& f, const AlterPlan& p) {
   if (f.algorithm == Algorithm::copy || has_doubt(f, Doubt::Kind::obstacle)) return "only a copy will do";
   if (has_doubt(f, Doubt::Kind::rows)) return "nobody tests the rows";
+  const bool needs_copy = has_doubt(f, Doubt::Kind::difference) || has_doubt(f, Doubt::Kind::counter) ||
+                          (has_doubt(f, Doubt::Kind::misfit) && !f.is_strict);
+  if (needs_copy && f.key_columns != AlterFacts::KeyColumns::may_lose_values) return "a copy would be exact";
   if (has_doubt(f, Doubt::Kind::difference) && p.warnings.empty()) return "the difference is silent";
   if ((p.route == Route::rebuild) != (f.cost == Cost::rebuilds)) return "the cost is another";
   if (p.route == Route::instant) return f.cost == Cost::instant ? nullptr : "it is not instant";
@@ -70,6 +85,8 @@ const char* fault_of_change_in_place(const AlterFacts& f, const AlterPlan& p) {
 const char* fault_of_plan(const AlterFacts& f, const AlterPlan& p) {
   if (p.reason.empty()) return "it has no reason";
   if (p.refusal != AlterPlan::Refusal::none) {
+    if (p.route == Route::copy && !must_block(f) && f.algorithm <= Algorithm::inplace)
+      return "an online copy is refused";
     const bool is_plain = f.algorithm == Algorithm::any && f.lock == AskedLock::any;
     return is_plain && f.may_copy_implicitly ? "a plain statement is refused" : nullptr;
   }
@@ -108,12 +125,12 @@ TEST_CASE("every plan of ALTER TABLE is safe, and obeys the statement's clauses"
 TEST_CASE("the first doubt that counts is the reason for a copy") {
   using enum Doubt::Kind;
   AlterFacts facts{.cost = Cost::rebuilds, .doubts = {{misfit, "misfit"}, {counter, "counter"}, {rows, "rows"}}};
-  CHECK(describe(plan_alter(facts)) == "route: copy; waiting: writers; reason: counter");
+  CHECK(describe(plan_alter(facts)) == "route: copy; waiting: its server's writers; reason: counter");
   facts.is_strict = false;
   CHECK(plan_alter(facts).reason == "misfit");
   facts.lock = AskedLock::none;
-  facts.was_never_online = true;
-  CHECK(describe(plan_alter(facts)) == "route: copy; waiting: writers; reason: rows; refused by: LOCK");
+  facts.reorders_rows = true;
+  CHECK(describe(plan_alter(facts)) == "route: copy; waiting: writers; reason: misfit; refused by: LOCK");
 }
 
 TEST_CASE("writers wait while a new partition is compared with the rows of the DEFAULT one") {

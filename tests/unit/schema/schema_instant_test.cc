@@ -7,6 +7,7 @@
 #include "meta/word_table.h"
 #include "schema/instant.h"
 #include "meta/server_image.h"
+#include "store/sort_order.h"
 #include "store/text.h"
 #include "unit/meta/meta_story.h"
 
@@ -149,6 +150,49 @@ TEST_CASE("a wider column needs no job, and its hidden tables follow") {
   CHECK(s.c.table(now.fulltext[0].table)->columns == word_table(now, now.fulltext[0]).columns);
   t.columns[1].length = 2000;  // sort keys would outgrow the buffers of programs with the old definition
   CHECK(needs_rebuild(widened(now, t, kNewestLevel), t));
+}
+
+TEST_CASE("a collation changes in place unless a hash or another order depends on it") {
+  using enum Collation;
+  enum Rule : std::uint8_t { no_index, ordered, prefix, global, unique, primary };
+  const Rule rule = GENERATE(no_index, ordered, prefix, global, unique, primary);
+  const Collation next = GENERATE(utf8mb4_general_ci, utf8mb4_bin, utf8mb3_bin, latin1_bin);
+  Table t = table_named("t");
+  t.columns[1].nullable = false;
+  t.fully_replicated = true;
+  set_collation(&t.columns[1], utf8mb3_general_ci, 9);
+  if (rule == ordered || rule == global) t.ordered = {{.name = "i", .parts = {{1}}, .global = rule == global}};
+  if (rule == prefix) t.ordered = {{.name = "i", .parts = {{1, false, 3}}}};
+  if (rule == unique) t.unique = {{"u", {1}}};
+  if (rule == primary) t.primary_key = {1};
+  Table target = t;
+  set_collation(&target.columns[1], next, 9);
+  const bool is_instant = rule == no_index ? next != latin1_bin : rule == ordered && next == utf8mb4_general_ci;
+  CHECK(needs_rebuild(widened(t, target, kNewestLevel), target) == !is_instant);
+  CHECK(needs_rebuild(widened(t, target, kOldestServedLevel), target));
+  CHECK_FALSE((widens_a_column(t, target) && widens_a_column(target, t)));
+  if (!is_instant) return;
+  Story s = story_with(t);
+  REQUIRE(s.ok(RedefineTable{target}).ids.empty());
+  for (const TableId copy : s.c.table("t")->copies) CHECK(s.c.table(copy)->columns[1].collation == next);
+}
+
+TEST_CASE("the order of an index on utf8mb3 is already that of utf8mb4") {
+  const std::string rules = GENERATE("general_ci", "bin", "unicode_ci", "unicode_520_ci", "uca1400_ai_ci");
+  const auto shape_in = [&](const std::string& charset) {
+    Table t = table_named("t");
+    set_collation(&t.columns[1], collation_named(charset + rules)->collation, 9);
+    return *store::RowShape::make(t);
+  };
+  const store::RowShape narrow = shape_in("utf8mb3_"), wide = shape_in("utf8mb4_");
+  const OrderedIndex index{.name = "i", .parts = {{1}}};
+  const store::SortOrder before(index, narrow), after(index, wide);
+  for (const char* text : {"a", "ß€", "\U0001F600", "\U0001D400b"}) {
+    Writer row;
+    REQUIRE(wide.encode(std::vector{store::Value::of_int(1), store::Value::of_bytes(text)}, row) == Error::ok);
+    store::SortBuffer one, other;
+    CHECK(before.sort_key(row.view(), one) == after.sort_key(row.view(), other));
+  }
 }
 
 TEST_CASE("only last members that leave the invalid value alone widen an ENUM") {
