@@ -62,18 +62,22 @@ bool are_twins(Collation from, Collation to) {
   return gains_characters(from, to) && rules(from) == rules(to);
 }
 
-// Twins give an ordered index the same sort keys (store/sort_order.cc). They hash the new characters differently, and
-// a backup replica may get such a row before it gets the new definition.
+// Twins give keys and indexes the same order and the same hashes (store/key_collator.h).
 bool depends_on_collation(const Table& t, std::size_t column, bool has_twin) {
   const auto has_it = [&](const auto& rule) { return std::ranges::count(rule.columns, column) != 0; };
-  if (std::ranges::count(t.primary_key, column) != 0 || std::ranges::any_of(t.unique, has_it)) return true;
   if (std::ranges::any_of(t.fulltext, has_it) || std::ranges::any_of(t.foreign, has_it)) return true;
   if (std::ranges::any_of(t.checks, has_it)) return true;
-  return std::ranges::any_of(t.ordered, [&](const OrderedIndex& index) {
+  if (!has_twin && std::ranges::count(t.primary_key, column) != 0) return true;
+  const auto unique_depends = [&](const UniqueIndex& index) {
+    const auto place = static_cast<std::size_t>(std::ranges::find(index.columns, column) - index.columns.begin());
+    if (place == index.columns.size()) return false;
+    return !has_twin || (!index.prefixes.empty() && index.prefixes[place] != 0);
+  };
+  const auto order_depends = [&](const OrderedIndex& index) {
     const auto part = std::ranges::find(index.parts, column, &OrderedIndex::Part::column);
-    if (part == index.parts.end()) return false;
-    return !has_twin || index.has_directory() || part->prefix != 0;
-  });
+    return part != index.parts.end() && (!has_twin || part->prefix != 0);
+  };
+  return std::ranges::any_of(t.unique, unique_depends) || std::ranges::any_of(t.ordered, order_depends);
 }
 
 bool can_take_collation(const Table& old, const Table& target, std::size_t column, std::uint8_t level) {

@@ -38,7 +38,7 @@ class ObjectStore {
   Result<std::set<ObjectName>> refresh(const meta::Catalog& catalog);
   bool exists(const meta::Catalog& catalog) const { return exists(what_, catalog); }
   static std::pair<ObjectName, store::Value> object_in(const store::RowShape& shape, Bytes image);  // with its state
-  static std::uint64_t written_in(const store::RowShape& shape, Bytes image);  // Entry::written_s
+  static std::uint64_t written_in(const store::RowShape& shape, Bytes image);                       // Entry::written_s
   const std::map<ObjectName, Entry>& entries() const { return entries_; }
   std::optional<std::string> state_of(const ObjectName& name) const;
 

@@ -11,7 +11,7 @@
 #include "view/numbers.h"
 #include "admin/schema.h"
 #include "client/side_table.h"
-#include "replay/constraints.h"
+#include "client/constraints/violations.h"
 #include "replay/object_table.h"
 #include "replay/tool_executor.h"
 #include "schema/digests.h"

@@ -103,7 +103,7 @@ class AlterPlanner {
 
   bool copies_online() const {
     if (facts_.lock > Lock::none || !copies_row_by_row()) return false;
-    return facts_.can_follow_writers && !facts_.tests_parents && !facts_.awaits_primary;
+    return facts_.can_follow_writers && !facts_.redirects_key && !facts_.awaits_primary;
   }
 
   // Earlier releases have made changes online that need the copy. Migrations that were written for them must work

@@ -60,7 +60,7 @@ struct AlterFacts {
   bool restricts_rows = false;  // its job refuses some writes that the old definition allows
   bool affords_copy = false;    // of a table that loses a partition: it has room, and see kAffordableRows
   bool splits_default = false;  // a new partition takes values from the DEFAULT one
-  bool tests_parents = false;   // a copy has to look up the parents of a foreign key
+  bool redirects_key = false;   // a foreign key keeps its name, but gets another parent
   bool innodb_copies = true;    // it would not make the change in place
   // If it would, a copy tests only these, by their numbers in the new table.
   std::vector<std::size_t> tested_checks{}, tested_virtual_columns{};

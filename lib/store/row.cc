@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "meta/declared.h"
 #include "store/charset.h"
-#include "store/collator.h"
+#include "store/key_collator.h"
 
 namespace ndb::store {
 namespace {
@@ -44,6 +44,12 @@ void set_bit(char* bits, std::uint16_t bit, bool value) {
 }
 
 std::string quoted(const meta::Column& c) { return "column \"" + c.name + "\""; }
+
+// Keys of utf8mb3 are compared as utf8mb4, where a character of four bytes may equal one of three.
+bool lacks_character(const ColumnShape& c, Bytes text) {
+  if (c.collator == nullptr || key_collator(c) == c.collator) return false;
+  return std::ranges::any_of(text, [](char byte) { return static_cast<unsigned char>(byte) >= 0xf0; });
+}
 
 }  // namespace
 
@@ -375,7 +381,7 @@ Error RowShape::encode_key(std::span<const Value> values, Writer& key) const {
       e = Error::null_in_not_null;
     } else if (!s.variable) {
       e = to_stored(s.column, values[i], key.extend(s.bytes));
-    } else if (values[i].kind != Value::Kind::bytes) {
+    } else if (values[i].kind != Value::Kind::bytes || lacks_character(s, values[i].bytes)) {
       e = Error::value_out_of_range;
     } else if (values[i].bytes.size() <= s.bytes) {
       key.bytes16(values[i].bytes);

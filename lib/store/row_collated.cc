@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "store/charset.h"
-#include "store/collator.h"
+#include "store/key_collator.h"
 #include "store/row.h"
 
 namespace ndb::store {
@@ -37,7 +37,7 @@ char* RowShape::write_identity(Bytes key, char* to, bool distribution_only) cons
     const ColumnShape& s = columns_[key_[i]];
     const std::size_t n = s.variable ? 2u + load<std::uint16_t>(from) : s.bytes;
     if (!distribution_only || distributes_[i])
-      to = s.collator != nullptr ? s.collator->write_key({from + 2, n - 2}, to) : std::copy_n(from, n, to);
+      to = s.collator != nullptr ? key_collator(s)->write_key({from + 2, n - 2}, to) : std::copy_n(from, n, to);
     from += n;
   }
   return to;
@@ -58,7 +58,7 @@ bool RowShape::collated_key_equals(Bytes image, Bytes key) const {
   for (const std::uint16_t c : key_) {
     const ColumnShape& s = columns_[c];
     const Bytes a = stored(image, c), b = s.variable ? r.bytes16() : r.raw(s.bytes);
-    if (s.collator != nullptr ? s.collator->compare(a, b) != 0 : a != b) return false;
+    if (s.collator != nullptr ? key_collator(s)->compare(a, b) != 0 : a != b) return false;
   }
   return true;
 }

@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "meta/ties.h"
-#include "store/collator.h"
+#include "store/key_collator.h"
 #include "store/long_value.h"
 
 namespace ndb::store {
@@ -44,15 +44,6 @@ char* write_text(Bytes text, char* to) {
   *to++ = 0;
   *to++ = 1;
   return to;
-}
-
-// A tree keeps its order when a column of utf8mb3 becomes one of utf8mb4 (meta/widening.cc). So it sorts by the latter
-// from the start, which gives the rows of the former the same keys.
-const Collator* collator_of_rows(const ColumnShape& c) {
-  if (charset_of(c.column.collation) != meta::Charset::utf8mb3) return c.collator;
-  std::string twin = name_of(c.column.collation);
-  twin.replace(0, twin.find('_'), name_of(meta::Charset::utf8mb4));
-  return &Collator::of(meta::collation_named(twin)->collation);
 }
 
 // A collator cuts by weights, as it writes the key.
@@ -110,7 +101,7 @@ SortOrder::SortOrder(const meta::OrderedIndex& index, const RowShape& shape)
     }
     p.compact = parts_.size() >= columns_ && is_integer(c.column.type) && c.bytes == sizeof(std::uint64_t);
     p.prefix = part.prefix;
-    p.collator = collator_of_rows(c);
+    p.collator = key_collator(c);
     if (p.collator != nullptr) p.form = Form::collated;
     plain_ = plain_ && p.prefix == 0 && p.collator == nullptr;
     longest += bytes_max(p, c.bytes);

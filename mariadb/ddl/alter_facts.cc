@@ -245,7 +245,6 @@ AlterFacts facts_of_statement(const TABLE& old, const Alter_info& statement) {
   static_assert(Alter_info::ALTER_TABLE_LOCK_EXCLUSIVE == static_cast<int>(AlterFacts::Lock::exclusive));
   THD* thd = old.in_use;
   const uint event = thd->rgi_slave != nullptr ? thd->rgi_slave->gtid_ev_flags_extra : 0;
-  const bool tests_keys = (thd->variables.option_bits & OPTION_NO_FOREIGN_KEY_CHECKS) == 0;
   return {.subject = subject_of_alteration(old, statement),
           .algorithm = static_cast<AlterFacts::Algorithm>(statement.algorithm(thd)),
           .lock = static_cast<AlterFacts::Lock>(statement.requested_lock),
@@ -255,8 +254,7 @@ AlterFacts facts_of_statement(const TABLE& old, const Alter_info& statement) {
           .may_copy_implicitly = settings::allows_copying_alter(thd) || !is_ours(old.s->db_type()),
           .awaits_primary = (event & Gtid_log_event::FL_START_ALTER_E1) != 0,
           .has_children = old.file->referenced_by_foreign_key(),
-          .can_follow_writers = can_follow_writers(*thd),
-          .tests_parents = tests_keys && (statement.flags & ALTER_ADD_FOREIGN_KEY) != 0};
+          .can_follow_writers = can_follow_writers(*thd)};
 }
 
 AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info& info, const Alteration& alteration) {
@@ -299,7 +297,7 @@ AlterFacts facts_of_change(TABLE& old, TABLE& altered, const Alter_inplace_info&
   facts.splits_default = splits_default_partition(statement, old);
   facts.cost = alteration.obstacle().empty() ? alteration.cost() : schema::Cost::rebuilds;
   facts.key_columns = examine_key_columns(old, altered, statement);
-  facts.tests_parents = alteration.needs_keys_in_copy();
+  facts.redirects_key = alteration.redirects_key();
   return facts;
 }
 

@@ -118,10 +118,12 @@ Failure Alteration::keep_constraints(const Alter_info& statement) {
 }
 
 // The exchange takes a key that the copy lacks for the old one of that name.
-bool Alteration::needs_keys_in_copy() const {
+bool Alteration::redirects_key() const {
   return std::ranges::any_of(std::span(target_.foreign).subspan(kept_keys_), [&](const meta::ForeignKey& key) {
-    const auto is_namesake = [&](const meta::ForeignKey& old) { return same_name(old.name, key.name); };
-    return !key.unchecked || std::ranges::any_of(old_.foreign, is_namesake);
+    return std::ranges::any_of(old_.foreign, [&](const meta::ForeignKey& old) {
+      if (!same_name(old.name, key.name)) return false;
+      return !same_name(old.parent, key.parent) || old.parent_columns != key.parent_columns;
+    });
   });
 }
 

@@ -18,7 +18,7 @@ class Alteration {
   const meta::Table& target() const { return target_; }       // under the old name
   std::size_t kept_keys() const { return kept_keys_; }        // the first of its foreign keys are old ones
   std::uint64_t next_number() const { return next_number_; }  // AUTO_INCREMENT=N
-  bool needs_keys_in_copy() const;                            // of the other foreign keys
+  bool redirects_key() const;                                 // another one has an old name and a new parent
 
   // After plan(): the same as a change that the cluster makes by itself, unless there is an obstacle.
   void plan_online(TABLE& altered, const TableName& name);

@@ -88,7 +88,7 @@ Result<TableCopy*> begin_planned_copy(TABLE& source, const client::Table& old, c
   if (notes_of(thd).alter_plan->waits == AlterPlan::Waits::own_writers) {
     if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, old.definition())) return f;
     Result<TableCopy*> copy = static_cast<TableCopy*>(nullptr);
-    if (!alteration.needs_keys_in_copy()) copy = TableCopy::begin_online(source, old, parents);
+    if (!alteration.redirects_key()) copy = TableCopy::begin_online(source, old, parents);
     if (!copy || *copy != nullptr) return copy;
     if (Failure f = plan_blocking_copy(thd)) return f;
   }

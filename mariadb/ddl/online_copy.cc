@@ -1,5 +1,7 @@
 #include "online_copy.h"
 
+#include <set>
+
 #include "client/retry.h"
 #include "errors.h"
 #include "session.h"
@@ -39,10 +41,12 @@ OnlineCopy::OnlineCopy(THD* thd, client::Table source, std::shared_ptr<client::C
   reader_.interrupted = [thd] { return thd->killed != NOT_KILLED || membership().ends_waits_of(*thd); };
 }
 
-Result<std::unique_ptr<OnlineCopy>> OnlineCopy::begin(THD* thd, const client::Table& source, LockTable lock_table) {
+Result<std::unique_ptr<OnlineCopy>> OnlineCopy::begin(THD* thd, const client::Table& source,
+                                                      std::vector<std::string> parents, LockTable lock_table) {
   auto cluster = Session::of(thd).connection();
   if (!cluster) return cluster.failure();
   std::unique_ptr<OnlineCopy> copy(new OnlineCopy(thd, source, std::move(*cluster), std::move(lock_table)));
+  copy->parents_ = std::move(parents);
   if (Failure failure = copy->start()) return failure;
   return copy;
 }
@@ -109,7 +113,13 @@ Failure OnlineCopy::lock_if_caught_up(TABLE& form) {
   Result<std::unique_ptr<ClusterLock>> gate = std::unique_ptr<ClusterLock>();
   if (!t.children.empty()) gate = ClusterLock::take(thd_, {servers::Resource::gate_of(t.name), right});
   if (!gate) return gate.failure();
-  auto claim = ClusterLock::take(thd_, {servers::Resource::of(t, servers::Mode::exclusive), right});
+  ClusterLock::Resources tables{servers::Resource::of(t, servers::Mode::exclusive), right};
+  for (const std::string& name : std::set(parents_.begin(), parents_.end())) {
+    const meta::Table* parent = (*catalog)->table(name);
+    if (parent != nullptr && parent->id != t.id)
+      tables.push_back(servers::Resource::of(*parent, servers::Mode::shared));
+  }
+  auto claim = ClusterLock::take(thd_, std::move(tables));
   if (!claim) return claim.failure();
   if (changed_->size() > kKeysAfterWait) return {};
   gate_ = std::move(*gate);

@@ -27,8 +27,9 @@ class OnlineCopy {
   // Stops the remaining writers, once the sessions of all servers are out of the way.
   using LockTable = std::function<Failure()>;
 
-  // no_feed, no_read_right: the writers cannot be followed.
-  static Result<std::unique_ptr<OnlineCopy>> begin(THD* thd, const client::Table& source, LockTable lock_table);
+  // no_feed, no_read_right: the writers cannot be followed. `parents`: their writers are stopped with the table's.
+  static Result<std::unique_ptr<OnlineCopy>> begin(THD* thd, const client::Table& source,
+                                                   std::vector<std::string> parents, LockTable lock_table);
 
   // Decodes the next row into the record. False: the copy is complete, and the table is locked.
   // `copy` has taken all earlier rows.
@@ -55,6 +56,7 @@ class OnlineCopy {
   const client::Table source_;
   const std::shared_ptr<client::Cluster> cluster_;
   const LockTable lock_table_;
+  std::vector<std::string> parents_;
   handler::Transaction reader_;  // it has the snapshot of the pass
   std::optional<ChangedKeys> changed_;
   std::optional<CopiedKeys> copied_keys_;  // from the first pass on

@@ -123,7 +123,7 @@ Result<TableCopy*> TableCopy::begin_online(TABLE& source, const client::Table& o
   if (Failure f = copy->check_is_unaltered()) return f;
   if (!SchemaClient(source.in_use).can_hold()) return static_cast<TableCopy*>(nullptr);
   auto online =
-      OnlineCopy::begin(source.in_use, old, std::bind_front(&TableCopy::stop_writers, copy.get(), std::move(parents)));
+      OnlineCopy::begin(source.in_use, old, parents, std::bind_front(&TableCopy::stop_writers, copy.get(), parents));
   if (online.error() == Error::no_feed || online.error() == Error::no_read_right)
     return static_cast<TableCopy*>(nullptr);
   if (!online) return online.failure();
@@ -170,7 +170,8 @@ Failure TableCopy::check_is_unaltered() const {
   if (online_ == nullptr) return now->foreign == old_.foreign ? Failure{} : altered_meanwhile(old_);
   const bool has_same_keys =
       std::ranges::equal(now->foreign, old_.foreign, {}, &meta::ForeignKey::name, &meta::ForeignKey::name);
-  return has_same_keys && now->checks == old_.checks ? Failure{} : altered_meanwhile(old_);
+  if (!has_same_keys || tested_keys_.have_lost_parent(*now)) return altered_meanwhile(old_);
+  return now->checks == old_.checks ? Failure{} : altered_meanwhile(old_);
 }
 
 Failure TableCopy::stop_writers(const std::vector<std::string>& parents) {
@@ -183,6 +184,12 @@ Failure TableCopy::stop_writers(const std::vector<std::string>& parents) {
   const std::uint64_t next_number = source_.file->stats.auto_increment_value;
   return next_number > std::max<std::uint64_t>(result_.first_number, 1) ? raise_counter_of(copy, next_number)
                                                                         : Failure{};
+}
+
+Failure TableCopy::test_parents(TableWriter& copy) {
+  if (Failure f = copy.commit_rows()) return f;
+  const auto cluster = Session::of(thd_).connection();
+  return cluster ? tested_keys_.test(**cluster, copy.table().id()) : cluster.failure();
 }
 
 void TableCopy::end() {
@@ -217,7 +224,12 @@ Failure TableCopy::create(meta::Table result, std::size_t first_new_key) {
   copy.foreign.erase(copy.foreign.begin(), copy.foreign.begin() + static_cast<std::ptrdiff_t>(first_new_key));
   // Without a test of the rows, a new key of the table to itself need not fit the old table.
   std::erase_if(copy.foreign, [&](const meta::ForeignKey& key) { return key.unchecked && key.parent == old_.name; });
-  if (online_ != nullptr) copy.foreign.clear();  // the writers of their parents must not meet the copy
+  if (online_ != nullptr) {
+    const auto catalog = dictionary().catalog();
+    Result<TestedKeys> keys = catalog ? TestedKeys::take_from(&copy, **catalog) : catalog.failure();
+    if (!keys) return keys.failure();
+    tested_keys_ = std::move(*keys);
+  }
   NDB_CHECK(online_ == nullptr || keeps_all_rows_);
   SchemaClient client(thd_);
   if (Failure f = keeps_all_rows_ ? client.create_copy(copy, old_, online_ != nullptr) : client.create(copy)) return f;
@@ -244,9 +256,11 @@ void TableCopy::begin_rows(TABLE& copy) {
 
 int TableCopy::read_row(Binding& source, uchar* record) {
   NDB_CHECK(copy_ != nullptr);
-  const Result<bool> has_row = online_->next(source, record, static_cast<ha_ndb*>(copy_->file)->writer());
-  if (!has_row) return report_change(thd_, has_row.failure());
-  return *has_row ? 0 : HA_ERR_END_OF_FILE;
+  TableWriter& writer = static_cast<ha_ndb*>(copy_->file)->writer();
+  const Result<bool> has_row = online_->next(source, record, writer);
+  if (has_row && *has_row) return 0;
+  const Failure failure = has_row ? test_parents(writer) : has_row.failure();
+  return failure ? report_change(thd_, failure) : HA_ERR_END_OF_FILE;
 }
 
 int TableCopy::write_row(TableWriter& writer) {

@@ -16,6 +16,7 @@
 #include "dictionary.h"
 #include "kept_values.h"
 #include "table_locks.h"
+#include "tested_keys.h"
 
 namespace ndb::mariadb {
 
@@ -68,6 +69,7 @@ class TableCopy {
   Failure lock_table(const std::vector<std::string>& parents, const std::optional<meta::LockedTable>& companion);
   Failure check_is_unaltered() const;
   Failure stop_writers(const std::vector<std::string>& parents);
+  Failure test_parents(TableWriter& copy);
   void end();
   bool leaves_out(TABLE& copy) const;  // its record[0], which has lost its partition
 
@@ -75,6 +77,7 @@ class TableCopy {
   THD* thd_;
   const meta::Table old_;
   std::unique_ptr<OnlineCopy> online_;
+  TestedKeys tested_keys_;  // of that
   std::unique_ptr<HeldLock> lock_;
   TABLE* copy_ = nullptr;
   TableName path_;

@@ -24,7 +24,8 @@ void warn_of_direct_write(THD* thd, std::string_view system_table);
 Failure prepare_tables(THD* thd, const std::vector<TableName>& names);
 Failure bring_triggers(THD* thd, const TableName& table);  // before ALTER TABLE moves it into the cluster
 // The local ones. `publish` shares their database, after all that may wait for other statements.
-Failure share_objects_in(THD* thd, const std::vector<std::string>& databases,
-                         const std::function<Failure()>& publish = [] { return Failure{}; });
+Failure share_objects_in(
+    THD* thd, const std::vector<std::string>& databases,
+    const std::function<Failure()>& publish = [] { return Failure{}; });
 
 }  // namespace ndb::mariadb

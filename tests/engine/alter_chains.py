@@ -45,9 +45,8 @@ class Table:
         self.keys = dict(re.findall(r"KEY `(k\d+)` \((.*)\)", self.text))
         self.checks = re.findall(r"CONSTRAINT `(c\d+)` CHECK", self.text)
 
-    def is_hashed(self, column: str) -> bool:
-        """Or indexed by a prefix."""
-        return bool(re.search(rf"UNIQUE KEY .*`{column}`|KEY .*`{column}`\(", self.text))
+    def has_indexed_prefix(self, column: str) -> bool:
+        return f"`{column}`(" in self.text
 
     def is_indexed(self, column: str) -> bool:
         return any(f"`{column}`" in parts for parts in self.keys.values())
@@ -157,7 +156,7 @@ def may_need_rows(table: Table, clauses: list[str]) -> bool:
         if not clause.startswith("MODIFY s"):
             continue
         has_rare_collation = "polish" in clause + table.lines[column]
-        if table.is_hashed(column) or has_rare_collation and (table.is_indexed(column) or "text" in table.lines[column]):
+        if table.has_indexed_prefix(column) or has_rare_collation and (table.is_indexed(column) or "text" in table.lines[column]):
             return True
         if any(name[0] == "v" and table.is_indexed(name) and f"`{column}`" in line for name, line in table.lines.items()):
             return True

@@ -31,6 +31,7 @@ CHANGES = [("t ADD j JSON DEFAULT '{}', MODIFY word VARCHAR(9) COLLATE utf8mb4_b
            ("t ADD CHECK (n >= 0), LOCK=SHARED", "route: copy; waiting: writers"),
            ("p ADD CHECK (id > 0), LOCK=NONE", ONLINE_COPY),
            ("c ADD CHECK (id > 0)", ONLINE_COPY),
+           ("c ADD CONSTRAINT again FOREIGN KEY (t) REFERENCES t (id) ON DELETE CASCADE, ALGORITHM=COPY", ONLINE_COPY),
            ("c DROP PRIMARY KEY, ADD KEY (id), ADD number INT AUTO_INCREMENT PRIMARY KEY", ONLINE_COPY),
            ("c DROP number", ONLINE_COPY),
            ("c MODIFY n DOUBLE, ALGORITHM=COPY", ONLINE_COPY),

@@ -116,10 +116,25 @@ ends_with() {
   fails 2 'DELETE FROM q' 1451
 }
 
-@test "LOCK=SHARED, IGNORE, ORDER BY and a foreign key that has to be tested block all writers" {
-  on 1 'CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (id INT, f FLOAT)'
-  for change in 'TABLE t ADD CHECK (id > 0), LOCK = SHARED' 'IGNORE TABLE t ADD CHECK (id > 0)' 'TABLE t ORDER BY f' \
-    'TABLE t ADD FOREIGN KEY (id) REFERENCES p (id), ALGORITHM = COPY'; do
+@test "a new foreign key is tested against what the writers of both tables have left" {
+  on 1 'CREATE TABLE p (id INT PRIMARY KEY, u INT UNIQUE, k INT, KEY (k)); CREATE TABLE t (id INT PRIMARY KEY, p INT, f FLOAT)'
+  for column in id u k; do
+    on 1 'DELETE FROM t; DELETE FROM p; INSERT INTO p VALUES (1, 1, 1), (2, 2, 2); INSERT INTO t VALUES (1, 1, 0), (2, 2, 0), (3, 3, 0)'
+    change="ALTER TABLE t ADD CONSTRAINT up FOREIGN KEY (p) REFERENCES p ($column), ALGORITHM = COPY"
+    begin_until copy.caught_up 1 "$change"
+    on 2 'INSERT INTO p VALUES (3, 3, 3); DELETE FROM p WHERE id = 2'
+    ends_with 'ERROR 1452 '
+    begin_until copy.caught_up 1 "$change"
+    on 2 'DELETE FROM t WHERE id = 1; DELETE FROM p WHERE id = 1; UPDATE t SET p = NULL WHERE id = 2'
+    succeeds
+    fails 2 'DELETE FROM p' 1451
+    on 2 'ALTER TABLE t DROP FOREIGN KEY up'
+  done
+}
+
+@test "LOCK=SHARED, IGNORE and ORDER BY block all writers" {
+  on 1 'CREATE TABLE t (id INT, f FLOAT)'
+  for change in 'TABLE t ADD CHECK (id > 0), LOCK = SHARED' 'IGNORE TABLE t ADD CHECK (id > 0)' 'TABLE t ORDER BY f'; do
     begin_until copy.begun 1 "ALTER $change"
     fails 2 'SET lock_wait_timeout = 0; INSERT INTO t VALUES (NULL, 1)' 1205
     succeeds

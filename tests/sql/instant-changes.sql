@@ -82,6 +82,11 @@ ALTER TABLE t MODIFY a VARCHAR(9) COLLATE utf8mb4_${rules} CHECK (a <> ''), MODI
 INSERT INTO t (id, a, b, c) VALUES (4, '😀', '😀😀😀', '😀'), (5, '𝐀', '𝐁', ''), (6, '😁', 'y', '');
 SELECT id FROM t FORCE INDEX (a) WHERE a = '😀' ORDER BY id; SELECT id FROM t FORCE INDEX (a) WHERE a = 'a' ORDER BY id;
 SELECT id FROM t FORCE INDEX (a) WHERE a > 'b' ORDER BY a, id; SELECT id FROM t FORCE INDEX (b) WHERE b <= '𝐁' ORDER BY id;
+CREATE OR REPLACE TABLE k (a VARCHAR(9) PRIMARY KEY, b CHAR(3) UNIQUE, n INT, KEY (n)) COLLATE utf8mb3_${rules};
+INSERT INTO k VALUES ('é', 'x', 1), ('A', '€', 1), (_utf8mb3 X'EFBFBD', NULL, 1);
+ALTER TABLE k CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_${rules}, ALGORITHM = INSTANT;
+INSERT IGNORE INTO k VALUES ('😀', '😀', 1), ('𝐀', 'y', 1), ('z', '😁', 1), ('😁😁😁😁😁😁😁😁😁', '€', 1);
+SELECT * FROM k WHERE a = '😀'; SELECT * FROM k WHERE a = 'É'; SELECT * FROM k WHERE b = '😁'; SELECT a FROM k WHERE n = 1 ORDER BY a;
 --end
 CREATE TABLE u (id INT PRIMARY KEY, a VARCHAR(9) COLLATE utf8mb4_bin, b VARCHAR(9) COLLATE utf8mb3_polish_ci,
   CHECK (a <> 'A' OR id = 2));

@@ -9,6 +9,8 @@ namespace {
 constexpr Time kRefusedAfterTrouble = 100 * kMillisecond;
 // Closures tell whether snapshots are still in use, and which versions can go.
 constexpr Time kClosureEvery = wire::kNamingLasts, kLastClosuresEvery = limits::kBeat;
+// Each one makes the readers that are under way repeat their guess.
+constexpr Time kClosureWithoutVersionsEvery = 4 * kClosureEvery;
 
 // Its snapshots may not be listed anywhere yet.
 bool has_lost_member(const meta::Catalog& before, const meta::Catalog& now) {
@@ -172,9 +174,11 @@ void ClosedEpochs::on_time() {
   if (!context_.guards_epochs && !holds_.has_offer_from(context_.epoch)) return;
   if (!is_member()) {
     if (!held_.empty()) clients_.want_durable(wanted_);
-  } else if (wanted_ <= last_.left && context_.now - closed_at_ >= (offers() ? kClosureEvery : kLastClosuresEvery)) {
-    want(context_.epoch);
+    return;
   }
+  Time pause = kLastClosuresEvery;
+  if (offers()) pause = replicas_.versions().used_bytes() == 0 ? kClosureWithoutVersionsEvery : kClosureEvery;
+  if (wanted_ <= last_.left && context_.now - closed_at_ >= pause) want(context_.epoch);
 }
 
 // No snapshot from before the end of a rewrite can read its table (complete_tables.h).

@@ -29,7 +29,7 @@ bool draw_facts(unsigned number, AlterFacts* f) {
   for (bool* fact : {&f->ignores, &f->innodb_copies, &f->restricts_rows}) *fact = draw(true);
   const unsigned obstacle = draw(3U);  // to an online copy
   f->reorders_rows = obstacle == 1;
-  f->tests_parents = obstacle == 2;
+  f->redirects_key = obstacle == 2;
   f->can_follow_writers = obstacle != 3;
   f->cost = draw(Cost::rebuilds);
   f->key_columns = draw(AlterFacts::KeyColumns::may_lose_values);
@@ -40,7 +40,7 @@ bool has_doubt(const AlterFacts& f, Doubt::Kind kind) { return !f.doubts.empty()
 
 bool must_block(const AlterFacts& f) {
   if (f.subject >= Subject::dropped_partition || f.lock >= AskedLock::shared) return true;
-  return f.ignores || f.reorders_rows || f.tests_parents || !f.can_follow_writers || f.awaits_primary;
+  return f.ignores || f.reorders_rows || f.redirects_key || !f.can_follow_writers || f.awaits_primary;
 }
 
 const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {

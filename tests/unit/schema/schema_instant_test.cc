@@ -152,7 +152,7 @@ TEST_CASE("a wider column needs no job, and its hidden tables follow") {
   CHECK(needs_rebuild(widened(now, t, kNewestLevel), t));
 }
 
-TEST_CASE("a collation changes in place unless a hash or another order depends on it") {
+TEST_CASE("a collation changes in place unless a key would get another order") {
   using enum Collation;
   enum Rule : std::uint8_t { no_index, ordered, prefix, global, unique, primary };
   const Rule rule = GENERATE(no_index, ordered, prefix, global, unique, primary);
@@ -167,7 +167,7 @@ TEST_CASE("a collation changes in place unless a hash or another order depends o
   if (rule == primary) t.primary_key = {1};
   Table target = t;
   set_collation(&target.columns[1], next, 9);
-  const bool is_instant = rule == no_index ? next != latin1_bin : rule == ordered && next == utf8mb4_general_ci;
+  const bool is_instant = rule == no_index ? next != latin1_bin : rule != prefix && next == utf8mb4_general_ci;
   CHECK(needs_rebuild(widened(t, target, kNewestLevel), target) == !is_instant);
   CHECK(needs_rebuild(widened(t, target, kOldestServedLevel), target));
   CHECK_FALSE((widens_a_column(t, target) && widens_a_column(target, t)));
@@ -192,6 +192,29 @@ TEST_CASE("the order of an index on utf8mb3 is already that of utf8mb4") {
     REQUIRE(wide.encode(std::vector{store::Value::of_int(1), store::Value::of_bytes(text)}, row) == Error::ok);
     store::SortBuffer one, other;
     CHECK(before.sort_key(row.view(), one) == after.sort_key(row.view(), other));
+  }
+}
+
+TEST_CASE("so are the hashes of its keys, and no key has a character that the column lacks") {
+  for (auto number = 1; number <= static_cast<int>(kLastCollation); number++) {
+    const std::string name = name_of(static_cast<Collation>(number));
+    if (!name.starts_with("utf8mb3")) continue;
+    const auto shape_in = [](const std::string& collation) {
+      Table t = table_named("t");
+      t.columns[1].nullable = false;
+      t.primary_key = {1};
+      set_collation(&t.columns[1], collation_named(collation)->collation, 9);
+      return *store::RowShape::make(t);
+    };
+    const store::RowShape narrow = shape_in(name), wide = shape_in("utf8mb4" + name.substr(name.find('_')));
+    for (const Bytes text : {"a", "ß€", "\U0001F600", "\U0001D400b"}) {
+      const std::vector values{store::Value::of_bytes(text)};
+      Writer key, own;
+      REQUIRE(wide.encode_key(values, key) == Error::ok);
+      CHECK(narrow.hash(key.view()) == wide.hash(key.view()));
+      CHECK(narrow.identity(key.view()) == wide.identity(key.view()));
+      CHECK((narrow.encode_key(values, own) == Error::ok) == !text.starts_with('\xf0'));
+    }
   }
 }
 

@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "client/cluster.h"
+#include "client/constraints/table_rules.h"
 
-namespace ndb::restore {
+namespace ndb::client {
 
 struct Violations {
   std::uint64_t count = 0;     // of pairs of a row and a foreign key, and of rows that fail a check
@@ -16,6 +17,8 @@ struct Violations {
 };
 
 // Tests all rules of these tables, and the foreign keys of other tables that refer to them. `named`: at least 1.
-Result<Violations> find_violations(client::Cluster& cluster, const std::vector<std::string>& tables, std::size_t named);
+Result<Violations> find_violations(Cluster& cluster, const std::vector<std::string>& tables, std::size_t named);
+// Tests these rules, which the table need not have in the catalog.
+Result<Violations> find_violations(Cluster& cluster, const TableRules& rules, std::size_t named);
 
-}  // namespace ndb::restore
+}  // namespace ndb::client

@@ -1,4 +1,4 @@
-#include "replay/constraints.h"
+#include "client/constraints/violations.h"
 
 #include <algorithm>
 #include <map>
@@ -6,9 +6,8 @@
 
 #include "base/text.h"
 #include "client/retry.h"
-#include "client/constraints/table_rules.h"
 
-namespace ndb::restore {
+namespace ndb::client {
 
 namespace {
 
@@ -17,8 +16,8 @@ constexpr Time kTestPatience = 600 * kSecond;  // each attempt scans a whole tab
 
 // One foreign key of the table that is being scanned.
 struct ParentLookup {
-  const client::Reference* reference = nullptr;
-  client::Table keyed;                          // the parent, or its unique index
+  const Reference* reference = nullptr;
+  Table keyed;                                  // the parent, or its unique index
   std::multimap<std::string, std::string> due;  // key in `keyed` -> key of a child; empty: no parent can have it
   std::set<std::string> values{};               // of all parents, if they are not unique
 };
@@ -26,7 +25,7 @@ struct ParentLookup {
 // One pass over one table.
 class TableTest {
  public:
-  TableTest(client::Cluster& cluster, const client::TableRules& rules, std::size_t named, Violations* found)
+  TableTest(Cluster& cluster, const TableRules& rules, std::size_t named, Violations* found)
       : cluster_(cluster), rules_(rules), named_(named), found_(*found) {}
 
   // `own`: with its checks and all its foreign keys. Otherwise with the keys that refer to `parents`.
@@ -34,7 +33,7 @@ class TableTest {
     const auto table = open(rules_.table.name, rules_.table.id);
     if (!table) return table.failure();
     table_ = *table;
-    for (const client::Reference& r : rules_.parents) {
+    for (const Reference& r : rules_.parents) {
       if (r.pending || r.key->unchecked || !(own || parents.contains(r.parent))) continue;
       const auto keyed = open(r.key->parent, r.keyed != 0 ? r.keyed : r.parent);
       if (!keyed) return keyed.failure();
@@ -47,17 +46,17 @@ class TableTest {
 
  private:
   // The table of this name, or its unique index, that has this id.
-  Result<client::Table> open(const std::string& name, TableId id) {
+  Result<Table> open(const std::string& name, TableId id) {
     auto table = cluster_.known_table(name);
     if (!table || table->id() == id) return table;
-    for (const client::Table& index : table->unique()) {
+    for (const Table& index : table->unique()) {
       if (index.id() == id) return index;
     }
     return Failure{Error::no_such_table, "table '" + name + "' was altered meanwhile"};
   }
 
   Failure read_values(ParentLookup& lookup) {
-    const client::Reference& r = *lookup.reference;
+    const Reference& r = *lookup.reference;
     auto rows = cluster_.scan(lookup.keyed);
     for (Bytes image;;) {
       const auto more = rows ? rows->next(&image) : rows.failure();
@@ -81,7 +80,7 @@ class TableTest {
     }
   }
 
-  std::optional<client::RowName> parent_of(const ParentLookup& lookup, Bytes image) const {
+  std::optional<RowName> parent_of(const ParentLookup& lookup, Bytes image) const {
     return lookup.reference->parent_of(rules_.shape, image);
   }
 
@@ -95,14 +94,14 @@ class TableTest {
       if (!parent.empty() && (parents.empty() || parents.back() != parent)) parents.push_back(parent);
     }
     std::set<std::string> present;
-    Failure f = cluster_.run(
-        [&](client::Transaction& x) { return read_present(x, wire::Op::read, lookup, parents, &present); });
+    Failure f =
+        cluster_.run([&](Transaction& x) { return read_present(x, wire::Op::read, lookup, parents, &present); });
     for (const auto& [parent, child] : std::exchange(lookup.due, {})) {
       if (!present.contains(parent)) suspects.push_back(child);
     }
     std::vector<std::string> orphans;
     if (!f && !suspects.empty())
-      f = cluster_.run([&](client::Transaction& x) { return confirm(x, lookup, suspects, &orphans); });
+      f = cluster_.run([&](Transaction& x) { return confirm(x, lookup, suspects, &orphans); });
     if (f) return f;
     const meta::ForeignKey& key = *lookup.reference->key;
     for (const std::string& child : orphans)
@@ -111,7 +110,7 @@ class TableTest {
     return {};
   }
 
-  static Failure read_present(client::Transaction& x, wire::Op read, const ParentLookup& lookup,
+  static Failure read_present(Transaction& x, wire::Op read, const ParentLookup& lookup,
                               const std::vector<std::string>& keys, std::set<std::string>* present) {
     present->clear();
     if (lookup.reference->keyed == 0) {
@@ -132,7 +131,7 @@ class TableTest {
 
   // While a child is locked, no writer can take its parent away. The lock of the parent waits for the rest of a commit
   // that has written both.
-  Failure confirm(client::Transaction& x, const ParentLookup& lookup, const std::vector<std::string>& suspects,
+  Failure confirm(Transaction& x, const ParentLookup& lookup, const std::vector<std::string>& suspects,
                   std::vector<std::string>* orphans) const {
     for (const std::string& key : suspects) {
       if (Failure f = x.add(wire::Op::read_shared, table_, key)) return f;
@@ -160,20 +159,37 @@ class TableTest {
         {why.error, fmt::format("table '{}', row {}: {}", rules_.table.name, rules_.key_text(key), why.sentence())});
   }
 
-  client::Cluster& cluster_;
-  const client::TableRules& rules_;
+  Cluster& cluster_;
+  const TableRules& rules_;
   const std::size_t named_;
   Violations& found_;
-  client::Table table_;
+  Table table_;
   std::vector<ParentLookup> lookups_;
 };
 
+// Adds to `all`. The other parameters are those of TableTest.
+Failure test_table(Cluster& cluster, const TableRules& rules, std::size_t named, bool own,
+                   const std::set<TableId>& parents, Violations* all) {
+  const Violations before = *all;
+  Retry retry(cluster, kTestPatience);
+  retry.also(Remedy::wait_for_slot).also(Remedy::wait_for_cluster);
+  return retry.run([&] {
+    *all = before;
+    return TableTest(cluster, rules, named, all).run(own, parents);
+  });
+}
+
 }  // namespace
 
-Result<Violations> find_violations(client::Cluster& cluster, const std::vector<std::string>& tables,
-                                   std::size_t named) {
+Result<Violations> find_violations(Cluster& cluster, const TableRules& rules, std::size_t named) {
+  Violations found;
+  if (Failure failure = test_table(cluster, rules, named, true, {}, &found)) return failure;
+  return found;
+}
+
+Result<Violations> find_violations(Cluster& cluster, const std::vector<std::string>& tables, std::size_t named) {
   cluster.refresh();
-  client::Rules rules(cluster.catalog());
+  Rules rules(cluster.catalog());
   std::set<TableId> given, tested;
   for (const std::string& name : tables) {
     const meta::Table* t = rules.catalog().table(name);
@@ -184,17 +200,9 @@ Result<Violations> find_violations(client::Cluster& cluster, const std::vector<s
   }
   Violations all;
   for (const TableId id : tested) {
-    Violations found;
-    client::Retry retry(cluster, kTestPatience);
-    retry.also(client::Remedy::wait_for_slot).also(client::Remedy::wait_for_cluster);
-    const Failure failure = retry.run([&] {
-      found = all;
-      return TableTest(cluster, rules.of(id), named, &found).run(given.contains(id), given);
-    });
-    if (failure) return failure;
-    all = std::move(found);
+    if (Failure failure = test_table(cluster, rules.of(id), named, given.contains(id), given, &all)) return failure;
   }
   return all;
 }
 
-}  // namespace ndb::restore
+}  // namespace ndb::client
