@@ -97,8 +97,8 @@ waits_for_session() {
 
 @test "ndb_allow_copying_alter_table = OFF refuses only a blocking copy that was not asked for" {
   local off='SET ndb_allow_copying_alter_table = OFF'
-  for change in 'ADD c INT AS (n) STORED, LOCK=SHARED' 'ADD CHECK (n < 9), ADD FOREIGN KEY (n) REFERENCES t (id)' 'ENGINE=InnoDB'; do
-    fails 1 "$off; ALTER TABLE t $change" 1846 ALGORITHM=COPY
+  for change in 'TABLE t ADD c INT AS (n) STORED, LOCK=SHARED' 'IGNORE TABLE t ADD CHECK (n < 9)' 'TABLE t ENGINE=InnoDB'; do
+    fails 1 "$off; ALTER $change" 1846 ALGORITHM=COPY
   done
   on 1 "$off; ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t ADD c INT AS (id) STORED, ALGORITHM=COPY, LOCK=SHARED;
         ALTER TABLE t ADD CHECK (c > 0)"

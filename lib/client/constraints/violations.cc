@@ -67,7 +67,7 @@ class TableTest {
   }
 
   Failure scan(bool checks) {
-    auto rows = cluster_.scan(table_);
+    auto rows = cluster_.scan_fragments(table_);  // no snapshot shows the copy of an ALTER TABLE
     for (Bytes image;;) {
       const auto more = rows ? rows->next(&image) : rows.failure();
       if (!more) return more.failure();
