@@ -194,12 +194,11 @@ shown() {
   gives 2 'SELECT * FROM v; CALL p()' '1;2'
 }
 
-@test "a table of InnoDB and a failed statement leave the objects of a local database local" {
+@test "a table of InnoDB leaves a database local, and a table that the cluster has had for a moment shares its objects, too" {
   keeps_locally 1 'SET ndb_local_tables = NDB; CREATE TABLE own (n INT) ENGINE=InnoDB; CREATE VIEW v AS SELECT 1'
   [ ! -e "$DIR/box/sql/2/$DB" ]
   fails 1 'CREATE TABLE twice (id INT PRIMARY KEY) ENGINE=NDB SELECT 1 id UNION ALL SELECT 1' 1062
-  fails 2 'SELECT * FROM v' 1146
-  gives 1 'SELECT * FROM v' 1
+  gives 2 'SELECT * FROM v' 1
 }
 
 @test "a local object becomes shared when the cluster gets the same definition" {
