@@ -23,6 +23,7 @@ void tune_allocator() {
 namespace {
 constexpr Time kMinute = 60 * kSecond;
 constexpr Time kBetweenLines = 10 * kSecond;
+constexpr Time kAroundStep = kMillisecond / 20;  // for waking, receiving and sending
 constexpr int kBurstLines = 10;
 }  // namespace
 
@@ -47,7 +48,9 @@ std::uint64_t StepWatch::page_faults() noexcept {
 }
 
 void StepWatch::begin(Time now) noexcept {
-  if (now - looked_ > kMillisecond) {  // these are system calls
+  const Time passed = now - looked_;
+  if (std::min(passed, busy_) > kMillisecond || passed > limits::kBeat) {  // these are system calls
+    busy_ = 0;
     faults_ = page_faults();
     processor_ = processor_time();
     looked_ = now;
@@ -77,6 +80,7 @@ bool StepWatch::at_once(Time now, Time processor) {
 bool StepWatch::end(Time now, work::StepTime* longest, std::string* text) {
   turn_minutes(now);
   const Time took = now - began_;
+  busy_ += took + kAroundStep;
   if (took > std::min(minute_.took, limits::kStepMax)) {
     const Time processor = took > kMillisecond ? std::min(took, processor_time() - processor_) : took;
     const work::StepTime step{took, processor, work::meter.most, work::meter.units - work_before_,

@@ -35,6 +35,7 @@ class StepWatch {
   Time processor_ = 0;        // when last looked at
   std::uint64_t faults_ = 0;  // likewise
   Time looked_ = 0;           // when that was
+  Time busy_ = 0;             // since then, at most
   work::StepTime minute_;     // the longest step of the present minute
   work::StepTime before_;     // and of the one before
   Time minute_began_ = 0;

@@ -70,7 +70,13 @@ void Snapshots::flush(Time now, env::Outbox& out) {
   for (const SnapshotId id : opening_) {  // after the reads, which choose its node
     if (Snapshot& s = all_.at(id); s.stage == Stage::guessed) have_named(s, now);
   }
-  for (const NodeId node : named_.advance(now)) name_users(node, now, out);
+  for (const NodeId node : named_.advance(now)) {
+    // Brief snapshots that overlap can also keep an epoch in use, and no operator asks for their users.
+    const auto has_lasted = [now](const auto& entry) {
+      return entry.second.stage == Stage::open && now - entry.second.opened_at >= limits::kBeat;
+    };
+    if (std::ranges::any_of(all_, has_lasted)) name_users(node, now, out);
+  }
   std::erase_if(opening_, [&](SnapshotId id) { return !opening(id); });
   busy_ = busy_ || !opening_.empty() || !keeper_.is_free() || !rounds_.is_free() || named_.busy();
 }
