@@ -106,11 +106,10 @@ class AlterPlanner {
     return facts_.can_follow_writers && !facts_.redirects_key && !facts_.awaits_primary;
   }
 
-  // Earlier releases have made changes online that need the copy. Migrations that were written for them must work
-  // even where that blocks.
+  // Migrations that were written for changes in place must also work where the copy cannot follow the writers.
   bool overrides_clauses(Waits waits) const {
     if (!insists_on_online() || !copies_row_by_row() || facts_.algorithm > Algorithm::inplace) return false;
-    return waits == Waits::own_writers || facts_.algorithm != Algorithm::copy;
+    return waits == Waits::all_briefly || facts_.algorithm != Algorithm::copy;
   }
 
   // ---- what rules it out
@@ -118,7 +117,7 @@ class AlterPlanner {
   Refusal refusal_of_copy(const AlterPlan& plan) const {
     if (!plan.overrides_clauses && facts_.algorithm >= Algorithm::inplace) return Refusal::algorithm;
     if (!plan.overrides_clauses && facts_.lock == Lock::none) return Refusal::lock;
-    if (plan.waits == Waits::own_writers || facts_.algorithm == Algorithm::copy) return Refusal::none;
+    if (plan.waits == Waits::all_briefly || facts_.algorithm == Algorithm::copy) return Refusal::none;
     return facts_.may_copy_implicitly ? Refusal::none : Refusal::implicit_copy;
   }
 
@@ -138,7 +137,7 @@ class AlterPlanner {
     if (route == Route::reorganise && facts_.subject == Subject::placement) return Waits::nobody;
     if (route == Route::instant || route == Route::reorganise) return Waits::all_briefly;
     if (facts_.lock == Lock::exclusive) return Waits::all;
-    if (route == Route::copy && copies_online()) return Waits::own_writers;
+    if (route == Route::copy && copies_online()) return Waits::all_briefly;
     if (route == Route::copy || route == Route::deletion || route == Route::scan) return Waits::writers;
     return facts_.lock == Lock::shared ? Waits::writers : Waits::all_briefly;
   }
@@ -167,7 +166,7 @@ bool depends_on_definition(const AlterFacts& facts) {
 
 std::string describe(const AlterPlan& plan) {
   constexpr const char* kRoutes[] = {"instant", "online", "rebuild", "copy", "deletion", "reorganise", "scan"};
-  constexpr const char* kWaits[] = {"nobody", "all, briefly", "its server's writers", "writers", "all"};
+  constexpr const char* kWaits[] = {"nobody", "all, briefly", "writers", "all"};
   constexpr const char* kGates[] = {"", ", and the writers of its children, briefly",
                                     ", and the writers of its children"};
   constexpr const char* kRefusals[] = {"", "ALGORITHM", "LOCK", "ndb_allow_copying_alter_table"};

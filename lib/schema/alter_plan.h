@@ -76,11 +76,8 @@ struct AlterPlan {
     reorganise,  // the cluster moves or compacts them, and the definition stays
     scan,        // the server makes sure that the change of partitions concerns no row; then as `instant`
   };
-  // Who waits for the table, on all servers. MariaDB's copy holds back `own_writers`, those of its server; all others
-  // then wait briefly.
-  enum class Waits : std::uint8_t { nobody, all_briefly, own_writers, writers, all };
-  // When transactions wait before they write the table's children (servers::Resource::gate_of()). With `own_writers`,
-  // those of its server wait throughout.
+  enum class Waits : std::uint8_t { nobody, all_briefly, writers, all };  // for the table, on all servers
+  // When transactions wait before they write the table's children (servers::Resource::gate_of()).
   enum class Gate : std::uint8_t { never, at_commit, throughout };
   enum class Refusal : std::uint8_t { none, algorithm, lock, implicit_copy };
 

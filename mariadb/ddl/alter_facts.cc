@@ -211,6 +211,8 @@ bool affords_copy_of(TABLE& old, const meta::Table& t, const Alter_info& stateme
 bool can_follow_writers(const THD& thd) {
   const auto catalog = dictionary().catalog();
   if (thd.locked_tables_mode != LTM_NONE || !catalog) return false;
+  // A replica would begin a blocking copy at the first of the two events, and never get past the writes between them.
+  if (thd.variables.binlog_alter_two_phase && (thd.variables.option_bits & OPTION_BIN_LOG) != 0) return false;
   if ((*catalog)->feature_level < meta::kLevelWithOnlineCopies) return false;
   const auto has_no_feed = [](const meta::ConfigNode& node) {
     const auto diskless = node.values.find("Diskless");

@@ -7,7 +7,6 @@
 #include "lock_wait.h"
 #include "online_change.h"
 #include "os/files.h"
-#include "parent_gates.h"
 #include "partition_move.h"
 #include "partitions.h"
 #include "schema_client.h"
@@ -43,10 +42,9 @@ Failure adopt_plan(THD* thd, const AlterFacts& facts) {
 
 // It should come before MariaDB makes the table's own writers wait. A failure lasts for the rest of the statement.
 Failure close_gate_for_copy(THD* thd, const AlterPlan& plan, const meta::Table& t) {
-  if (plan.route != AlterPlan::Route::copy || plan.gate == AlterPlan::Gate::never) return {};
+  if (plan.route != AlterPlan::Route::copy || plan.gate != AlterPlan::Gate::throughout) return {};
   if (plan.refusal != AlterPlan::Refusal::none || thd->locked_tables_mode != LTM_NONE) return {};
   if (settings::explains_alter(thd)) return {};
-  if (plan.gate == AlterPlan::Gate::at_commit) return close_own_gate(thd, t);
   return lock_for_change(thd, {servers::Resource::gate_of(t.name)});
 }
 
@@ -57,11 +55,10 @@ void allow_copy(Alter_info& statement) {
 }
 
 void warn_of_waiting_writers(THD* thd, const AlterPlan& plan) {
-  if (!plan.overrides_clauses) return;
-  const char* who = plan.waits == AlterPlan::Waits::own_writers ? "this server's" : "all";
+  if (!plan.overrides_clauses || plan.waits < AlterPlan::Waits::writers) return;
   const Abort_on_warning_instant_set goes_on(thd, false);
   push_warning(thd, Sql_condition::WARN_LEVEL_WARN, ER_ALTER_OPERATION_NOT_SUPPORTED_REASON,
-               fmt::format("NDB copies the table while {} writers wait: {}", who, plan.reason).c_str());
+               ("NDB copies the table while writers wait: " + plan.reason).c_str());
 }
 
 Failure check_copy_is_allowed(THD* thd) {
@@ -85,8 +82,7 @@ Result<TableCopy*> begin_planned_copy(TABLE& source, const client::Table& old, c
   std::vector<std::string> parents;
   for (const meta::ForeignKey& key : std::span(alteration.target().foreign).subspan(alteration.kept_keys()))
     parents.push_back(key.parent);
-  if (notes_of(thd).alter_plan->waits == AlterPlan::Waits::own_writers) {
-    if (Failure f = close_gate_for_copy(thd, *notes_of(thd).alter_plan, old.definition())) return f;
+  if (notes_of(thd).alter_plan->waits == AlterPlan::Waits::all_briefly) {
     Result<TableCopy*> copy = static_cast<TableCopy*>(nullptr);
     if (!alteration.redirects_key()) copy = TableCopy::begin_online(source, old, parents);
     if (!copy || *copy != nullptr) return copy;

@@ -1,13 +1,10 @@
 #include "online_copy.h"
 
-#include <set>
-
 #include "client/retry.h"
 #include "errors.h"
 #include "session.h"
 #include "stop_points.h"
 #include "store/long_value.h"
-#include "table_copy.h"
 #include "table_writer.h"
 
 namespace ndb::mariadb {
@@ -35,20 +32,38 @@ bool allows_another_pass(Error error) { return is_temporary(error) && error != E
 
 }  // namespace
 
-OnlineCopy::OnlineCopy(THD* thd, client::Table source, std::shared_ptr<client::Cluster> cluster, LockTable lock_table)
-    : thd_(thd), source_(std::move(source)), cluster_(std::move(cluster)), lock_table_(std::move(lock_table)) {
+OnlineCopy::OnlineCopy(TABLE& form, client::Table source, std::shared_ptr<client::Cluster> cluster,
+                       LockTable lock_table)
+    : thd_(form.in_use),
+      source_(std::move(source)),
+      cluster_(std::move(cluster)),
+      lock_table_(std::move(lock_table)),
+      own_writers_(form) {
   reader_.attach(*cluster_);
-  reader_.interrupted = [thd] { return thd->killed != NOT_KILLED || membership().ends_waits_of(*thd); };
+  reader_.interrupted = [thd = thd_] { return thd->killed != NOT_KILLED || membership().ends_waits_of(*thd); };
 }
 
-Result<std::unique_ptr<OnlineCopy>> OnlineCopy::begin(THD* thd, const client::Table& source,
+Result<std::unique_ptr<OnlineCopy>> OnlineCopy::begin(TABLE& form, const client::Table& source,
                                                       std::vector<std::string> parents, LockTable lock_table) {
-  auto cluster = Session::of(thd).connection();
+  auto cluster = Session::of(form.in_use).connection();
   if (!cluster) return cluster.failure();
-  std::unique_ptr<OnlineCopy> copy(new OnlineCopy(thd, source, std::move(*cluster), std::move(lock_table)));
+  std::unique_ptr<OnlineCopy> copy(new OnlineCopy(form, source, std::move(*cluster), std::move(lock_table)));
   copy->parents_ = std::move(parents);
   if (Failure failure = copy->start()) return failure;
+  const auto catalog = dictionary().catalog();
+  if (!catalog) return catalog.failure();
+  copy->own_writers_.admit(copy->parents_in(**catalog));
   return copy;
+}
+
+std::vector<const meta::Table*> OnlineCopy::parents_in(const meta::Catalog& catalog) const {
+  std::vector<const meta::Table*> found;
+  for (const std::string& name : parents_) {
+    const meta::Table* parent = catalog.table(name);
+    if (parent != nullptr && parent->id != source_.id() && !std::ranges::contains(found, parent))
+      found.push_back(parent);
+  }
+  return found;
 }
 
 // The feed has the commits after the snapshot, and the scan must see all others. A read in the snapshot waits until
@@ -100,28 +115,27 @@ Failure OnlineCopy::scan_ahead() {
 
 // With the exclusive lock on every server, no session has rows of the table locked and then waits for the table, which
 // would be a deadlock that nobody sees. Writers go on during each wait, so the keys may have become many.
-Failure OnlineCopy::lock_if_caught_up(TABLE& form) {
+Failure OnlineCopy::lock_if_caught_up() {
   constexpr std::size_t kKeysAfterWait = 4 * kKeysOfLastPass;
   if (changed_->size() > kKeysOfLastPass) return {};
   if (Failure failure = stop_point(thd_, "copy.caught_up")) return failure;
-  if (Failure failure = await_readers(form)) return failure;
-  if (changed_->size() > kKeysAfterWait) return {};
   const auto catalog = dictionary().catalog();
   if (!catalog) return catalog.failure();
   const meta::Table& t = handler::newest(source_, **catalog);
+  const std::vector<const meta::Table*> parents = parents_in(**catalog);
   const servers::Resource right = servers::Resource::right_to_change();
   Result<std::unique_ptr<ClusterLock>> gate = std::unique_ptr<ClusterLock>();
   if (!t.children.empty()) gate = ClusterLock::take(thd_, {servers::Resource::gate_of(t.name), right});
   if (!gate) return gate.failure();
+  if (Failure failure = own_writers_.stop(parents)) return failure;
   ClusterLock::Resources tables{servers::Resource::of(t, servers::Mode::exclusive), right};
-  for (const std::string& name : std::set(parents_.begin(), parents_.end())) {
-    const meta::Table* parent = (*catalog)->table(name);
-    if (parent != nullptr && parent->id != t.id)
-      tables.push_back(servers::Resource::of(*parent, servers::Mode::shared));
-  }
+  for (const meta::Table* parent : parents) tables.push_back(servers::Resource::of(*parent, servers::Mode::shared));
   auto claim = ClusterLock::take(thd_, std::move(tables));
   if (!claim) return claim.failure();
-  if (changed_->size() > kKeysAfterWait) return {};
+  if (changed_->size() > kKeysAfterWait) {
+    own_writers_.admit(parents);
+    return {};
+  }
   gate_ = std::move(*gate);
   claim_ = std::move(*claim);
   is_last_pass_ = true;
@@ -157,7 +171,7 @@ Failure OnlineCopy::remember_for_scan(const ChangedKeys::Keys& keys) {
   return ever_changed_bytes_ > key_set_bytes_max() ? too_many_keys() : Failure{};
 }
 
-Failure OnlineCopy::begin_pass(TABLE& form, TableWriter& copy) {
+Failure OnlineCopy::begin_pass(TableWriter& copy) {
   reader_.read_view().end_snapshot();
   if (Failure failure = copy.commit_rows()) return failure;
   const bool scans = scan_.has_value() && scanned_at_ == scanned_.size();
@@ -168,7 +182,7 @@ Failure OnlineCopy::begin_pass(TABLE& form, TableWriter& copy) {
     if (Failure failure = scan_ahead()) return failure;
     if (Failure failure = stop_point(thd_, "copy.scanned")) return failure;
   } else if (!has_scanned_rows() && keys_.empty() && !is_last_pass_) {
-    if (Failure failure = lock_if_caught_up(form)) return failure;
+    if (Failure failure = lock_if_caught_up()) return failure;
   }
   const Result<Epoch> epoch = renew_snapshot();
   if (!epoch) return epoch.failure();
@@ -241,7 +255,7 @@ Result<bool> OnlineCopy::next(Binding& source, uchar* record, TableWriter& copy)
     if (has_row && !*has_row) has_row = next_scanned(source, record);
     if (!has_row && !allows_another_pass(has_row.error())) return has_row;
     if (has_row && (*has_row || is_last_pass_)) return has_row;
-    if (Failure failure = begin_pass(source.form(), copy)) return failure;
+    if (Failure failure = begin_pass(copy)) return failure;
   }
 }
 

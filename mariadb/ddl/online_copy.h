@@ -1,4 +1,4 @@
-// The rows that MariaDB's copy reads while other servers write the table (docs/decisions/0086-online-copy.md).
+// The rows that MariaDB's copy reads while others write the table (docs/decisions/0086-online-copy.md).
 //
 // They come in passes. A pass
 //
@@ -17,6 +17,7 @@
 #include "binding.h"
 #include "cluster_lock.h"
 #include "copied_keys.h"
+#include "own_writers.h"
 
 namespace ndb::mariadb {
 
@@ -28,7 +29,7 @@ class OnlineCopy {
   using LockTable = std::function<Failure()>;
 
   // no_feed, no_read_right: the writers cannot be followed. `parents`: their writers are stopped with the table's.
-  static Result<std::unique_ptr<OnlineCopy>> begin(THD* thd, const client::Table& source,
+  static Result<std::unique_ptr<OnlineCopy>> begin(TABLE& form, const client::Table& source,
                                                    std::vector<std::string> parents, LockTable lock_table);
 
   // Decodes the next row into the record. False: the copy is complete, and the table is locked.
@@ -38,15 +39,16 @@ class OnlineCopy {
   std::uint64_t removed_rows() const { return removed_rows_; }                           // from the copy
 
  private:
-  OnlineCopy(THD* thd, client::Table source, std::shared_ptr<client::Cluster> cluster, LockTable lock_table);
+  OnlineCopy(TABLE& form, client::Table source, std::shared_ptr<client::Cluster> cluster, LockTable lock_table);
   Failure start();
   Failure retry(const std::function<Failure()>& work);
   Result<Epoch> renew_snapshot();
+  std::vector<const meta::Table*> parents_in(const meta::Catalog& catalog) const;
   bool has_scanned_rows() const { return scan_.has_value() || scanned_at_ < scanned_.size(); }
 
-  Failure begin_pass(TABLE& form, TableWriter& copy);
+  Failure begin_pass(TableWriter& copy);
   Failure scan_ahead();
-  Failure lock_if_caught_up(TABLE& form);
+  Failure lock_if_caught_up();
   Failure remove_from_copy(const ChangedKeys::Keys& keys);
   Failure remember_for_scan(const ChangedKeys::Keys& keys);
   Result<bool> next_changed(Binding& source, uchar* record);
@@ -57,6 +59,7 @@ class OnlineCopy {
   const std::shared_ptr<client::Cluster> cluster_;
   const LockTable lock_table_;
   std::vector<std::string> parents_;
+  OwnWriters own_writers_;
   handler::Transaction reader_;  // it has the snapshot of the pass
   std::optional<ChangedKeys> changed_;
   std::optional<CopiedKeys> copied_keys_;  // from the first pass on

@@ -21,6 +21,22 @@ Failure altered_meanwhile(const meta::Table& t) {
   return {Error::version_moved, fmt::format("table \"{}\" was altered meanwhile", t.name)};
 }
 
+std::set<std::vector<std::string>> referenced_columns(const meta::Table& t) {
+  std::set<std::vector<std::string>> all;
+  const auto catalog = dictionary().catalog();
+  for (const std::string& name : t.children) {
+    const meta::Table* child = catalog ? (*catalog)->table(name) : nullptr;
+    if (child == nullptr) continue;
+    for (const meta::Table* version : {child, child->alteration.target.get()}) {
+      if (version == nullptr) continue;
+      for (const meta::ForeignKey& key : version->foreign) {
+        if (same_name(key.parent, t.name)) all.insert(key.parent_columns);
+      }
+    }
+  }
+  return all;
+}
+
 TableId id_of_copy(const meta::Table& t) {  // 0: it has none
   const auto catalog = dictionary().catalog();
   const meta::Table* copy = catalog ? (*catalog)->table(copy_name(t)) : nullptr;
@@ -94,7 +110,8 @@ TableCopy* TableCopy::of(THD* thd) {
   return statement != nullptr ? statement->copy().get() : nullptr;
 }
 
-TableCopy::TableCopy(TABLE& source, meta::Table old) : source_(source), thd_(source.in_use), old_(std::move(old)) {}
+TableCopy::TableCopy(TABLE& source, meta::Table old)
+    : source_(source), thd_(source.in_use), old_(std::move(old)), referenced_(referenced_columns(old_)) {}
 TableCopy::~TableCopy() = default;
 
 TableCopy* TableCopy::give_to_statement(std::unique_ptr<TableCopy> copy) {
@@ -122,8 +139,7 @@ Result<TableCopy*> TableCopy::begin_online(TABLE& source, const client::Table& o
   if (Failure f = copy->claim_table()) return f;
   if (Failure f = copy->check_is_unaltered()) return f;
   if (!SchemaClient(source.in_use).can_hold()) return static_cast<TableCopy*>(nullptr);
-  auto online =
-      OnlineCopy::begin(source.in_use, old, parents, std::bind_front(&TableCopy::stop_writers, copy.get(), parents));
+  auto online = OnlineCopy::begin(source, old, parents, std::bind_front(&TableCopy::stop_writers, copy.get(), parents));
   if (online.error() == Error::no_feed || online.error() == Error::no_read_right)
     return static_cast<TableCopy*>(nullptr);
   if (!online) return online.failure();
@@ -167,6 +183,10 @@ Failure TableCopy::check_is_unaltered() const {
   const meta::Table* now = catalog ? (*catalog)->table(old_.name) : nullptr;
   if (now == nullptr || now->id != old_.id) return altered_meanwhile(old_);
   if (now->server_image != old_.server_image || now->columns != old_.columns) return altered_meanwhile(old_);
+  if (!std::ranges::includes(referenced_, referenced_columns(*now))) {
+    return {Error::version_moved,
+            fmt::format("a new foreign key refers to table \"{}\"; repeat the statement", old_.name)};
+  }
   if (online_ == nullptr) return now->foreign == old_.foreign ? Failure{} : altered_meanwhile(old_);
   const bool has_same_keys =
       std::ranges::equal(now->foreign, old_.foreign, {}, &meta::ForeignKey::name, &meta::ForeignKey::name);

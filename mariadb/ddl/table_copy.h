@@ -13,6 +13,8 @@
 #pragma once
 #include "server.h"
 
+#include <set>
+
 #include "dictionary.h"
 #include "kept_values.h"
 #include "table_locks.h"
@@ -76,6 +78,7 @@ class TableCopy {
   TABLE& source_;  // open while the rows are copied
   THD* thd_;
   const meta::Table old_;
+  const std::set<std::vector<std::string>> referenced_;  // its columns, by the foreign keys of other tables
   std::unique_ptr<OnlineCopy> online_;
   TestedKeys tested_keys_;  // of that
   std::unique_ptr<HeldLock> lock_;

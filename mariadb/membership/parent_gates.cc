@@ -47,16 +47,4 @@ bool pass_gates_of_parents(THD* thd, const meta::Table& child) {
   return true;
 }
 
-Failure close_own_gate(THD* thd, const meta::Table& parent) {
-  const servers::Resource gate = servers::Resource::gate_of(parent.name);
-  if (gate.name.size() > NAME_LEN) return {};
-  if (thd->is_error()) return {Error::cancelled, {}};  // an earlier attempt has waited in vain
-  MDL_request request;
-  MDL_REQUEST_INIT(&request, MDL_key::TABLE, gate.database.c_str(), gate.name.c_str(), MDL_SHARED_NO_WRITE,
-                   MDL_TRANSACTION);
-  const bool has_failed =
-      thd->mdl_context.acquire_lock(&request, static_cast<double>(thd->variables.lock_wait_timeout));
-  return has_failed ? Failure{Error::row_locked, {}} : Failure{};
-}
-
 }  // namespace ndb::mariadb

@@ -8,8 +8,5 @@
 namespace ndb::mariadb {
 
 bool pass_gates_of_parents(THD* thd, const meta::Table& child);  // false: the session has an error
-// Until the statement ends, this server's transactions wait before they write the table's children. An online copy
-// needs that from its start: one that then waited for the parent would keep the copy from ever closing the gate.
-Failure close_own_gate(THD* thd, const meta::Table& parent);
 
 }  // namespace ndb::mariadb

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writers with cascades on two servers must lose no acknowledged write to ALTER TABLE, on any of its routes.
 
-The first server makes the changes. An online copy pauses after its scan until the second server's writers have gone on.
+The first server makes the changes. An online copy pauses after its scan until the writers of both servers have gone on.
 Exit status: 0 all writes are there, 1 not.
 """
 import argparse
@@ -21,7 +21,7 @@ SCHEMA = ["CREATE TABLE p (id INT PRIMARY KEY)",
              f FLOAT DEFAULT 1, word VARCHAR(9) COLLATE utf8mb3_bin DEFAULT 'word', body MEDIUMTEXT,
              town VARCHAR(9) COLLATE utf8mb4_polish_ci DEFAULT 'town')""",
           "CREATE TABLE c (id INT PRIMARY KEY, t INT REFERENCES t (id) ON DELETE CASCADE, n INT)"]
-ONLINE_COPY, BRIEF = "route: copy; waiting: its server's writers", "waiting: all, briefly"
+ONLINE_COPY, BRIEF = "route: copy; waiting: all, briefly", "waiting: all, briefly"
 CHANGES = [("t ADD j JSON DEFAULT '{}', MODIFY word VARCHAR(9) COLLATE utf8mb4_bin DEFAULT 'word'", f"route: instant; {BRIEF}"),
            ("t ADD KEY (n)", f"route: online; {BRIEF}"),
            ("t MODIFY n BIGINT", f"route: rebuild; {BRIEF}"),

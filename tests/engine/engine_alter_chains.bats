@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Chains of ALTER TABLE give InnoDB's rows and errors, and block no other server's writers.
+# Chains of ALTER TABLE give InnoDB's rows and errors, and block no writers.
 load ../cli/cluster
 load engine
 

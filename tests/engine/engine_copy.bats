@@ -45,7 +45,7 @@ END
   has_no_copy
 }
 
-@test "LOCK=NONE and ALGORITHM=INPLACE give a warning for a copy" {
+@test "LOCK=NONE and ALGORITHM=INPLACE take the online copy, and give a warning for one that blocks" {
   on 1 "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1);
         CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, f FLOAT, d DECIMAL(4,1), s TEXT, e ENUM('a', 'b'), p INT);
         INSERT INTO t VALUES (1, NULL, 1.5, 2.5, '7', 'b', 1)"
@@ -53,10 +53,11 @@ END
   turn=0
   for change in 'MODIFY at DATETIME' 'MODIFY f DOUBLE' 'ADD CHECK (id > 0)' 'MODIFY id BIGINT' 'MODIFY d DECIMAL(4,1) UNSIGNED' \
     'MODIFY s INT' "MODIFY e ENUM('b')" 'ADD n SERIAL' 'DROP at, MODIFY s BIGINT, ADD FOREIGN KEY (p) REFERENCES p (id)'; do
-    [[ $(on 1 "ALTER TABLE t $change, ${clauses[turn++ % 3]}" --show-warnings) == *'1846'*'writers wait: only a copy'* ]]
+    gives 1 "ALTER TABLE t $change, ${clauses[turn++ % 3]}; SELECT @@warning_count" 0
   done
   on 1 "ALTER ONLINE TABLE p MODIFY id INT AUTO_INCREMENT"
-  [[ $(on 1 "ALTER TABLE t CHANGE p parent INT, MODIFY f FLOAT, LOCK = NONE" --show-warnings) == *'writers wait'* ]]
+  run on 1 "SET binlog_alter_two_phase = ON; ALTER TABLE t CHANGE p parent INT, MODIFY f FLOAT, LOCK = NONE" --show-warnings
+  [[ $status == 0 && $output == *'1846'*'writers wait: only a copy'* ]]
   on 1 "ALTER TABLE p ADD f FLOAT"
   fails 1 "ALTER TABLE p RENAME COLUMN id TO k, MODIFY f DOUBLE, LOCK = NONE" 1846 'foreign key are renamed'
   on 1 "ALTER TABLE p RENAME COLUMN id TO k, LOCK = NONE; ALTER TABLE p MODIFY f DOUBLE, LOCK = NONE"

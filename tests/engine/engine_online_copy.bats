@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# While one server copies a table, the writers of the others go on, and the copy gets all their writes.
+# While one server copies a table, all writers go on, and the copy gets all their writes.
 load ../cli/cluster
 load engine
 load engine_beside
@@ -93,17 +93,19 @@ ends_with() {
   gives 2 'SELECT count(*), sum(f) FROM t' '9001 18006'
 }
 
-@test "the children's writers wait only on the server of the change" {
-  on 1 'CREATE TABLE t (id INT PRIMARY KEY, f FLOAT); CREATE TABLE c (t INT PRIMARY KEY REFERENCES t (id) ON DELETE CASCADE);
-        INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)'
-  begin_until copy.caught_up 1 'ALTER TABLE t MODIFY f INT'
-  on 1 'BEGIN; INSERT INTO c VALUES (1); UPDATE t SET f = 1 WHERE id = 1; COMMIT' 3>&- &
-  writer=$!
-  until_waiting 1
+@test "the server of the change goes on writing the table, its children and its new parents" {
+  on 1 'CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (id INT PRIMARY KEY, f FLOAT, p INT, boss INT);
+        CREATE TABLE c (t INT PRIMARY KEY REFERENCES t (id) ON DELETE CASCADE); INSERT INTO t (id) VALUES (1), (2), (3)'
+  begin_until copy.caught_up 1 'ALTER TABLE t MODIFY f INT, ADD FOREIGN KEY (p) REFERENCES p (id), ADD FOREIGN KEY (boss) REFERENCES t (id)'
+  on 1 'SET lock_wait_timeout = 0; BEGIN; INSERT INTO p VALUES (7); INSERT INTO c VALUES (1); UPDATE t SET f = 1, p = 7 WHERE id = 1; COMMIT'
   on 2 'BEGIN; INSERT INTO c VALUES (2), (3); DELETE FROM t WHERE id = 3; COMMIT'
+  open_session 1
+  [ "$(say 'BEGIN; INSERT INTO p VALUES (8)')" = '' ]
+  resume 1
+  until_waiting 1
+  [ "$(say 'UPDATE t SET f = 2, p = 8, boss = 1 WHERE id = 2; COMMIT')" = '' ]
   succeeds
-  wait "$writer"
-  gives 2 'SELECT * FROM t ORDER BY id; SELECT * FROM c ORDER BY t' '1 1;2 0;1;2'
+  gives 2 'SELECT * FROM t ORDER BY id; SELECT * FROM c ORDER BY t' '1 1 7 NULL;2 2 8 1;1;2'
   fails 2 'INSERT INTO c VALUES (3)' 1452
 }
 
@@ -112,6 +114,7 @@ ends_with() {
   begin_until copy.scanned 1 'ALTER TABLE t MODIFY f INT'
   for change in 'ALTER TABLE t NOWAIT ADD n INT' 'TRUNCATE t NOWAIT' 'DROP TABLE t NOWAIT'; do fails 2 "$change" 1205; done
   on 2 'RENAME TABLE p TO q; INSERT INTO q VALUES (1); INSERT INTO t VALUES (1, 1, 1)'
+  on 1 'SET lock_wait_timeout = 20; INSERT INTO t VALUES (2, 1, 1)'
   succeeds
   fails 2 'DELETE FROM q' 1451
 }
@@ -132,6 +135,22 @@ ends_with() {
   done
 }
 
+@test "a new child does not escape the tests of its parent's change" {
+  on 1 'CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, f FLOAT); INSERT INTO t VALUES (1, 1, 0)'
+  change='ALTER TABLE t MODIFY f INT, DROP u, ADD u INT UNIQUE'
+  begin_until copy.begun 1 "$change, LOCK = SHARED"
+  fails 2 'SET lock_wait_timeout = 0; CREATE TABLE c (u INT REFERENCES t (u))' 1205
+  on 1 "KILL QUERY $(on 1 "SELECT id FROM information_schema.processlist WHERE info LIKE 'ALTER%'")"
+  ends_with 'ERROR 1317 '
+  begin_until copy.caught_up 1 "$change"
+  on 2 'CREATE TABLE c (u INT REFERENCES t (u)); INSERT INTO c VALUES (1)'
+  ends_with 'a new foreign key refers to'
+  begin_until copy.caught_up 1 'ALTER TABLE t MODIFY f INT'
+  on 2 'CREATE TABLE d (u INT REFERENCES t (u))'
+  succeeds
+  gives 2 'SELECT count(*) FROM c JOIN t USING (u)' 1
+}
+
 @test "LOCK=SHARED, IGNORE and ORDER BY block all writers" {
   on 1 'CREATE TABLE t (id INT, f FLOAT)'
   for change in 'TABLE t ADD CHECK (id > 0), LOCK = SHARED' 'IGNORE TABLE t ADD CHECK (id > 0)' 'TABLE t ORDER BY f'; do
@@ -141,7 +160,6 @@ ends_with() {
   done
   fails 1 'ALTER IGNORE TABLE t ADD CHECK (id > 0), LOCK = NONE' 1846
   fails 1 'ALTER TABLE t LOCK = NONE, ORDER BY f' 1846
-  [[ $(on 1 'ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE' --show-warnings) == *"1846"*"this server's writers wait"* ]]
 }
 
 @test "a copy of several passes survives the loss of a data node, and KILL ends one" {

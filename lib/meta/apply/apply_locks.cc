@@ -124,6 +124,27 @@ struct NamesInCommand {
   }
 };
 
+// The tables to which the command makes new foreign keys refer, in lower case.
+std::set<std::string> new_parents_in(const Catalog& c, const CommandBody& command) {
+  const Table *next = nullptr, *old = nullptr;
+  if (const auto* x = std::get_if<CreateTable>(&command)) std::tie(next, old) = std::pair(&x->table, nullptr);
+  if (const auto* x = std::get_if<RedefineTable>(&command))
+    std::tie(next, old) = std::pair(&x->table, c.table(x->table.name));
+  if (const auto* x = std::get_if<ChangeTable>(&command))
+    std::tie(next, old) = std::pair(&x->change.table, c.table(x->table));
+  std::set<std::string> parents;
+  if (next == nullptr || c.feature_level < kLevelWithOnlineCopies) return parents;
+  for (const ForeignKey& key : next->foreign) {
+    const Table* parent = c.table(key.parent);
+    const auto is_same = [&](const ForeignKey& had) {
+      return same_name(had.parent, key.parent) && had.parent_columns == key.parent_columns;
+    };
+    if (parent != nullptr && (old == nullptr || std::ranges::none_of(old->foreign, is_same)))
+      parents.insert(lowered(parent->name));
+  }
+  return parents;
+}
+
 // The keys of `result`. The lock covers only the parents of new keys, which the copy has already. The other parents may
 // have been renamed meanwhile, and the old table's keys have followed them.
 std::vector<ForeignKey> final_keys(const Table& old, const Table& copy, const Table& result) {
@@ -278,12 +299,16 @@ Failure check_table_locks(const Catalog& c, const Command& command) {
     const Table* t = c.table(without_copy_suffix(name));
     names.insert(lowered(t != nullptr ? t->name : std::string(without_copy_suffix(name))));
   }
+  const std::set<std::string> parents = new_parents_in(c, command.body);
   for (const auto& [id, lock] : c.locks) {
     const bool is_own = command.lock != 0 && lock.owner == own->second.owner;
     if (lock.is_named()) continue;
     for (std::size_t i = lock.spares_servers() ? 1 : 0; !names.empty() && !is_own && i < lock.tables.size(); i++) {
       const LockedTable& t = lock.tables[i];
       if ((!lock.ended || t.mode == TableLockMode::alter) && names.contains(lowered(t.name)))
+        return locked_by_another(t.name);
+      // The owner has judged its change by the children that it knew.
+      if (!lock.ended && t.mode == TableLockMode::alter && parents.contains(lowered(t.name)))
         return locked_by_another(t.name);
     }
   }

@@ -46,7 +46,7 @@ bool must_block(const AlterFacts& f) {
 const char* fault_of_copy(const AlterFacts& f, const AlterPlan& p) {
   const bool blocks = p.waits >= Waits::writers;
   if (must_block(f) != blocks) return blocks ? "writers wait without need" : "writes would be lost";
-  if (!blocks && p.waits != Waits::own_writers) return "MariaDB holds back its own writers";
+  if (!blocks && p.waits != Waits::all_briefly) return "the last pass needs a lock";
   const bool needs_gate = f.has_children && !f.awaits_primary && f.subject != Subject::engine;
   const AlterPlan::Gate gate = blocks ? AlterPlan::Gate::throughout : AlterPlan::Gate::at_commit;
   if (p.gate != (needs_gate ? gate : AlterPlan::Gate::never)) return "the gate is wrong";
@@ -125,7 +125,7 @@ TEST_CASE("every plan of ALTER TABLE is safe, and obeys the statement's clauses"
 TEST_CASE("the first doubt that counts is the reason for a copy") {
   using enum Doubt::Kind;
   AlterFacts facts{.cost = Cost::rebuilds, .doubts = {{misfit, "misfit"}, {counter, "counter"}, {rows, "rows"}}};
-  CHECK(describe(plan_alter(facts)) == "route: copy; waiting: its server's writers; reason: counter");
+  CHECK(describe(plan_alter(facts)) == "route: copy; waiting: all, briefly; reason: counter");
   facts.is_strict = false;
   CHECK(plan_alter(facts).reason == "misfit");
   facts.lock = AskedLock::none;

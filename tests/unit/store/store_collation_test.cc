@@ -47,6 +47,10 @@ struct Keyed {
     REQUIRE(shape.encode_key({{Value::of_bytes(text)}}, w) == Error::ok);
     return std::string(w.view());
   }
+  bool has_key(Bytes text) const {
+    Writer w;
+    return shape.encode_key({{Value::of_bytes(text)}}, w) == Error::ok;
+  }
   Error encode(Bytes text, Writer& w) const { return shape.encode({{Value::of_bytes(text)}}, w); }
   Error takes(Bytes text) const {
     Writer w;
@@ -78,10 +82,12 @@ struct Keyed {
 std::string disagreement(const Keyed& t, Bytes a, Bytes b, int order) {
   if (sign_of(t.shape.column(0).collator->compare(a, b)) != order) return "compare";
   if (sign_of(t.place(a).compare(t.place(b))) != order) return "place";
-  if ((t.shape.hash(t.key(a)) == t.shape.hash(t.key(b))) != (order == 0)) return "hash";
-  if (t.shape.same_key(t.key(a), t.key(b)) != (order == 0)) return "identity";
+  const bool has_keys = t.has_key(a) && t.has_key(b);
+  if (has_keys && (t.shape.hash(t.key(a)) == t.shape.hash(t.key(b))) != (order == 0)) return "hash";
+  if (has_keys && t.shape.same_key(t.key(a), t.key(b)) != (order == 0)) return "identity";
   if (t.takes(a) != Error::ok) return "";
-  if (t.shape.key_equals(t.image(a), t.key(b)) != (order == 0)) return "key of a row";
+  if ((t.has_key(b) && t.shape.key_equals(t.image(a), t.key(b))) != (order == 0) || !t.has_key(a))
+    return "key of a row";
   if (t.passes(a, store::FilterWriter().compare(0, store::Compare::lt, Value::of_bytes(b))) != (order < 0))
     return "filter";
   if (t.takes(b) != Error::ok) return "";
@@ -159,7 +165,14 @@ TEST_CASE("the hashes of collated keys are frozen") {
   std::string hashes;
   for (const Collation collation : all_collations()) {
     const Keyed t(collation);
-    hashes += hex(t.shape.hash(t.key("Plain key 7")) ^ t.shape.hash(t.key("a \tß € 中😀\ufdfa "))) + " ";
+    const auto hash_of = [&](Bytes text) {
+      std::string key;
+      Collator::of(collation).append_key(text, &key);
+      if (t.has_key(text)) CHECK(t.shape.hash(t.key(text)) == key_hash(key));
+      return key_hash(key);
+    };
+    CHECK(t.shape.hash(t.key("a \tß € 中\ufdfa\ufffd ")) == hash_of("a \tß € 中\ufdfa\ufffd "));
+    hashes += hex(hash_of("Plain key 7") ^ hash_of("a \tß € 中😀\ufdfa ")) + " ";
   }
   CHECK(hashes ==
         "01848ca675d7eb08 3109041c1281055c 459af0aebc05e234 e83d92ea885de04b 0775f3c659b8191a "
