@@ -134,8 +134,9 @@ bool RowBuilder::set_value(std::uint16_t column, const TextField& f, std::string
     Bytes text = f.text;
     if (c.type == meta::Type::tinyint) text = same_name(text, "true") ? "1" : same_name(text, "false") ? "0" : text;
     if (options_.cuts_times) text = store::cut_fraction(c, text, &scratch_[column]);
-    if (options_.takes_error_members && c.domain == meta::Domain::enumeration && text == store::error_member(c.members))
-      return values_[column] = store::Value::of_bytes(store::error_member(c.members)), true;
+    const bool is_error_member = c.domain == meta::Domain::enumeration && text == store::error_member(c.members);
+    if (options_.takes_stored_values && (is_error_member || c.domain == meta::Domain::json))
+      return values_[column] = store::Value::of_bytes(text), true;
     if (store::value_from_text(c, text, &values_[column], &scratch_[column]) == Error::ok) return true;
     *why = "column '" + c.name + "': '" + shown(f.text) + "' is not a value of its type; " + store::what_it_takes(c);
     return false;

@@ -18,9 +18,9 @@ struct RowOptions {
   std::function<Failure(std::span<const store::Value>, Writer&)> encode{};  // instead of RowShape::encode()
   std::string now{};                                                        // "2026-11-20 12:00:00", for defaults
   bool dry_run = false;                                                     // rows are checked, and have no image
-  bool takes_error_members = false;                                         // of an ENUM, as a change feed has them
-  bool obeys_server_types = false;                                          // server_types.h
-  bool cuts_times = false;                                                  // store/time_fraction.h
+  bool takes_stored_values = false;  // as a change feed has them: an ENUM's error value, and any text as JSON
+  bool obeys_server_types = false;   // server_types.h
+  bool cuts_times = false;           // store/time_fraction.h
 };
 
 class RowBuilder {

@@ -83,7 +83,7 @@ Failure Pipeline::admit_in_both_directions(const meta::Table& t) {
 }
 
 Failure Pipeline::Table::begin() {
-  loading::RowOptions options{.takes_error_members = true};
+  loading::RowOptions options{.takes_stored_values = true};
   if (Failure f = keys.begin(std::make_shared<meta::Table>(follow::key_table(*route->layout)), options)) return f;
   if (route->layout->added != 0) {
     options.encode = [this, layout = route->layout](std::span<const store::Value> values, Writer& image) {

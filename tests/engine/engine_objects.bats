@@ -455,7 +455,9 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   ndb-mgm backup start --wait
   epoch=$(ndb-mgm backup fetch --to=- | ndb-restore -c "$other" --restore-epoch --format=json - | jq .epoch)
   on 2 "CREATE VIEW later AS SELECT 5; DROP TRIGGER logging; SET sql_mode = ''; INSERT INTO odd VALUES ('x', X'EDA080', 'word');
-        DO nextval(s), nextval(s); CREATE TABLE texts (body TEXT); INSERT INTO texts VALUES ('tea'); ALTER TABLE texts ADD FULLTEXT (body)"
+        DO nextval(s), nextval(s); CREATE TABLE texts (body TEXT); INSERT INTO texts VALUES ('tea'); ALTER TABLE texts ADD FULLTEXT (body);
+        CREATE TABLE docs (id INT PRIMARY KEY, s TEXT); INSERT INTO docs VALUES (1, ''); ALTER TABLE docs ADD j JSON NOT NULL, ADD FULLTEXT (s);
+        SET check_constraint_checks = 0; INSERT INTO docs VALUES (2, '', '{')"
   eval "$(ndb-sandbox env --dir="$DIR/other")"
   until_true gives 1 'SELECT n FROM v; SHOW TRIGGERS LIKE "none"' 1
   gives 1 "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = '$DB'" 2
@@ -464,6 +466,7 @@ start_schedulers() { for server in 1 2; do on $server 'SET GLOBAL event_schedule
   has_objects 1 2 1
   gives 1 "SELECT e + 0, hex(s), nextval(s) FROM odd WHERE MATCH (body) AGAINST ('word');
            SELECT * FROM texts WHERE MATCH (body) AGAINST ('tea')" '0 EDA080 3;tea'
+  gives 1 'SELECT id, quote(j) FROM docs ORDER BY id' "1 '';2 '{'"
   # A new start from a backup brings back the objects that this cluster remembers as dropped.
   on 1 "DROP DATABASE $DB"
   ndb-mgm -c "$first" backup start --wait
