@@ -24,7 +24,8 @@ Result<TestedKeys> TestedKeys::take_from(meta::Table* copy, const meta::Catalog&
 bool TestedKeys::have_lost_parent(const meta::Table& table) const {
   return std::ranges::any_of(keys_, [&](const meta::ForeignKey& key) {
     return std::ranges::any_of(table.foreign, [&](const meta::ForeignKey& own) {
-      return same_name(own.name, key.name) && !same_name(own.parent, key.parent);
+      if (!same_name(own.name, key.name)) return false;
+      return !same_name(own.parent, key.parent) || own.parent_columns != key.parent_columns;
     });
   });
 }

@@ -12,7 +12,7 @@ class TestedKeys {
   // Takes all foreign keys out of the copy's definition, and gives it their indexes. Fails if one does not fit.
   static Result<TestedKeys> take_from(meta::Table* copy, const meta::Catalog& catalog);
 
-  // Whether one of them is a key of this table whose parent has another name by now.
+  // Whether one of them is a key of this table whose parent or its columns have other names by now.
   bool have_lost_parent(const meta::Table& table) const;
   Failure test(client::Cluster& cluster, TableId copy) const;  // it reports a missing parent as InnoDB does
 

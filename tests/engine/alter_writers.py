@@ -112,7 +112,6 @@ def wait_until(is_true: Callable[[], bool], what: str) -> None:
 
 
 def alter_beside(writers: list[Writer], admin: Session, watcher: Session, statement: str, pauses: bool) -> None:
-    """The last writer is one of the second server."""
     done = threading.Event()
     with ThreadPoolExecutor(len(writers) + 1) as pool:
         try:
@@ -122,8 +121,9 @@ def alter_beside(writers: list[Writer], admin: Session, watcher: Session, statem
             if pauses:
                 paused = "SELECT id FROM information_schema.processlist WHERE state LIKE 'Paused%'"
                 wait_until(lambda: change.done() or bool(watcher.run(paused)), "the scan")
-                wanted = writers[-1].acknowledged + WRITES_IN_PAUSE
-                wait_until(lambda: running[-1].done() or writers[-1].acknowledged >= wanted, "a write beside the copy")
+                wanted = [writer.acknowledged + WRITES_IN_PAUSE for writer in writers]
+                wait_until(lambda: any(future.done() for future in running) or
+                           all(writer.acknowledged >= count for writer, count in zip(writers, wanted)), "a write beside the copy")
                 watcher.run("SET GLOBAL ndb_pause_at = DEFAULT")
             change.result()
         finally:

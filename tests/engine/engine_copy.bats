@@ -63,7 +63,7 @@ END
   on 1 "ALTER TABLE p RENAME COLUMN id TO k, LOCK = NONE; ALTER TABLE p MODIFY f DOUBLE, LOCK = NONE"
   gives 2 "SELECT id, f, d, s, e, parent, n FROM t" "1 1.5 2.5 7 b 1 1"
   fails 1 "ALTER TABLE t ADD CHECK (id > 1), LOCK = NONE" 4025
-  [[ $(on 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE" --show-warnings) == *"can fill column 'twice'"* ]]
+  gives 1 "ALTER TABLE t ADD twice INT AS (id * 2) STORED, LOCK = NONE; SELECT @@warning_count, twice FROM t" '0 2'
   fails 1 "ALTER TABLE t ADD CHECK (id < 9), ALGORITHM = NOCOPY" 1846 "new CHECK"
 }
 
