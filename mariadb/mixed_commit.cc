@@ -18,7 +18,7 @@ WrittenEngines written_engines(const THD& thd) {
     for (const Ha_trx_info* entry = list; entry != nullptr; entry = entry->next()) {
       if (!entry->is_trx_read_write()) continue;
       const auto* engine = entry->ht();
-      if (is_ours(engine)) {
+      if (engine == ndbcluster_hton) {
         written.cluster = true;
       } else if ((engine->flags & HTON_NO_ROLLBACK) == 0) {
         written.other = true;

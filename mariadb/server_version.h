@@ -48,6 +48,9 @@ inline void refresh_index_flags(TABLE&, uint) {}
 inline bool has_vector_index(const TABLE_SHARE&) { return false; }
 inline bool only_counts_vector_indexes(const TABLE_SHARE&) { return false; }
 inline bool keep_writers_out(const TABLE&) { return true; }
+inline bool find_engine_of(THD* thd, const TABLE_LIST& named, handlerton** engine) {  // false: no such table
+  return ha_table_exists(thd, &named.db, &named.table_name, nullptr, nullptr, engine);
+}
 inline bool session_prefers_copies(const THD& thd) {
   return thd.variables.alter_algorithm == Alter_info::ALTER_TABLE_ALGORITHM_COPY;
 }
@@ -136,6 +139,9 @@ inline void refresh_index_flags(TABLE& table, uint key) {
 inline bool has_vector_index(const TABLE_SHARE& share) { return share.total_keys != share.keys; }
 // Around each rename and drop, the server discovers the table into a private share, even under an interim name.
 inline bool only_counts_vector_indexes(const TABLE_SHARE& share) { return share.tmp_table != NO_TMP_TABLE; }
+inline bool find_engine_of(THD* thd, const TABLE_LIST& named, handlerton** engine) {
+  return ha_table_exists(thd, &named.db, &named.table_name, nullptr, engine);
+}
 // For a copy into another engine, the server weakens its metadata lock. A second one stays. False: it has an error.
 inline bool keep_writers_out(const TABLE& table) {
   THD* thd = table.in_use;

@@ -120,7 +120,7 @@ handler::WriteBuffer& Session::source_buffer() {
 // Every engine gets this call, so a failure must wait for a statement that uses a table of this one.
 void Session::begin_snapshot() {
   for (const Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
-    if (is_ours(engine->ht())) return;  // under its other name
+    if (engine->ht() == ndbcluster_hton) return;  // under its other name
   }
   trans_register_ha(thd_, true, ndbcluster_hton, 0);
   if (x_.active()) return;
@@ -318,7 +318,7 @@ Failure Session::commit_writes(bool ends_transaction) {
 int Session::prepare_xa() {
   bool has_written = x_.writes().has_changes();
   for (Ha_trx_info* engine = thd_->transaction->all.ha_list; engine != nullptr; engine = engine->next()) {
-    if (is_ours(engine->ht()) && engine->is_trx_read_write()) has_written = true;
+    if (engine->ht() == ndbcluster_hton && engine->is_trx_read_write()) has_written = true;
   }
   if (has_written) return report(thd_, unsupported("XA PREPARE after a write; use XA COMMIT .. ONE PHASE"));
   return commit(true);

@@ -19,7 +19,7 @@ enum class Occupant : std::uint8_t {
 
 Occupant lasting_occupant(THD* thd, const TABLE_LIST& named) {
   handlerton* engine = nullptr;
-  if (!ha_table_exists(thd, &named.db, &named.table_name, nullptr, nullptr, &engine)) return Occupant::none;
+  if (!find_engine_of(thd, named, &engine)) return Occupant::none;
   const TableName name = name_in(named);
   const bool is_bound = engine == view_pseudo_hton || os::exists(path_of(name.database, name.table, TRG_EXT));
   return is_bound ? Occupant::bound : Occupant::movable;
