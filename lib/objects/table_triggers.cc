@@ -1,7 +1,6 @@
 #include "objects/table_triggers.h"
 
 #include "base/text.h"
-#include "client/links/calls.h"
 #include "client/reads/snapshot.h"
 #include "client/retry.h"
 #include "client/table_lock.h"
@@ -9,6 +8,7 @@
 #include "compat/object_state.h"
 #include "meta/names.h"
 #include "objects/store.h"
+#include "objects/table_identity.h"
 
 namespace ndb::objects {
 namespace {
@@ -19,19 +19,6 @@ meta::TriggerEvents event_called(std::string_view word) {
   if (same_name(word, "INSERT")) return meta::kOnInsert;
   if (same_name(word, "UPDATE")) return meta::kOnUpdate;
   return same_name(word, "DELETE") ? meta::kOnDelete : meta::TriggerEvents{0};
-}
-
-Result<std::string> ask_any_node(client::Cluster& cluster, WorkerId worker, wire::Type type, Bytes body) {
-  Failure failure{Error::not_ready, "no data node serves"};
-  const auto catalog = cluster.catalog();
-  for (const auto& [id, node] : catalog->nodes) {
-    if (node.type != meta::NodeType::data || node.state != meta::NodeState::in_sync) continue;
-    auto answer = cluster.call({id, worker, type, std::string(body)});
-    if (answer) return answer;
-    failure = answer.failure();
-    if (!is_temporary(failure.error) && failure.error != Error::timed_out) break;
-  }
-  return failure;
 }
 
 // The answer is the version of a catalog that has it.
@@ -50,19 +37,10 @@ Result<Subject> judge_subject(client::Cluster& cluster, const meta::Catalog& cat
                               std::uint64_t identity) {
   if (named == nullptr) return Subject::other;
   if (identity == 0 || is_time(identity)) return Subject::sure;
-  Writer request;
-  request.u64(0);
-  request.u32(named->id);
-  request.u8(meta::kNewestLevel);
-  const Result<std::string> answer = ask_any_node(cluster, 0, wire::Type::journal_read, request.view());
-  if (!answer) return answer.failure();
-  Reader r(*answer);
-  const auto page = r.get<meta::JournalPage>();
-  if (page.version < catalog.version) return Error::not_ready;
-  meta::TableIdentity own = meta::identity_by_names(*named);
-  if (r.left() > 0 && r.u32() == named->id) decode(r, &own);
-  if (own.table == identity) return Subject::sure;
-  return page.first > 1 && lacks_claim_to(identity, *named, catalog) ? Subject::other : Subject::possible;
+  const Result<KnownIdentity> own = identity_of(cluster, catalog, *named);
+  if (!own) return own.failure();
+  if (own->table == identity) return Subject::sure;
+  return own->is_journal_cut && lacks_claim_to(identity, *named, catalog) ? Subject::other : Subject::possible;
 }
 
 Failure enforce_note(client::Cluster& cluster, const meta::NoteTriggers& note) {

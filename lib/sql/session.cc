@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "client/retry.h"
 #include "meta/names.h"
+#include "objects/table_identity.h"
 #include "sql/ddl/alter.h"
 #include "sql/waits.h"
 #include "sql/create_as.h"
@@ -414,6 +415,7 @@ Failure Session::alter_table(const std::string& statement, Sink& sink) {
     if (alter->change && alter->change->change == meta::AlterTable::Change::rename_table) {
       alter->change->database = state_->resolved.home.name;
       if (alter->table) failure = check_new_name(*state_->cluster, *alter->table, *alter->change);
+      if (!alter->explain && !dry_run_) objects::identify_old_triggers(*state_->cluster);
     }
     if (!failure && alter->table) failure = carry_out(*alter, sink);
     for (std::size_t i = 0; !failure && i < alter->warnings.size(); i++) sink.warning(alter->warnings[i]);
@@ -482,6 +484,7 @@ Failure Session::drop_table(const std::string& statement) {
   if (!steps) return steps.failure();
   const bool any = std::ranges::any_of(drop->names, [&](const auto& name) { return catalog->table(name) != nullptr; });
   if (Failure f = any ? secure_commits() : Failure{}) return f;
+  if (any) objects::identify_old_triggers(*state_->cluster);
   for (const meta::DropTable& step : *steps) {
     const auto change = [&] {
       return wait_for(step.unchecked ? schema_->drop_parent(step.name)

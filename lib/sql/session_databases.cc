@@ -1,6 +1,7 @@
 // The part of a session that knows its current database.
 #include "base/utf8.h"
 #include "meta/names.h"
+#include "objects/table_identity.h"
 #include "sql/databases.h"
 #include "sql/ddl/disk_statements.h"
 #include "sql/resolve.h"
@@ -62,6 +63,7 @@ Failure Session::about_databases(const DatabaseStatement& x, Sink& sink) {
   if (x.charset.given()) wanted.details.server_collation.clear();
   set_default_collation(&wanted, *collation);
   if (Failure f = x.verb == DatabaseStatement::Verb::drop && now != nullptr ? secure_commits() : Failure{}) return f;
+  if (x.verb == DatabaseStatement::Verb::drop && now != nullptr) objects::identify_old_triggers(*state_->cluster);
   Failure failure = in_turn([&] {
     return wait_for(x.verb == DatabaseStatement::Verb::create ? schema_->create_database({wanted, x.if_needed})
                     : x.verb == DatabaseStatement::Verb::alter

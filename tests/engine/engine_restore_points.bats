@@ -205,6 +205,12 @@ store_times() {
   restores_unseen "$DB" 'of_b c;c:;3 3'
 }
 
+@test "nor do they pass to a namesake of their table" {
+  store_times
+  unseen "$DB" "$ANEW; RENAME TABLE b TO c; CREATE TABLE b (id INT PRIMARY KEY, n INT)"
+  restores_unseen "$DB" 'of_b c;a:;b:;c:;3 3'
+}
+
 @test "a server that starts gives the triggers of release 1.4 the identities of their tables" {
   has_no_times() {
     [ "$(ndb-sql --format=csv -e "SELECT 'rows', count(*) FROM mysql.ndb_objects WHERE place = '$DB' AND written_s = 1700000000" |
