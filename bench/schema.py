@@ -78,7 +78,8 @@ def write_until(done: threading.Event, session: harness.Session, first_id: int) 
     seconds: list[float] = []
     due = time.perf_counter()
     while not done.wait(max(0.0, due - time.perf_counter())):
-        seconds.append(session.seconds(f"UPDATE copied SET k = k + 1 WHERE id = {random.randrange(first_id, ROWS + 1, WRITERS)}"))
+        row = random.randrange(first_id, ROWS + 1, WRITERS)
+        seconds.append(session.seconds(f"UPDATE copied SET k = k + 1 WHERE id = {row}"))
         due += WRITERS / WRITES_PER_SECOND
     return seconds
 
@@ -99,8 +100,9 @@ def online_copy(database: Database, second: str) -> Figures:
         writes = [seconds for writer in writers for seconds in writer.result()]
         assert database.rows(total)[0][0] == before + len(writes), "the copy has lost writes"
         longest.append(max(writes))
-        print(f"a copy takes {blocking[-1]:.2f} s with LOCK=SHARED, and {online[-1]:.2f} s beside {len(writes) / online[-1]:.0f} "
-              f"writes a second, of which the longest takes {longest[-1] * 1000:.0f} ms", file=sys.stderr)
+        print(f"a copy takes {blocking[-1]:.2f} s with LOCK=SHARED, and {online[-1]:.2f} s beside "
+              f"{len(writes) / online[-1]:.0f} writes a second, of which the longest takes {longest[-1] * 1000:.0f} ms",
+              file=sys.stderr)
     return {"online_copy_longest_write_ms": round(max(longest) * 1000),
             "online_copy_vs_blocking": round(statistics.median(online) / statistics.median(blocking), 2)}
 

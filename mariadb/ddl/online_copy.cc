@@ -19,7 +19,8 @@ constexpr int kPassesBehindMax = 40;
 
 std::uint64_t bytes_of_long_values(const store::RowShape& shape, Bytes image) {
   std::uint64_t bytes = 0;
-  for (std::uint16_t column = 0; column < shape.columns(); column++) {
+  const auto columns = static_cast<std::uint16_t>(shape.columns());
+  for (std::uint16_t column = 0; column < columns; column++) {
     if (!is_long(shape.column(column).column.type)) continue;
     const store::Value value = shape.get(image, column);
     if (value.reference) bytes += store::LongValue::of(value.bytes).value_or(store::LongValue()).bytes;

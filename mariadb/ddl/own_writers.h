@@ -1,5 +1,5 @@
 // The sessions of the server that copies a table. MariaDB's copy stops them from writing that table and the parents of
-// its new foreign keys. An online copy weakens those metadata locks to what a change in place holds, until its last pass.
+// its new foreign keys. An online copy weakens those metadata locks to those of a change in place until its last pass.
 #pragma once
 #include "server.h"
 

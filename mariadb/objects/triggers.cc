@@ -97,7 +97,7 @@ std::uint64_t Triggers::stored_identity(const ObjectName& trigger, Bytes state) 
 Result<const meta::Table*> Triggers::confirmed(const meta::Table* t, std::uint64_t identity,
                                                const meta::Catalog& catalog) {
   if (t == nullptr || !objects::lacks_claim_to(identity, *t, catalog)) return t;
-  const Result<const meta::Table*> identified = identities_.find(identity, catalog);
+  Result<const meta::Table*> identified = identities_.find(identity, catalog);
   if (!identified || *identified != nullptr) return identified;
   const auto lineage = lineage_.at(catalog);
   if (!lineage) return lineage.failure();

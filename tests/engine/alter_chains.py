@@ -18,7 +18,8 @@ from sql_session import Answer, Failed, Session
 
 MODES = ["STRICT_TRANS_TABLES", "TRADITIONAL", "TRADITIONAL", "", "NO_ZERO_DATE,NO_ZERO_IN_DATE"]
 ZONES = ["+00:00", "+09:00", "-08:00"]
-COLLATIONS = ["utf8mb3_general_ci", "utf8mb3_bin", "utf8mb4_general_ci", "utf8mb4_bin", "utf8mb4_polish_ci", "latin1_swedish_ci"]
+COLLATIONS = ["utf8mb3_general_ci", "utf8mb3_bin", "utf8mb4_general_ci", "utf8mb4_bin", "utf8mb4_polish_ci",
+              "latin1_swedish_ci"]
 # The first letter of a column's name is its kind. `g` is a stored generated column, and `v` a virtual one.
 TYPES = {"i": ["INT", "INT", "BIGINT", "TINYINT"], "n": ["DECIMAL(6,2)", "DECIMAL(6,1)", "DOUBLE"],
          "s": ["VARCHAR(9)", "VARCHAR(20)", "CHAR(9)", "TEXT"], "d": ["DATE", "DATETIME"], "m": ["TIMESTAMP"], "j": ["JSON"]}
@@ -156,7 +157,8 @@ def may_need_rows(table: Table, clauses: list[str]) -> bool:
         if not clause.startswith("MODIFY s"):
             continue
         has_rare_collation = "polish" in clause + table.lines[column]
-        if table.has_indexed_prefix(column) or has_rare_collation and (table.is_indexed(column) or "text" in table.lines[column]):
+        is_indexed_or_long = table.is_indexed(column) or "text" in table.lines[column]
+        if table.has_indexed_prefix(column) or has_rare_collation and is_indexed_or_long:
             return True
         if any(name[0] == "v" and table.is_indexed(name) and f"`{column}`" in line for name, line in table.lines.items()):
             return True
@@ -243,7 +245,7 @@ class Chain:
         except Difference:
             if not spares_values or answer.error or expected.error not in DATA_ERRORS | {0}:
                 raise
-            require_same(before, self.ndb.run(old_values), "InnoDB's copy has tested or computed old values, and ours have changed")
+            require_same(before, self.ndb.run(old_values), "InnoDB has tested or computed old values, and ours have changed")
             self.counts["spared"] += 1
             return False
         if route == "instant" and not answer.error and "route: instant" not in plan and not may_need_rows(table, clauses):
@@ -254,7 +256,8 @@ class Chain:
         has_several_reasons = may_have_several_reasons and {expected.error, answer.error} <= DATA_ERRORS
         if expected.error != answer.error and not has_several_reasons:
             require(str(expected), str(answer), "the error differs")
-        require_same(*([line.rstrip(",") for line in definition(s, "t").splitlines()] for s in self.databases), "the definitions differ")
+        definitions = ([line.rstrip(",") for line in definition(s, "t").splitlines()] for s in self.databases)
+        require_same(*definitions, "the definitions differ")
         require_same(*(session.run("SELECT * FROM t") for session in self.databases), "the rows differ")
 
     def run(self, steps: int) -> None:

@@ -17,8 +17,8 @@ from random_alter import RETRYABLE, Difference, require, require_same
 from sql_session import Failed, Session
 
 SCHEMA = ["CREATE TABLE p (id INT PRIMARY KEY)",
-          """CREATE TABLE t (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE ON UPDATE CASCADE, u INT UNIQUE, n INT,
-             f FLOAT DEFAULT 1, word VARCHAR(9) COLLATE utf8mb3_bin DEFAULT 'word', body MEDIUMTEXT,
+          """CREATE TABLE t (id INT PRIMARY KEY, p INT REFERENCES p (id) ON DELETE CASCADE ON UPDATE CASCADE, u INT UNIQUE,
+             n INT, f FLOAT DEFAULT 1, word VARCHAR(9) COLLATE utf8mb3_bin DEFAULT 'word', body MEDIUMTEXT,
              town VARCHAR(9) COLLATE utf8mb4_polish_ci DEFAULT 'town')""",
           "CREATE TABLE c (id INT PRIMARY KEY, t INT REFERENCES t (id) ON DELETE CASCADE, n INT)"]
 ONLINE_COPY, BRIEF = "route: copy; waiting: all, briefly", "waiting: all, briefly"
@@ -97,7 +97,8 @@ class Writer:
             self.c = {id_: row for id_, row in self.c.items() if id_ in self.t}
 
     def write_until(self, done: threading.Event) -> None:
-        writes: list[Callable[[], None]] = [self.insert, self.update, self.swap_unique_values, self.move_parent, self.delete_parent]
+        writes: list[Callable[[], None]] = [self.insert, self.update, self.swap_unique_values, self.move_parent,
+                                            self.delete_parent]
         while not done.is_set():
             self.r.choice(writes)()
             time.sleep(0.002)
@@ -123,7 +124,8 @@ def alter_beside(writers: list[Writer], admin: Session, watcher: Session, statem
                 wait_until(lambda: change.done() or bool(watcher.run(paused)), "the scan")
                 wanted = [writer.acknowledged + WRITES_IN_PAUSE for writer in writers]
                 wait_until(lambda: any(future.done() for future in running) or
-                           all(writer.acknowledged >= count for writer, count in zip(writers, wanted)), "a write beside the copy")
+                           all(writer.acknowledged >= count for writer, count in zip(writers, wanted)),
+                           "a write beside the copy")
                 watcher.run("SET GLOBAL ndb_pause_at = DEFAULT")
             change.result()
         finally:
