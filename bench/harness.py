@@ -5,6 +5,7 @@ import re
 import shlex
 import statistics
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -113,6 +114,24 @@ def sandbox(programs: str, directory: str, options: Sequence[str], server_option
         yield dict(word.split("=", 1) for word in shlex.split(tool("env")) if "=" in word)
     finally:
         tool("destroy")
+
+
+@contextlib.contextmanager
+def server(programs: str, socket: str | None, memory: str) -> Iterator[str]:
+    """Yields the socket if one is given, or else that of a new sandbox with this option for its memory."""
+    if socket:
+        yield socket
+        return
+    with (tempfile.TemporaryDirectory(prefix="ndb-measure.") as scratch,
+          sandbox(programs, f"{scratch}/cluster", ["--sql-servers=1", memory], INNODB) as variables):
+        yield variables["MYSQL_UNIX_PORT"]
+
+
+def read_sections(path: str) -> list[tuple[str, str]]:
+    """The titles and texts of a file in which a line "-- TITLE" begins each section."""
+    with open(path, encoding="utf-8") as file:
+        _, *parts = re.split(r"^-- (.*)\n", file.read(), flags=re.MULTILINE)
+    return [(title, text.strip()) for title, text in zip(parts[::2], parts[1::2])]
 
 
 def memory_for(rows: int) -> str:

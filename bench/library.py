@@ -60,11 +60,13 @@ def processor_clock(database: Database) -> Callable[[], float]:
     own = Session(database).rows("SELECT @@pid_file")[0][0]
     others = [path for folder in list(Path(own).parents)[:3] for path in folder.glob("ndb_*.pid")]
     if not others:
-        sys.exit("the part 'wide' measures processor time, and needs a server of ndb-sandbox")
-    clocks = []
-    for path in (own, *others):
-        with open(path, encoding="ascii") as file:
-            clocks.append(-8 * int(file.readline()) - 6)  # Linux's result of clock_getcpuclockid(3)
+        sys.exit("processor time can be measured only on a server of ndb-sandbox")
+    return clock_of([int(Path(path).read_text(encoding="ascii").split()[0]) for path in (own, *others)])
+
+
+def clock_of(pids: list[int]) -> Callable[[], float]:
+    """Counts the seconds that these processes have run."""
+    clocks = [-8 * pid - 6 for pid in pids]  # Linux's results of clock_getcpuclockid(3)
 
     def read() -> float:
         time.sleep(0.001)  # a thread's time counts only once it is idle

@@ -8,7 +8,6 @@ import contextlib
 import json
 import os
 import sys
-import tempfile
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -60,10 +59,7 @@ class Benchmark:
 
     def start_servers(self) -> None:
         enter = self.servers.enter_context
-        if not self.socket:
-            directory = enter(tempfile.TemporaryDirectory(prefix="ndb-measure.")) + "/cluster"
-            self.socket = enter(harness.sandbox(self.options.programs, directory, ["--sql-servers=1", "--set=DataMemory=1536M"],
-                                                harness.INNODB))["MYSQL_UNIX_PORT"]
+        self.socket = enter(harness.server(self.options.programs, self.socket, "--set=DataMemory=1536M"))
         if self.options.stock and not self.peer:
             self.peer = enter(stock.sql_cluster(self.options.stock, self.options.mysqld))
 
