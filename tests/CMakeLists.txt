@@ -43,10 +43,7 @@ endfunction()
 # Other tests take three: scripts/test has room for five of those and two of these on two processors.
 function(ndb_background_test name)
   add_test(NAME ${name} COMMAND nice -n 5 ${ARGN})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 3600)
-  if(name MATCHES "_long$")  # beside the other long tests, it may get a tenth of a processor
-    set_tests_properties(${name} PROPERTIES TIMEOUT 14400)
-  endif()
+  set_tests_properties(${name} PROPERTIES TIMEOUT 14400)  # beside the other tests, it may get a tenth of a processor
   if("${ARGN}" MATCHES "TARGET_FILE:([^>]+)")
     ndb_test_needs(${name} ${CMAKE_MATCH_1})
   endif()
