@@ -38,6 +38,31 @@ void set_time_of_day(std::int64_t microseconds, MYSQL_TIME* t) {
 
 std::int64_t day_of(std::int64_t microseconds) { return microseconds / kDayUs - (microseconds % kDayUs < 0 ? 1 : 0); }
 
+// MariaDB stores the digits on either side of the point in groups of nine, counted from the point. Each group is a
+// big-endian number. It inverts all bits of a negative decimal, and the first bit of each.
+void pack_decimal(std::int64_t digits, uint precision, uint scale, uchar* const at) {
+  constexpr uint kGroup = 9;
+  static constexpr auto kPowers = [] {
+    std::array<std::uint64_t, 19> powers{1};
+    for (std::size_t i = 1; i < powers.size(); i++) powers[i] = 10 * powers[i - 1];
+    return powers;
+  }();
+  std::uint64_t rest = digits < 0 ? 0 - static_cast<std::uint64_t>(digits) : static_cast<std::uint64_t>(digits);
+  const std::uint64_t mask = digits < 0 ? UINT64_MAX : 0;
+  uchar* to = at;
+  uint left = precision;
+  const auto put_group = [&](uint length) {
+    if (length == 0) return;
+    left -= length;
+    const std::uint64_t group = (rest / kPowers[left]) ^ mask;
+    rest %= kPowers[left];
+    for (uint byte = std::min((length + 1) / 2, 4U); byte-- > 0;) *to++ = static_cast<uchar>(group >> 8 * byte);
+  };
+  put_group((precision - scale) % kGroup);
+  while (left > 0) put_group(std::min(left, kGroup));
+  *at ^= 0x80;
+}
+
 }  // namespace
 
 std::optional<std::vector<std::string>> members_of(const Field& field) {
@@ -326,6 +351,12 @@ bool FieldCodec::write_text(Bytes text, uchar* at, std::string* scratch) const {
 }
 
 bool FieldCodec::write_decimal(Bytes stored, uchar* at) const {
+  if (stored.size() <= sizeof(std::int64_t)) {
+    std::int64_t digits = static_cast<uchar>(stored.front()) - 0x80;
+    for (const char byte : stored.substr(1)) digits = digits * 256 + static_cast<uchar>(byte);
+    pack_decimal(digits, column_->precision, column_->scale, at);
+    return true;
+  }
   const std::string text = store::decimal_to_text(stored, column_->scale);
   my_decimal number;
   char* end = nullptr;

@@ -32,7 +32,7 @@ bool put_own_rows_in_place(Transaction& x, const client::Table& table, const Own
   if (!condition || !replaced) return false;
   for (const OwnRows::Row& row : own.all()) {
     if (!row || !condition->matches(*row)) continue;
-    if (condition->is_undecided(*row)) return false;
+    if (const Bytes image = *row; condition->is_undecided({&image, 1})) return false;
     options->more_rows.emplace_back(*row);
   }
   for (const std::string& image : *replaced) {

@@ -1,10 +1,18 @@
 #include "store/computed_rows.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/work.h"
 
 namespace ndb::store {
+namespace {
+
+void set_null(const ColumnShape& column, char* row) {
+  row[column.null_bit / 8] = static_cast<char>(row[column.null_bit / 8] | 1 << column.null_bit % 8);
+}
+
+}  // namespace
 
 Result<ComputedRows> ComputedRows::make(const RowShape& source, const Aggregation& aggregation) {
   ComputedRows rows;
@@ -48,25 +56,67 @@ bool ComputedRows::reads(std::uint16_t column) const {
          std::ranges::any_of(expressions_, [&](const Expression& e) { return e.reads(column); });
 }
 
+// Makes room for the rows, as zeros. False: one of them would be too long.
+bool ComputedRows::lay_out(std::span<const Bytes> images) {
+  std::vector<std::size_t> sizes(images.size(), shape_.heap_offset());
+  for (const std::uint16_t column : copied_) {
+    for (std::size_t i = 0; source_->column(column).variable && i < images.size(); i++)
+      sizes[i] += source_->stored(images[i], column).size();
+  }
+  if (std::ranges::any_of(sizes, [](std::size_t size) { return size > limits::kRowBytesMax; })) return false;
+  rows_.assign(std::ranges::fold_left(sizes, 0uz, std::plus()), '\0');
+  starts_.clear();
+  images_.clear();
+  char* start = rows_.data();
+  for (const std::size_t size : sizes) {
+    starts_.push_back(start);
+    images_.emplace_back(start, size);
+    start += size;
+  }
+  return true;
+}
+
+// False: the expression is undecided for one of the rows.
+bool ComputedRows::fill_computed(std::size_t number, std::span<const Bytes> images) {
+  const ColumnShape& to = shape_.column(static_cast<std::uint16_t>(1 + number));
+  std::array<Expression::Outcome, Expression::kRowsAtOnce> outcomes;
+  for (std::size_t first = 0; first < images.size(); first += outcomes.size()) {
+    const auto some = images.subspan(first, std::min(images.size() - first, outcomes.size()));
+    expressions_[number].evaluate(some, outcomes.data());
+    for (std::size_t i = 0; i < some.size(); i++) {
+      if (outcomes[i].state == Expression::Outcome::undecided) return false;
+      if (outcomes[i].state == Expression::Outcome::null) set_null(to, starts_[first + i]);
+      save(starts_[first + i] + to.slot, outcomes[i].value);
+    }
+  }
+  return true;
+}
+
+// REQUIRES: the earlier columns are filled.
+void ComputedRows::fill_copied(std::size_t number, std::span<const Bytes> images) {
+  const std::uint16_t from = copied_[number];
+  const ColumnShape& to = shape_.column(static_cast<std::uint16_t>(1 + expressions_.size() + number));
+  for (std::size_t i = 0; i < images.size(); i++) {
+    char* const row = starts_[i];
+    const Bytes stored = source_->stored(images[i], from);
+    if (source_->is_null(images[i], from)) set_null(to, row);
+    std::size_t at = to.slot;
+    if (to.variable) {
+      char* const end = row + shape_.ends_offset() + sizeof(std::uint16_t) * to.slot;
+      at = to.slot == 0 ? shape_.heap_offset() : load<std::uint16_t>(end - sizeof(std::uint16_t));
+      save(end, static_cast<std::uint16_t>(at + stored.size()));
+    }
+    stored.copy(row + at, stored.size());
+  }
+}
+
 std::optional<std::span<const Bytes>> ComputedRows::compute(std::span<const Bytes> images) {
   work::add(images.size() * (items_ + shape_.columns()) / 8);
-  std::vector<Value> values(shape_.columns(), Value::of_int(0));
-  rows_.clear();
-  for (const Bytes image : images) {
-    auto value = values.begin() + 1;
-    for (const Expression& e : expressions_) {
-      const Expression::Outcome x = e.evaluate(image);
-      if (x.state == Expression::Outcome::undecided) return std::nullopt;
-      *value++ = x.state == Expression::Outcome::null ? Value::null() : Value::of_int(x.value);
-    }
-    for (const std::uint16_t column : copied_) *value++ = source_->get(image, column);
-    const std::size_t at = rows_.size();
-    rows_.u32(0);
-    if (shape_.encode(values, rows_) != Error::ok) return std::nullopt;
-    rows_.patch(at, static_cast<std::uint32_t>(rows_.size() - at - sizeof(std::uint32_t)));
+  if (!lay_out(images)) return std::nullopt;
+  for (std::size_t number = 0; number < expressions_.size(); number++) {
+    if (!fill_computed(number, images)) return std::nullopt;
   }
-  images_.clear();
-  for (Reader r(rows_.view()); r.left() > 0;) images_.push_back(r.bytes32());
+  for (std::size_t number = 0; number < copied_.size(); number++) fill_copied(number, images);
   return images_;
 }
 

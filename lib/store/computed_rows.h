@@ -19,13 +19,18 @@ class ComputedRows {
   std::optional<std::span<const Bytes>> compute(std::span<const Bytes> images);
 
  private:
+  bool lay_out(std::span<const Bytes> images);
+  bool fill_computed(std::size_t number, std::span<const Bytes> images);
+  void fill_copied(std::size_t number, std::span<const Bytes> images);
+
   const RowShape* source_ = nullptr;
   RowShape shape_;  // a constant key, the expressions, and then the copied columns
   Aggregation aggregation_;
   std::vector<Expression> expressions_;
   std::vector<std::uint16_t> copied_;
   std::size_t items_ = 0;  // of all expressions
-  Writer rows_;
+  std::string rows_;
+  std::vector<char*> starts_;  // of each row
   std::vector<Bytes> images_;
 };
 

@@ -1,9 +1,12 @@
 #include "store/expression.h"
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include "store/calendar.h"
 #include "store/collator.h"
+#include "store/column_reader.h"
 #include "store/like.h"
 
 namespace ndb::store {
@@ -14,7 +17,7 @@ constexpr Outcome kNullOutcome{0, Outcome::null}, kUndecided{0, Outcome::undecid
 
 Outcome outcome_of(std::int64_t value) { return {value, Outcome::known}; }
 
-std::size_t operands_of(Operator op) {
+constexpr std::size_t operands_of(Operator op) {
   return op < Operator::is_null ? 0 : op < Operator::add ? 1 : op < Operator::choose ? 2 : 3;
 }
 bool takes_text(Operator op) { return op == Operator::compare_text || op == Operator::like; }
@@ -71,6 +74,41 @@ Outcome apply_binary(Operator op, Outcome x, Outcome y) {
       return outcome_of(op == Operator::both);
   }
 }
+
+// Smaller numbers are undecided: dates with a zero month or day, and unsigned numbers that look negative.
+std::int64_t least_decided(meta::Type type, bool is_unsigned) {
+  if (is_unsigned) return 0;
+  if (type == meta::Type::date) return kFirstDay;
+  return type == meta::Type::datetime ? kFirstDay * kDayUs : INT64_MIN;
+}
+
+// The outcomes of many rows. The later operands of an operator follow the first one.
+using Outcomes = std::array<Outcome, Expression::kRowsAtOnce>;
+
+// The result replaces the first operand.
+template <Operator kOperator>
+[[gnu::flatten]] void apply_to_rows(Outcomes* x, std::size_t rows) {
+  for (std::size_t i = 0; i < rows; i++) {
+    bool is_undecided = false;
+    for (std::size_t n = 0; n < operands_of(kOperator); n++) is_undecided |= x[n][i].state == Outcome::undecided;
+    if (is_undecided) [[unlikely]] {
+      x[0][i] = kUndecided;
+    } else if constexpr (operands_of(kOperator) == 1) {
+      x[0][i] = apply_unary(kOperator, x[0][i]);
+    } else if constexpr (operands_of(kOperator) == 2) {
+      x[0][i] = apply_binary(kOperator, x[0][i], x[1][i]);
+    } else {
+      x[0][i] = x[x[0][i].value != 0 ? 1 : 2][i];
+    }
+  }
+}
+
+// By operator, from the first one that has operands.
+constexpr std::size_t kFirstApplied = std::to_underlying(Operator::is_null);
+constexpr auto kAppliers = []<std::size_t... kPlaces>(std::index_sequence<kPlaces...>) {
+  return std::array{apply_to_rows<static_cast<Operator>(kFirstApplied + kPlaces)>...};
+}
+(std::make_index_sequence<std::to_underlying(Operator::choose) + 1 - kFirstApplied>());
 
 template <class T>
 std::string operator_with(Operator op, T operand) {
@@ -142,11 +180,7 @@ inline Expression::Outcome Expression::read(const Item& item, Bytes image) const
   if (v.is_null()) return kNullOutcome;
   if (item.op == Operator::column) {
     if (v.kind == Value::Kind::bytes) return digits_of_decimal(v.bytes);
-    const std::int64_t least = v.kind == Value::Kind::uint64           ? 0
-                               : c.column.type == meta::Type::date     ? kFirstDay
-                               : c.column.type == meta::Type::datetime ? kFirstDay * kDayUs
-                                                                       : INT64_MIN;
-    return v.i < least ? kUndecided : outcome_of(v.i);
+    return v.i < least_decided(c.column.type, v.kind == Value::Kind::uint64) ? kUndecided : outcome_of(v.i);
   }
   if (v.reference) return kUndecided;
   if (item.op == Operator::like) {
@@ -172,6 +206,45 @@ Expression::Outcome Expression::evaluate(Bytes image) const {
     stack[depth++] = top;
   }
   return top;
+}
+
+void Expression::read(const Item& item, std::span<const Bytes> images, Outcome* outcomes) const {
+  if (!takes_column(item.op)) {
+    std::fill_n(outcomes, images.size(), read(item, Bytes()));
+    return;
+  }
+  const ColumnReader column(*shape_, item.column);
+  if (column.kind() == ColumnReader::Kind::bytes) {
+    for (const Bytes image : images) *outcomes++ = read(item, image);
+    return;
+  }
+  std::array<std::uint64_t, kRowsAtOnce> words;
+  column.read_words(images, words.data());
+  const bool is_unsigned = column.kind() == ColumnReader::Kind::unsigned_word;
+  const std::int64_t least = least_decided(column.shape().column.type, is_unsigned);
+  for (std::size_t i = 0; i < images.size(); i++) {
+    const auto number = static_cast<std::int64_t>(words[i]);
+    outcomes[i] = number < least ? kUndecided : outcome_of(number);
+  }
+  for (std::size_t i = 0; column.shape().nullable && i < images.size(); i++) {
+    if (column.is_null(images[i])) outcomes[i] = kNullOutcome;
+  }
+}
+
+void Expression::evaluate(std::span<const Bytes> images, Outcome* outcomes) const {
+  NDB_CHECK(images.size() <= kRowsAtOnce);
+  std::array<Outcomes, kDepthMax> stack;
+  std::size_t depth = 0;
+  for (const Item& item : items_) {
+    depth -= operands_of(item.op);
+    Outcomes& top = stack[depth++];
+    if (operands_of(item.op) == 0) {
+      read(item, images, top.data());
+    } else {
+      kAppliers[std::to_underlying(item.op) - kFirstApplied](&top, images.size());
+    }
+  }
+  std::copy_n(stack.front().begin(), images.size(), outcomes);
 }
 
 }  // namespace ndb::store

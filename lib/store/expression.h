@@ -67,6 +67,9 @@ class Expression {
   static Result<Expression> parse(Bytes encoded, const RowShape& shape);
 
   Outcome evaluate(Bytes image) const;
+  // The same for up to kRowsAtOnce rows, one item after the other.
+  static constexpr std::size_t kRowsAtOnce = 128;
+  void evaluate(std::span<const Bytes> images, Outcome* outcomes) const;
   bool reads(std::uint16_t column) const;
   std::size_t size() const { return items_.size(); }
   // Divides kSearchedBytesMax among the LIKEs, so a longer text is undecided. Returns the most that they then search.
@@ -80,6 +83,7 @@ class Expression {
     std::string text{};
   };
   Outcome read(const Item& item, Bytes image) const;
+  void read(const Item& item, std::span<const Bytes> images, Outcome* outcomes) const;
 
   const RowShape* shape_ = nullptr;
   std::vector<Item> items_;

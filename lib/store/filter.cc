@@ -1,6 +1,7 @@
 #include "store/filter.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "base/check.h"
@@ -28,6 +29,12 @@ bool holds(Compare op, T a, T b) {
       return a >= b;
   }
   return false;
+}
+
+constexpr std::size_t kRowsAtOnce = Expression::kRowsAtOnce;
+
+bool lets_pass(Expression::Outcome x, bool inverted) {
+  return x.state == Expression::Outcome::known ? (x.value != 0) != inverted : x.state != Expression::Outcome::null;
 }
 
 template <class T>
@@ -92,9 +99,56 @@ FilterWriter& FilterWriter::op_not() { return w_.u8(kNot), *this; }
 
 // ---- evaluating
 
-bool Filter::is_undecided(Bytes image) const {
-  return std::ranges::any_of(
-      expressions_, [&](const Expression& e) { return e.evaluate(image).state == Expression::Outcome::undecided; });
+bool Filter::is_undecided(std::span<const Bytes> images) const {
+  std::array<Expression::Outcome, kRowsAtOnce> outcomes;
+  for (std::size_t first = 0; first < images.size(); first += kRowsAtOnce) {
+    const auto some = images.subspan(first, std::min(images.size() - first, kRowsAtOnce));
+    for (const Expression& e : expressions_) {
+      e.evaluate(some, outcomes.data());
+      if (std::ranges::contains(std::span(outcomes).first(some.size()), Expression::Outcome::undecided,
+                                &Expression::Outcome::state))
+        return true;
+    }
+  }
+  return false;
+}
+
+// Jumps lead only to later tests.
+std::size_t Filter::select(std::span<Bytes> images) const {
+  if (matches_all()) return images.size();
+  std::size_t selected = 0;
+  for (std::size_t first = 0; first < images.size(); first += kRowsAtOnce) {
+    const auto some = images.subspan(first, std::min(images.size() - first, kRowsAtOnce));
+    std::array<std::uint16_t, kRowsAtOnce> next_tests{}, places;
+    std::array<Bytes, kRowsAtOnce> tested;
+    std::array<bool, kRowsAtOnce> passed;
+    for (std::uint16_t number = 0; number < test_count_; number++) {
+      std::size_t count = 0;
+      for (std::size_t i = 0; i < some.size(); i++) {
+        places[count] = static_cast<std::uint16_t>(i);
+        tested[count] = some[i];
+        count += next_tests[i] == number ? 1u : 0u;
+      }
+      const Test& t = tests_[number];
+      pass_rows(t, std::span(tested).first(count), passed.data());
+      for (std::size_t i = 0; i < count; i++) next_tests[places[i]] = passed[i] ? t.on_true : t.on_false;
+    }
+    for (std::size_t i = 0; i < some.size(); i++) {
+      images[selected] = some[i];
+      selected += next_tests[i] == kTrue ? 1u : 0u;
+    }
+  }
+  return selected;
+}
+
+void Filter::pass_rows(const Test& t, std::span<const Bytes> images, bool* passed) const {
+  if (t.kind != Kind::expression || images.empty()) {
+    for (const Bytes image : images) *passed++ = passes(t, image);
+    return;
+  }
+  std::array<Expression::Outcome, kRowsAtOnce> outcomes;
+  expressions_[t.text].evaluate(images, outcomes.data());
+  for (std::size_t i = 0; i < images.size(); i++) passed[i] = lets_pass(outcomes[i], t.inverted);
 }
 
 bool Filter::passes(const Test& t, Bytes image) const {
@@ -165,11 +219,8 @@ bool Filter::passes_value(const Test& t, const char* p, Bytes image) const {
       return false;
     case Kind::not_null:
       return true;
-    case Kind::expression: {
-      const Expression::Outcome x = expressions_[t.text].evaluate(image);
-      return x.state == Expression::Outcome::known ? (x.value != 0) != t.inverted
-                                                   : x.state != Expression::Outcome::null;
-    }
+    case Kind::expression:
+      return lets_pass(expressions_[t.text].evaluate(image), t.inverted);
   }
   return (v - t.lo <= t.span) != t.inverted;
 }

@@ -74,7 +74,10 @@ class Filter {
     }
     return at == kTrue;
   }
-  bool is_undecided(Bytes image) const;  // one of its expressions is, so matches() may be true in error
+  // The same for many rows, one test after the other. It moves those that match to the front, and counts them.
+  std::size_t select(std::span<Bytes> images) const;
+  // One of its expressions is undecided for one of the rows, so that row may match in error.
+  bool is_undecided(std::span<const Bytes> images) const;
   bool has_expressions() const noexcept { return !expressions_.empty(); }
   std::uint64_t units() const noexcept {
     return (test_count_ + expression_items_) / 4;
@@ -131,6 +134,7 @@ class Filter {
     const Collator* collator = nullptr;
   };
   bool passes(const Test& t, Bytes image) const;
+  void pass_rows(const Test& t, std::span<const Bytes> images, bool* passed) const;
   bool passes_added(const Test& t, Bytes image) const;
   bool passes_value(const Test& t, const char* p, Bytes image) const;
   bool passes_bytes(const Test& t, Bytes value) const;

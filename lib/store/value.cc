@@ -83,8 +83,13 @@ bool holds(const meta::Column& c, const IntegerForm& f, std::uint64_t bits) {
 
 std::uint64_t load_integer(const IntegerForm& f, const char* p) {
   std::uint64_t v = 0;
-  std::memcpy(&v, p, f.bytes);
-  if (f.is_signed && f.bytes < 8) {
+  if (f.bytes == sizeof v) return load<std::uint64_t>(p);
+  if (f.bytes == sizeof(std::uint32_t)) {  // a copy of an unknown size would pass through memory
+    v = load<std::uint32_t>(p);
+  } else {
+    for (unsigned byte = f.bytes; byte-- > 0;) v = v << 8 | static_cast<unsigned char>(p[byte]);
+  }
+  if (f.is_signed) {
     const unsigned shift = 64 - 8 * f.bytes;
     v = static_cast<std::uint64_t>(static_cast<std::int64_t>(v << shift) >> shift);
   }

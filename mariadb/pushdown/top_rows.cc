@@ -109,7 +109,7 @@ Failure TopRows::narrow(client::ScanOptions* scan) {
   if (Failure f = draw_sample(*scan); f || has_all_) return f;
   const Result<store::Filter> condition = store::Filter::parse(filter_, shape);
   if (!condition) return condition.failure();
-  std::erase_if(sample_, [&](const std::string& image) { return condition->is_undecided(image); });
+  std::erase_if(sample_, [&](const Bytes image) { return condition->is_undecided({&image, 1}); });
   std::string narrowed = expression_.empty() ? bound_of_column() : bound_of_expression();
   if (narrowed.empty()) return {};
   if (!filter_.empty()) narrowed = filter_ + narrowed + static_cast<char>(store::kAnd);

@@ -20,3 +20,10 @@ ALTER TABLE t DROP KEY d, MODIFY d DECIMAL(65, 38), ALGORITHM = COPY; SELECT * F
 ALTER TABLE t MODIFY d DECIMAL(40, 30); SELECT * FROM t ORDER BY id;
 ALTER TABLE t MODIFY d DECIMAL(50, 33), MODIFY more VARCHAR(70), ALGORITHM = COPY;
 --end
+
+--case decimals of every short form keep their digits
+--for type in 1, 0 | 1, 1 | 4, 2 | 9, 0 | 9, 9 | 10, 0 | 10, 1 | 12, 2 | 13, 10 | 17, 8 | 18, 0 | 18, 9 | 18, 18 | 19, 4
+CREATE OR REPLACE TABLE digits (id INT PRIMARY KEY, d DECIMAL(${type}));
+INSERT IGNORE INTO digits SELECT seq, CAST(concat(if(seq % 2, '-', ''), '1234567890987654321e-', seq DIV 2) AS DECIMAL(65, 30)) FROM seq_0_to_80;
+SELECT id, d FROM digits ORDER BY id;
+--end

@@ -124,14 +124,13 @@ struct Scans::Selection {
         hashed++;
         if (!reads_here(source, row)) continue;
       }
-      to[rows] = row.image;
-      rows += all_match || filter.matches(row.image) ? 1u : 0u;
+      to[rows++] = row.image;
     }
+    rows = static_cast<std::uint32_t>(filter.select({to, rows}));
     work::add(units);
     if (groups) work::take_back((found.size() - hashed) * (all_match ? 3 : 2) / 4);  // such a row takes some 30 ns
     const std::span<const Bytes> images(passed.data(), rows);
-    if ((groups || counts_only) && filter.has_expressions())
-      is_undecided |= std::ranges::any_of(images, [&](Bytes image) { return filter.is_undecided(image); });
+    if (groups || counts_only) is_undecided |= filter.is_undecided(images);
     if (groups) {
       groups->add(images);
       is_undecided |= groups->is_undecided();

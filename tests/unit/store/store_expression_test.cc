@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "base/prng.h"
 #include "store/computed_patch.h"
 #include "store/filter.h"
 #include "store/groups.h"
@@ -41,6 +42,40 @@ TEST_CASE_METHOD(Prices, "expression: an overflow passes a filter and its negati
   CHECK(passes(Value::of_int(INT64_MAX)) == std::pair(true, true));
   CHECK(filter->tests(shape, 2));
   CHECK_FALSE(filter->tests(shape, 0));
+}
+
+TEST_CASE_METHOD(Prices, "expression: many rows at once give what each gives alone") {
+  Prng random(7);
+  const auto number = [&] {
+    constexpr std::int64_t kNumbers[] = {0, 1, -1, 2, 999, -999, 86'400'000'000, INT64_MAX, INT64_MIN};
+    return kNumbers[random.below(std::size(kNumbers))];
+  };
+  const auto draw = [&](const auto& self, int depth) -> std::string {
+    const auto op = static_cast<Operator>(
+        random.between(std::to_underlying(Operator::is_null), std::to_underlying(Operator::choose)));
+    if (depth == 0 && random.chance(0.7)) return expression::column(static_cast<std::uint16_t>(random.below(3)));
+    if (depth == 0) return random.chance(0.9) ? expression::constant(number()) : expression::apply(Operator::null);
+    if (op >= Operator::year && op <= Operator::midnight) return expression::apply(op, {expression::column(2)});
+    std::string operands = self(self, depth - 1);
+    if (op >= Operator::add) operands += self(self, depth - 1);
+    if (op == Operator::choose) operands += self(self, depth - 1);
+    return expression::apply(op, {operands});
+  };
+  std::vector<std::string> rows(300);
+  for (std::string& image : rows)
+    image = row(random.chance(0.2) ? Value::null() : Value::of_int(number()), number() % 1000);
+  for (int round = 0; round < 300; round++) {
+    FilterWriter writer;
+    writer.expression(draw(draw, round % 4)).compare(2, Compare::lt, Value::of_int(1)).op_or();
+    if (round % 3 == 0) writer.op_not();
+    writer.expression(draw(draw, 1)).op_and();
+    const auto filter = Filter::parse(writer.view(), shape);
+    REQUIRE(filter);
+    std::vector<Bytes> selected(rows.begin(), rows.end()), expected;
+    std::ranges::copy_if(selected, std::back_inserter(expected), [&](Bytes image) { return filter->matches(image); });
+    selected.resize(filter->select(selected));
+    REQUIRE(selected == expected);
+  }
 }
 
 TEST_CASE_METHOD(Prices, "expression: groups sum it, and say when it is undecided") {
