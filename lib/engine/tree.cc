@@ -451,10 +451,10 @@ std::size_t Tree::count_values(std::size_t columns, std::size_t most_values) con
 }
 
 std::vector<double> Tree::variety(std::uint64_t seed) const {
-  constexpr std::size_t kValuesCounted = 32, kPlaces = 100;
+  constexpr std::size_t kValuesCounted = 32, kPlaces = 100, kTellingPairs = 15;
   std::vector<double> of(order_->columns(), 1);
   std::vector<std::size_t> different(of.size());
-  std::size_t pairs = 0;
+  std::vector<RowRef> drawn;
   work::add(2 * (kPlaces + kValuesCounted * of.size()));
   const auto draw = [&](std::uint32_t below) {
     seed = seed * 6364136223846793005u + 1442695040888963407u;
@@ -468,13 +468,30 @@ std::vector<double> Tree::variety(std::uint64_t seed) const {
     const Entry* e = in.entries() + draw(in.count() - 1);
     const std::size_t equal = order_->equal_columns(image_of(e[0].row), image_of(e[1].row));
     for (std::size_t c = equal; c < of.size(); c++) different[c]++;
-    pairs++;
+    drawn.push_back(e->row);
   }
+  // The mean of 1 / n, for the n rows that share a drawn row's value. It serves where few neighbours differ.
+  const auto by_runs = [&](std::size_t columns) {
+    constexpr std::size_t kRuns = 16, kRunRowsMax = 2048;
+    const auto starts = std::span(drawn).first(std::min(drawn.size(), kRuns));
+    double sum = 0;
+    SortBuffer buffer;
+    std::vector<RowRef> run;
+    for (const RowRef start : starts) {
+      const Bytes value = order_->beginning(image_of(start), columns, buffer);
+      run.clear();
+      range({value, false}, {value, true}, false, kRunRowsMax, run);
+      work::add(2 + run.size() / 64);
+      if (!run.empty() && run.size() < kRunRowsMax) sum += 1 / static_cast<double>(run.size());
+    }
+    return sum / static_cast<double>(starts.size());
+  };
   for (std::size_t c = 0; c < of.size() && rows_ != 0; c++) {
     const std::size_t values = count_values(c + 1, kValuesCounted);
     of[c] = static_cast<double>(values) / static_cast<double>(rows_);
-    if (values < kValuesCounted || pairs == 0) continue;
-    of[c] = std::max(of[c], static_cast<double>(different[c]) / static_cast<double>(pairs));
+    if (values < kValuesCounted || drawn.empty()) continue;
+    const double by_pairs = static_cast<double>(different[c]) / static_cast<double>(drawn.size());
+    of[c] = std::max(of[c], different[c] >= kTellingPairs ? by_pairs : by_runs(c + 1));
   }
   return of;
 }

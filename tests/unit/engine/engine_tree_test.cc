@@ -261,6 +261,12 @@ TEST_CASE("the variety of few values is exact, of many an estimate") {
   CHECK(variety[1] < 0.5);
 }
 
+TEST_CASE("the variety of values with hundreds of rows each is near the truth") {
+  Modelled m({{1, false}});
+  for (int i = 0; i < 30000; i++) m.insert(Value::of_int(i % 100), Value::of_bytes("same"));
+  for (std::uint64_t seed = 1; seed <= 20; seed++) CHECK(m.tree.variety(seed)[0] == Approx(100.0 / 30000).epsilon(0.1));
+}
+
 namespace {
 
 // The rows of a fragment against those of its indexes.
