@@ -1,6 +1,7 @@
 // Joins and subqueries that ask a table again and again: the right rows, with few questions to the cluster.
+#include <sqlite3.h>
+
 #include <catch2/catch.hpp>
-#include <ctime>
 
 #include "unit/sql/sql_world.h"
 
@@ -11,6 +12,24 @@ namespace {
 std::string series(int n) {
   return "WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < " + std::to_string(n) + ") ";
 }
+
+// While it exists, new sessions have a function visit(x), which is true and counts its calls.
+class Visits {
+ public:
+  Visits() { sqlite3_auto_extension(reinterpret_cast<void (*)()>(add_function)); }
+  ~Visits() { sqlite3_cancel_auto_extension(reinterpret_cast<void (*)()>(add_function)); }
+  static int take() { return std::exchange(count_, 0); }
+
+ private:
+  static void visit(sqlite3_context* call, int, sqlite3_value**) {
+    count_++;
+    sqlite3_result_int(call, 1);
+  }
+  static int add_function(sqlite3* db, char**, const sqlite3_api_routines*) {
+    return sqlite3_create_function(db, "visit", 1, SQLITE_UTF8, nullptr, visit, nullptr, nullptr);
+  }
+  static inline int count_ = 0;
+};
 
 }  // namespace
 
@@ -32,14 +51,16 @@ TEST_CASE("a join by key asks the cluster a few times, not once a row") {
 }
 
 TEST_CASE("a join on binary values does not walk the table for each row") {
+  const Visits visits;
   tests::SqlWorld w;
   const std::string type = GENERATE("BINARY(8)", "VARBINARY(8)");
   w.sql("CREATE TABLE t (k " + type + " PRIMARY KEY, other " + type + ")");
   w.sql(series(3000) + "INSERT INTO t SELECT CAST(10000000 + i AS BLOB), CAST(10003001 - i AS BLOB) FROM c");
   for (const std::string on : {"y.k = x.other", "y.other = x.k"}) {
-    const auto cost = std::clock();
-    CHECK(w.sql("SELECT count(y.k) FROM t x LEFT JOIN t y ON " + on) == "3000\n");
-    CHECK(std::clock() - cost < CLOCKS_PER_SEC / 3);
+    CHECK(w.sql("SELECT count(y.k) FROM t x LEFT JOIN t y ON visit(x.k || y.k) AND " + on) == "3000\n");
+    const int pairs = Visits::take();
+    CHECK(pairs >= 3000);
+    CHECK(pairs < 3000 * 100);
   }
 }
 
