@@ -4,6 +4,7 @@
 #include <set>
 
 #include "meta/disruption.h"
+#include "wire/absent_keys.h"
 #include "wire/operation_list.h"
 #include "wire/range_lock.h"
 #include "wire/short_rows.h"
@@ -51,7 +52,7 @@ void put_repeat(Writer& to, Listed op, bool only_locks) {
     op.payload = range;
     op.head.flags = wire::kRange;
   } else if (!writes_row(op.head)) {
-    op.head.flags &= wire::kAbsent | wire::kShortRow;
+    op.head.flags &= wire::kAbsent | wire::kSharedIfAbsent | wire::kShortRow;
     op.payload = {};
   } else if (only_locks) {
     op.head.kind = wire::Op::read_exclusive;

@@ -7,6 +7,7 @@
 #include "client/retry.h"
 #include "handler/transaction.h"
 #include "handler/write_buffer.h"
+#include "wire/absent_keys.h"
 #include "wire/short_rows.h"
 
 namespace ndb::handler {
@@ -43,6 +44,11 @@ Result<bool> LockSet::may_lock(const client::Table& table) {
 Failure LockSet::flush_for_locks() { return buffer_ != nullptr ? buffer_->flush_for_locks() : x_.writes().flush(); }
 
 bool LockSet::can_try_locks() const { return x_.options().lock_wait.has_value(); }
+
+bool LockSet::shares_absent_keys(Locking locking) const {
+  if (!locking.shares_absent_keys || locking.absent_keys || !x_.locks_ranges()) return false;
+  return x_.cluster().catalog()->feature_level >= wire::kLevelWithSharedAbsence;
+}
 
 Failure LockSet::collect_locks(const client::Table& table, std::span<const Bytes> keys, Locking locking) {
   x_.begin();
@@ -143,8 +149,10 @@ Failure LockSet::lock_together(std::span<const Key> keys, Locking locking,
   if (Failure f = x_.writes().has_deferred() ? x_.client().await() : x_.client().execute()) return f;
   if (Failure f = name_anchor(keys.front())) return f;
 
-  const auto flags =
-      static_cast<std::uint8_t>(x_.client().flags_of_lock(locking.wait) | (locking.absent_keys ? wire::kAbsent : 0));
+  const bool shares_absent = shares_absent_keys(locking);
+  std::uint8_t flags = x_.client().flags_of_lock(locking.wait);
+  if (locking.absent_keys) flags |= wire::kAbsent;
+  if (shares_absent) flags |= wire::kSharedIfAbsent;
   bool refused = false;
   std::vector<Key> behind_refusal;  // the owner may go on to wait for the refused key, and must not hold these then
   // INSERT IGNORE relies on the duplicates and parents that its probe shares, and no cursor reads them.
@@ -154,11 +162,12 @@ Failure LockSet::lock_together(std::span<const Key> keys, Locking locking,
   const auto take = [&](std::size_t i, Error e, Bytes image) {
     if (e == Error::lock_timeout && locking.wait == client::Wait::refuse) refused = true;
     if (e != Error::ok && e != Error::no_such_row) return;
+    locking.lock = shares_absent && e == Error::no_such_row ? client::Lock::shared : keys[i].lock;
     if (refused) {
-      if (e == Error::ok || (flags & wire::kAbsent) != 0) behind_refusal.push_back(keys[i]);
+      if (e == Error::ok || (flags & wire::kAbsent) != 0)
+        behind_refusal.push_back({keys[i].table, keys[i].bytes, locking.lock});
       return;
     }
-    locking.lock = keys[i].lock;
     note_lock(*keys[i].table, keys[i].bytes, image, locking);
     if (checks_shared && keys[i].lock == client::Lock::shared) shared.emplace_back(keys[i], image);
     each(i, image);

@@ -70,6 +70,7 @@ class LockSet {
                                                    std::span<const client::RangeOptions> ranges);
   // Whether a refused lock leaves the transaction open, and without any lock behind that one.
   bool can_try_locks() const;
+  bool shares_absent_keys(Locking locking) const;  // lock() then takes only a shared lock on a key without a row
   void note_lock(const client::Table& table, Bytes key, Bytes image, Locking locking);  // no image: it has no row
   // Unless the transaction locks_ranges(), it can only rely on the absence of a row, and must not overwrite it.
   void rely_on_absence(const client::Table& table, Bytes key);

@@ -53,11 +53,13 @@ Result<FoundRows> lock_unique_keys(Transaction& x, const client::Table& table, s
   if (answered == places.size()) return found;
 
   // The owner will wait for the refused row, and must not hold the later index rows then.
+  const client::Lock lock_of_absent_key = x.locks().shares_absent_keys(locking) ? client::Lock::shared : locking.lock;
   std::vector<LockSet::Key> too_early;
   for (std::size_t place = places[answered]; place < keys.size(); place++) {
     const client::Lookups::Rows index_row = std::exchange((*found)[place], std::nullopt);
     if (!index_row) continue;
-    if (!index_row->empty() || x.locks_ranges()) too_early.push_back({&hidden, keys[place], locking.lock});
+    const client::Lock lock = index_row->empty() ? lock_of_absent_key : locking.lock;
+    if (!index_row->empty() || x.locks_ranges()) too_early.push_back({&hidden, keys[place], lock});
   }
   if (Failure f = x.locks().unlock(too_early)) return f;
   return found;

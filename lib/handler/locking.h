@@ -22,7 +22,8 @@ struct Locking {
   bool provisional = false;     // its owner reports the rows that it uses (provisional_locks.h)
   // Where no range is locked: a scan first waits for the transactions that have put rows into its way, as in InnoDB.
   bool awaits_writers = false;
-  bool ignores_snapshot = false;  // a row that has changed since the snapshot is no conflict (snapshot_conflicts.h)
+  bool shares_absent_keys = false;  // its owner updates or deletes, so a key without a row needs no exclusive lock
+  bool ignores_snapshot = false;    // a row that has changed since the snapshot is no conflict (snapshot_conflicts.h)
 };
 
 inline constexpr std::uint32_t kLockedTogether = 256;  // a good batch for an owner that reads all rows

@@ -89,8 +89,17 @@ Result<bool> RowSource::take_one(Bytes fetched) {
   return !one_.empty();
 }
 
+// Null: the transaction does not remember a sufficient lock on the key. Empty: it has no row.
+const std::string* RowSource::recalled(const client::Table& table, Bytes key) const {
+  if (!locking_.recalls) return nullptr;
+  const std::string* held = x_.locks().held(table, key, locking_.lock);
+  if (held != nullptr || !locking_.shares_absent_keys) return held;
+  held = x_.locks().held(table, key, client::Lock::shared);
+  return held != nullptr && held->empty() ? held : nullptr;
+}
+
 Result<bool> RowSource::lock_one(Bytes key) {
-  const std::string* held = locking_.recalls ? x_.locks().held(table_, key, locking_.lock) : nullptr;
+  const std::string* held = recalled(table_, key);
   one_ = held != nullptr ? Bytes(*held) : Bytes();
   const LockSet::Key wanted{&table_, key, locking_.lock};
   if (Failure f = held != nullptr ? Failure{} : x_.locks().lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) {
@@ -138,7 +147,15 @@ Result<bool> RowSource::lock_unique(std::size_t index, client::Values values) {
   const client::Table& hidden = table_.unique()[index];
   Writer index_key, key;
   if (const Error e = encode_unique_key(table_, index, values, index_key); e != Error::ok) return e;
-  if (const std::string* held = locking_.recalls ? x_.locks().held(hidden, index_key.view(), locking_.lock) : nullptr) {
+  const std::string* held = recalled(hidden, index_key.view());
+  std::string index_row;
+  if (held == nullptr && locking_.wait == client::Wait::wait && x_.locks().shares_absent_keys(locking_)) {
+    const LockSet::Key wanted{&hidden, index_key.view(), locking_.lock};
+    if (Failure f = x_.locks().lock({&wanted, 1}, locking_, [&](std::size_t, Bytes image) { index_row = image; }))
+      return f;
+    held = &index_row;
+  }
+  if (held != nullptr) {
     if (held->empty()) return false;
     if (const Error e = key_in(table_, index, *held, &key); e != Error::ok) return e;
     return x_.writes().own(table_.id(), key.view()) != nullptr ? Result<bool>(false) : lock_one(key.view());

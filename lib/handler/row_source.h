@@ -113,6 +113,7 @@ class RowSource {
   bool locks_rows() const { return locks() && (!pieces_ || !x_.locks_ranges()); }
   Result<bool> read_alone(const std::function<Result<bool>()>& settled, const std::function<Result<bool>()>& in_moment);
   Result<bool> take_one(Bytes fetched);
+  const std::string* recalled(const client::Table& table, Bytes key) const;
   Result<bool> lock_one(Bytes key);
   Result<bool> lock_unique(std::size_t index, client::Values values);
   std::size_t next_lock_batch() const;

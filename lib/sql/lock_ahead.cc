@@ -35,7 +35,8 @@ Failure LockAhead::lock_next(const Cursor& c, const std::vector<Condition>& all)
   std::vector<Bytes> keys;
   keys.reserve(rows_.size());
   for (const Row& row : rows_) keys.emplace_back(row.key);
-  Failure f = c.table.state->transaction.locks().lock(table, keys, {client::Lock::exclusive},
+  const handler::Locking locking{.lock = client::Lock::exclusive, .shares_absent_keys = c.table.written};
+  Failure f = c.table.state->transaction.locks().lock(table, keys, locking,
                                                       [&](std::size_t i, Bytes image) { rows_[i].image = image; });
   if (f) rows_.clear();
   return f;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "handler/locked_lookups.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
 #include "sql/plan_estimates.h"
@@ -49,6 +50,20 @@ Result<bool> LookAhead::start(const std::vector<Condition>& all, bool sorted) {
   return true;
 }
 
+Result<bool> LookAhead::start_locked(const std::vector<Condition>& all, bool sorted, handler::Locking locking) {
+  copy_ = nullptr;
+  if (cursor_.passes || !find_place(all)) return false;
+  find_sources();
+  const handler::LookupCache::Rows* rows = place_->cache.use(key_);
+  if (rows == nullptr) {
+    if (Failure f = fetch(locking)) return f;
+    rows = place_->cache.use(key_);
+  }
+  if (rows == nullptr || !*rows) return false;
+  if (Failure f = start_at(**rows, all, sorted)) return f;
+  return true;
+}
+
 // The cache of this place in the statement, and the key in it. False: the cursor looks for no single key.
 bool LookAhead::find_place(const std::vector<Condition>& all) {
   const VirtualTable& t = cursor_.table;
@@ -56,7 +71,8 @@ bool LookAhead::find_place(const std::vector<Condition>& all) {
   place_ = nullptr;
   if ((!cursor_.passes && s.cursors.size() == 1) || !lookup_of(t, cursor_.plan, all, &lookup_)) return false;
   auto place = s.lookups.find(cursor_.plan_text);
-  const bool is_new = place == s.lookups.end();
+  const bool locks = cursor_.rows.locks();
+  const bool is_new = place == s.lookups.end() || place->second.locks != locks;
   std::string filter;
   if ((is_new || !place->second.filter_varies) && all.size() > lookup_.conditions.size()) {
     std::vector<Condition> others = all;
@@ -65,10 +81,11 @@ bool LookAhead::find_place(const std::vector<Condition>& all) {
   }
   // The rows of a batch pass one filter. If the other conditions change from key to key, SQLite alone tests them.
   if (is_new || filter != place->second.cache.lookups().access().filter) {
-    const client::Access access{lookup_.way, lookup_.index, is_new ? filter : "",
-                                columns_in(t.table, used_columns(cursor_.plan_text))};
+    client::Access access{lookup_.way, lookup_.index, is_new ? filter : ""};
+    access.uses_directory = !locks;
+    if (!locks) access.columns = columns_in(t.table, used_columns(cursor_.plan_text));
     const std::size_t batch = listed_part() >= 0 ? kFirstKeysOfList : kFirstKeysOfJoin;
-    LookupPlace fresh{{{*s.cluster, t.table, access}, batch}, !is_new};
+    LookupPlace fresh{{{*s.cluster, t.table, access}, batch}, locks, !is_new};
     place = s.lookups.insert_or_assign(cursor_.plan_text, std::move(fresh)).first;
   }
   if (place->second.cache.lookups().encode(lookup_.values, &key_)) place_ = &place->second;
@@ -144,7 +161,7 @@ bool LookAhead::next_rows(const EachRow& each) const {
   const meta::Table& definition = cursor_.table.table.definition();
   std::string key;
   return next_keys([&](client::Values values) {
-    if (copy_->complete()) {
+    if (copy_ != nullptr && copy_->complete()) {
       key.clear();
       for (std::size_t i = 0; i < values.size(); i++) {
         if (values[i].is_null() || !append_stored(definition.columns[lookup_.columns[i]], values[i], &key)) return true;
@@ -176,7 +193,7 @@ Failure LookAhead::consider_copy() {
 }
 
 // The present key and the next ones; nothing if there are no next ones.
-Failure LookAhead::fetch() {
+Failure LookAhead::fetch(handler::Locking locking) {
   if (outer() == nullptr && listed_part() < 0) return {};
   handler::LookupCache& cache = place_->cache;
   const std::size_t wanted = cache.begin_batch();
@@ -188,7 +205,13 @@ Failure LookAhead::fetch() {
     if (cache.lookups().encode(values, &key) && cache.add(key)) added++;
     return added < wanted && seen < kSeenForNewKey * wanted;
   });
-  return seen == 0 ? Failure{} : cache.fetch(cursor_.table.state->transaction.read_view().committed());
+  if (seen == 0) return {};
+  handler::Transaction& x = cursor_.table.state->transaction;
+  if (locking.lock == client::Lock::none) return cache.fetch(x.read_view().committed());
+  locking.wait = client::Wait::refuse;
+  return cache.fetch([&](std::span<const std::string> keys) {
+    return handler::lock_and_look_up(x, cursor_.table.table, cache.lookups(), keys, locking);
+  });
 }
 
 bool LookAhead::start_in_copy(const std::vector<Condition>& all) {

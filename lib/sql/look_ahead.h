@@ -10,6 +10,7 @@
 #pragma once
 #include <functional>
 
+#include "handler/locking.h"
 #include "sql/plan.h"
 
 namespace ndb::sql {
@@ -21,6 +22,9 @@ class LookAhead {
   // Positions the cursor on rows in memory. False: it has to ask the data nodes itself.
   // REQUIRES: it takes no locks, the transaction has not changed the table, and no other statement runs.
   Result<bool> start(const std::vector<Condition>& all, bool sorted);
+  // The same for a cursor that locks. It locks the rows of the next keys, too, as far as it need not wait for them.
+  // REQUIRES: the statement writes, the transaction locks ranges and has not changed the table, and no write waits.
+  Result<bool> start_locked(const std::vector<Condition>& all, bool sorted, handler::Locking locking);
   void forget() { place_ = nullptr; }  // the cursor starts without it
 
  private:
@@ -35,15 +39,15 @@ class LookAhead {
   bool next_keys(const EachKey& each) const;
   bool next_rows(const EachRow& each) const;
   Failure consider_copy();
-  Failure fetch();
+  Failure fetch(handler::Locking locking = {});
   bool start_in_copy(const std::vector<Condition>& all);
   Failure start_at(Bytes rows, const std::vector<Condition>& all, bool sorted);
 
   Cursor& cursor_;
   Lookup lookup_;
-  std::string key_;               // its values, encoded
-  LookupPlace* place_ = nullptr;  // null: the cursor's rows are not those of a key
-  handler::TableCopy* copy_ = nullptr;
+  std::string key_;                     // its values, encoded
+  LookupPlace* place_ = nullptr;        // null: the cursor's rows are not those of a key
+  handler::TableCopy* copy_ = nullptr;  // null: the cursor locks
   const Cursor* outer_ = nullptr;
   std::uint64_t outer_started_ = 0, started_ = 0;  // when the sources were found
   std::vector<int> sources_;                       // for each value, a column of outer_; -1 = it stays the same

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <new>
 
+#include "handler/write_effects.h"
 #include "meta/declared.h"
 #include "sql/convert.h"
 #include "sql/cursor.h"
@@ -38,7 +39,8 @@ handler::Locking locking_of(const Cursor& c) {
           .batch = handler::kLockedTogether,
           .reads_all = writes && t.state->lone_statement,
           .to_end = writes && t.state->lone_statement,
-          .alone = c.is_alone};
+          .alone = c.is_alone,
+          .shares_absent_keys = writes};
 }
 
 int failed(VirtualTable& t, Failure f) {
@@ -205,6 +207,11 @@ std::vector<std::uint16_t> scanned_columns(const Cursor& c) {
   return columns_in(c.table.table, c.rows.locks() && finds_rows_to_update(c.plan_text) ? 0 : used_columns(c.plan_text));
 }
 
+// A statement that writes cannot pause, so its locks last. A write that waits could still cascade to the rows.
+bool may_lock_next_keys(const Session::State& s) {
+  return !s.reading_only && s.lone_statement && s.transaction.locks_ranges() && !s.transaction.writes().has_collected();
+}
+
 // Positions the cursor on the first row that may pass the conditions.
 Failure start(Cursor& c, const std::vector<Condition>& all) {
   VirtualTable& t = table_of(c.pVtab);
@@ -223,6 +230,10 @@ Failure start(Cursor& c, const std::vector<Condition>& all) {
   const bool sorted = plan >= kRange && ((plan - kRange) & 2) != 0;
   if (!c.rows.locks() && !changed && t.state->lone_statement) {
     if (const Result<bool> started = c.look_ahead.start(all, sorted); !started || *started) return started.failure();
+  }
+  if (c.rows.locks() && !changed && may_lock_next_keys(*t.state)) {
+    const Result<bool> started = c.look_ahead.start_locked(all, sorted, locking_of(c));
+    if (!started || *started) return started.failure();
   }
   if (plan >= kRange) {
     auto [options, loose] = range_of(t, plan, all);
@@ -338,6 +349,12 @@ int column(sqlite3_vtab_cursor* cursor, sqlite3_context* ctx, int i) {
   return SQLITE_OK;
 }
 
+// Within a transaction, its old image tells whether an update can wait for the next one.
+bool needs_old_rows(const VirtualTable& t) {
+  if (has_stamps(t.table)) return true;
+  return !t.state->reading_only && sqlite3_get_autocommit(t.state->db) == 0 && t.table.definition().has_rules();
+}
+
 int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   auto& c = *static_cast<Cursor*>(cursor);
   VirtualTable& t = table_of(c.pVtab);
@@ -355,7 +372,7 @@ int rowid(sqlite3_vtab_cursor* cursor, sqlite3_int64* number) {
   }
   if (t.written) t.writer->will_change(c.rows.image());
   if (t.written && !t.state->reading_only) t.rows_to_change++;
-  if (store::KeyBuffer buffer; t.written && has_stamps(t.table))
+  if (store::KeyBuffer buffer; t.written && needs_old_rows(t))
     t.state->unread[{t.table.id(), std::string(t.table.shape().key_of(c.rows.image(), buffer))}] = c.rows.image();
   return SQLITE_OK;
 }
@@ -374,17 +391,29 @@ handler::WriteOptions write_options(const VirtualTable& t) {
 // refuse these changes, they are sent together, at the latest with that of the last row.
 bool waits_for_next_row(const VirtualTable& t) {
   const Session::State& s = *t.state;
-  return t.rows_to_change > 0 && sqlite3_vtab_on_conflict(s.db) == SQLITE_ABORT && is_named(t) &&
-         !handler::newest(t.table, *s.cluster->catalog()).has_rules();
+  return t.rows_to_change > 0 && sqlite3_vtab_on_conflict(s.db) == SQLITE_ABORT && is_named(t);
 }
 
-// `in_place`: it updates or removes a row that the statement has locked, and no other one.
+bool has_rules(const VirtualTable& t) { return handler::newest(t.table, *t.state->cluster->catalog()).has_rules(); }
+
+// Of an update that keeps the key of a row that the statement has locked.
+handler::UpdateEffect effect_of(VirtualTable& t, const std::string& key, Bytes after) {
+  Session::State& s = *t.state;
+  if (t.resolves || sqlite3_get_autocommit(s.db) != 0 || !t.table.definition().has_rules())
+    return {has_rules(t) ? handler::Effect::unknown : handler::Effect::none};
+  const auto before = s.unread.find({t.table.id(), key});
+  const handler::OwnRows::Row* own = s.transaction.writes().own(t.table.id(), key);
+  if (before == s.unread.end() || (own != nullptr && *own != before->second)) return {handler::Effect::unknown};
+  return handler::effect_of_update(s.transaction, t.table, before->second, after);
+}
+
+// `is_certain`: no rule can refuse it, and it changes no other row of a user.
 template <class Write>
-Result<bool> write_row(VirtualTable& t, bool in_place, Write write) {
+Result<bool> write_row(VirtualTable& t, bool is_certain, Write write) {
   handler::Transaction& x = t.state->transaction;
   handler::WriteOptions options = write_options(t);
   if (options.collects) return write(options);
-  options.collects = in_place && waits_for_next_row(t);
+  options.collects = is_certain && waits_for_next_row(t);
   if (Failure f = options.collects ? Failure{} : x.writes().flush()) return f;
   return write(options);
 }
@@ -415,8 +444,13 @@ Result<bool> put(VirtualTable& t, const std::string* old_key, sqlite3_value** ar
     if (Failure f = check_replaced_row(t, image.view())) return f;
   }
   if (store::KeyBuffer buffer; old_key != nullptr) {
-    return write_row(t, t.table.shape().key_of(image.view(), buffer) == *old_key,
-                     [&](const auto& options) { return t.writer->update(*old_key, image.view(), options); });
+    const bool keeps_key = t.table.shape().key_of(image.view(), buffer) == *old_key;
+    handler::UpdateEffect update{handler::Effect::unknown};
+    if (keeps_key) update = effect_of(t, *old_key, image.view());
+    return write_row(t, update.effect <= handler::Effect::hidden, [&](handler::WriteOptions options) {
+      options.patch = update.patch;
+      return t.writer->update(*old_key, image.view(), options);
+    });
   }
   *inserted = RowNumbers().of(t.table, image.view());
   for (std::uint16_t c = 0; c < t.table.shape().columns(); c++) {
@@ -443,7 +477,8 @@ int update(sqlite3_vtab* v, int argc, sqlite3_value** argv, sqlite3_int64* inser
   if (had && t.rows_to_change > 0) t.rows_to_change--;
   Result<bool> done = true;
   if (argc == 1) {
-    done = write_row(t, true, [&](const auto& options) {
+    s.unread.erase({t.table.id(), old_key});
+    done = write_row(t, !has_rules(t), [&](const auto& options) {
       const Failure f = t.writer->remove(old_key, options);
       return f ? Result<bool>(f) : true;
     });

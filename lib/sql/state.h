@@ -38,6 +38,7 @@ class RowNumbers {
 // A place in the running statement at which a cursor looks rows up (look_ahead.h).
 struct LookupPlace {
   handler::LookupCache cache;
+  bool locks = false;
   bool filter_varies = false;
   unsigned misses = 0;
 };
@@ -124,7 +125,7 @@ struct Session::State {
   std::map<std::pair<TableId, std::uint64_t>, handler::TableCopy> copies;  // the same; also by their columns
   std::map<const char*, LookupPlace> lookups;                              // the same; by the texts of their plans
   std::map<TableId, Statistics> statistics;
-  // Rows that an UPDATE is about to change, if it leaves long values of theirs unread.
+  // Rows that an UPDATE is about to change, if it leaves long values of theirs unread or needs their old values.
   std::map<std::pair<TableId, std::string>, std::string> unread;
   std::shared_ptr<info::Management> management;  // for ndbinfo; may be null
   std::set<std::string> warnings;                // of its tables, in the present statement

@@ -36,6 +36,43 @@ TEST_CASE("workers of a queue take a job each, and lock no other") {
   CHECK(w.unlocked() == "1 2 3 5 ");
 }
 
+TEST_CASE_METHOD(Jobs, "writes that find no row for a key hold up only its insert, also after a failover") {
+  const std::string write = GENERATE("DELETE FROM jobs", "UPDATE jobs SET cost = 0");
+  const std::string statement = "BEGIN; " + write + GENERATE(" WHERE id = 9", " WHERE u = 19", " WHERE id IN (8, 9)");
+  REQUIRE(a(statement) == "");
+  REQUIRE(b(statement) == "");
+  if (GENERATE(false, true)) {
+    for (const std::size_t node : {0uz, 2uz}) run.world.kill(run.cluster.data()[node], false);
+    REQUIRE(a("SELECT state FROM jobs WHERE id = 1") == "done ");
+    REQUIRE(b("SELECT state FROM jobs WHERE id = 2") == "new ");
+  }
+  const std::string insert = "INSERT INTO jobs VALUES (9, 'new', 19, 0)";
+  for (Application* holder : {&a, &b}) {
+    c(insert);
+    CHECK(c.failure.error == Error::lock_wait_timeout);
+    CHECK((*holder)("COMMIT") == "");
+  }
+  CHECK(c(insert) == "");
+}
+
+TEST_CASE_METHOD(Jobs, "a statement that writes takes few requests for its subquery's locks and for harmless updates") {
+  REQUIRE(a("CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, n INT); CREATE TABLE s (id INT PRIMARY KEY, k INT, "
+            "INDEX (k));"
+            "WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 600) INSERT INTO t SELECT i, i, "
+            "0 FROM c;"
+            "INSERT INTO s SELECT 2 * id, 3 * id FROM t") == "");
+  const auto [statement, sums] = GENERATE(table<std::string, std::string>({
+      {"UPDATE t SET n = (SELECT k FROM s WHERE s.id = t.id)", "600 135450 "},
+      {"UPDATE t SET n = (SELECT count(*) FROM s WHERE k = t.id)", "600 200 "},
+      {"BEGIN; UPDATE t SET n = id; COMMIT", "600 180300 "},
+      {"DELETE FROM t WHERE NOT EXISTS (SELECT 1 FROM s WHERE k = t.u)", "200 0 "},
+  }));
+  const std::uint64_t sent = a.cluster->counts().sent;
+  REQUIRE(a(statement) == "");
+  CHECK(a.cluster->counts().sent - sent < 60);
+  CHECK(b("SELECT count(*), sum(n) FROM t") == sums);
+}
+
 TEST_CASE_METHOD(Jobs, "without range locks, a query locks the rows of its result, whatever its order and its limit") {
   REQUIRE(a("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED").empty());
   const auto [query, result, rest] = GENERATE(table<std::string, std::string, std::string>({

@@ -10,6 +10,7 @@
 #include "txn/locks/lock_history.h"
 #include "txn/reads/closed_epochs.h"
 #include "txn/reads/sent_rows.h"
+#include "wire/absent_keys.h"
 #include "wire/short_rows.h"
 
 namespace ndb::txn {
@@ -372,7 +373,8 @@ Progress Operations::read(std::uint32_t id, const Operation& op, Bytes key) {
   const store::RowRef ref = branch.replica->rows.find(key, op.hash);
   if (ref == 0) {
     const bool locks_key = (op.flags & wire::kAbsent) != 0 && op.kind != Op::read;
-    return !locks_key || ranges_.lock_key(id, key, mode_of(op)) ? found(branch, {}) : blocked(id, op);
+    const LockMode mode = (op.flags & wire::kSharedIfAbsent) != 0 ? LockMode::shared : mode_of(op);
+    return !locks_key || ranges_.lock_key(id, key, mode) ? found(branch, {}) : blocked(id, op);
   }
   const store::Row* row = branch.replica->rows.row(ref);
   if (op.kind == Op::read) {
