@@ -43,6 +43,13 @@ Result<std::uint64_t> Counter::change(CounterChange change) {
   }
 }
 
+void Counter::give_back(std::uint64_t first, std::uint64_t end) {
+  Writer body;
+  body.u32(table_.side().id());
+  body.put(CounterChange{.least = first, .most = end, .flags = CounterChange::kGivesBack});
+  (void)call_once(body.view());
+}
+
 Result<std::uint64_t> Counter::peek() {
   Retry retry = counter_retry(cluster_);
   const auto reply = call({.flags = CounterChange::kPeek}, retry);

@@ -21,6 +21,8 @@ class Counter {
 
   // Returns where the counter stood before. A change that fails may still have used up its numbers.
   Result<std::uint64_t> change(wire::CounterChange change);
+  // The last numbers of its last change. It tries once, and leaves a gap if that fails or another change has followed.
+  void give_back(std::uint64_t first, std::uint64_t end);
   Result<std::uint64_t> peek();
   Result<std::uint64_t> after_rows();  // one more than the highest number in the column
 

@@ -107,6 +107,14 @@ Result<std::uint64_t> Numbers::take(wire::CounterChange change, std::uint64_t bl
   return change.first(std::exchange(n.next, change.after(n.next)));
 }
 
+// The counter may return below these numbers, so the client does not note that it has passed them.
+Result<std::uint64_t> Numbers::borrow(wire::CounterChange change) {
+  change.least = std::max(+change.least, first_number(*cluster_.catalog()));
+  change.flags |= wire::CounterChange::kAhead;
+  const Result<std::uint64_t> before = counter_.change(change);
+  return before ? change.first(*before) : before;
+}
+
 Failure Numbers::raise(std::uint64_t least, std::uint64_t most) {
   {
     detail::BlockLock lock(*cluster_.core_, table_.side().id());

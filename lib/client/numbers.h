@@ -22,6 +22,8 @@ class Numbers {
   // For whole statements. Returns the first of the numbers. `block`: take at least so many from the counter, and keep
   // the rest. With 1, numbers ascend across clients.
   Result<std::uint64_t> take(wire::CounterChange change, std::uint64_t block);
+  // The same without a block, for a caller that may give numbers back (borrowed_numbers.h).
+  Result<std::uint64_t> borrow(wire::CounterChange change);
   // No number below `least` is generated from now on, except from the blocks of other clients.
   Failure raise(std::uint64_t least, std::uint64_t most);
   bool has_passed(std::uint64_t least);  // raise() will take no round trip

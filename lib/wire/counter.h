@@ -6,6 +6,8 @@
 
 namespace ndb::wire {
 
+inline constexpr std::uint8_t kLevelWithBorrowedNumbers = 13;  // CounterChange::kGivesBack
+
 constexpr std::uint64_t saturating_sum(std::uint64_t a, std::uint64_t b) { return a + std::min(b, UINT64_MAX - a); }
 
 #pragma pack(push, 1)
@@ -16,6 +18,7 @@ struct CounterChange {
     kUnlessPassed = 2,  // it takes nothing if the counter is beyond `least`
     kAhead = 4,         // more calls will follow, so the ceiling should run ahead
     kVolatile = 8,      // the answer does not wait for a durable ceiling
+    kGivesBack = 16,    // the counter returns to `least`, if the last change has taken it from there or below to `most`
   };
   std::uint64_t least = 0, count = 0;
   std::uint64_t most = UINT64_MAX;  // of the column's type; it takes nothing if the first number is higher

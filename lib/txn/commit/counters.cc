@@ -17,6 +17,13 @@ std::uint64_t Counters::Counter::next_under(const store::CounterRow& row) const 
   return std::max({next, row.holder == holder ? row.from : row.ceiling, std::uint64_t{1}});
 }
 
+// Any other change forbids it, even one that has left the counter as it was: its caller relies on where the counter is.
+void Counters::Counter::take_back(const wire::CounterChange& change) {
+  if (before == 0 || before > change.least || change.least > change.most || next != change.most) return;
+  next = change.least;
+  before = 0;
+}
+
 void Counters::on_call(const wire::Message& m, env::LinkId link) {
   const Clients::Client* client = clients_.find(link);
   if (client == nullptr) return;
@@ -43,7 +50,9 @@ void Counters::on_call(const wire::Message& m, env::LinkId link) {
     row = store::CounterRow::of(r->table.shape, image);
   }
   Counter& c = follow(table, row);
-  if (peeks) return reply(link, request, Error::ok, {c.next, row.ceiling});
+  const bool gives_back = !peeks && change.has(wire::CounterChange::kGivesBack);
+  if (gives_back) c.take_back(change);
+  if (peeks || gives_back) return reply(link, request, Error::ok, {c.next, row.ceiling});
   const wire::CounterReply result = apply(c, row, change);
   const bool waits = result.before != 0 && c.next > c.durable_ceiling && !change.has(wire::CounterChange::kVolatile);
   reply(link, request, Error::ok, result, waits ? c.epoch : 0);
@@ -86,7 +95,7 @@ Counters::Counter& Counters::follow(TableId table, const store::CounterRow& row)
     name.u64(++holders_);
     c.holder = block_hash(name.view()) | 1u;
   }
-  if (row.holder != c.holder) c.taken = c.skipped = 0;
+  if (row.holder != c.holder) c.taken = c.skipped = c.before = 0;
   c.next = c.next_under(row);
   if (c.epoch <= clients_.stored()) c.durable_ceiling = c.ceiling;
   if (row.ceiling != c.ceiling) {
@@ -108,7 +117,7 @@ wire::CounterReply Counters::apply(Counter& c, const store::CounterRow& row, con
   constexpr std::uint64_t kGrowth = 16;
   c.skipped += std::min((raised - c.next) / kGrowth, c.skipped + 1) * kGrowth;
   c.taken += (after - raised) / change.step + (raised > c.next ? 1 : 0);
-  result.before = std::exchange(c.next, after);
+  result.before = c.before = std::exchange(c.next, after);
   if (row.ceiling - after >= headroom / 2 || std::exchange(c.asked, true)) result.wanted = 0;
   return result;
 }

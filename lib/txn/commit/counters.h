@@ -25,10 +25,12 @@ class Counters {
  private:
   struct Counter {
     std::uint64_t holder = 0, next = 0;
+    std::uint64_t before = 0;              // `next` before the last change; 0 = it cannot return there
     std::uint64_t taken = 0, skipped = 0;  // under the present grant
     std::uint64_t ceiling = 0, durable_ceiling = 0;
     Epoch epoch = 0;     // `ceiling` is durable with it
     bool asked = false;  // a caller is raising `ceiling`
+    void take_back(const wire::CounterChange& change);
     std::uint64_t next_under(const store::CounterRow& row) const;
     std::uint64_t headroom(const wire::CounterChange& change) const;
   };
