@@ -101,6 +101,7 @@ class ha_ndb : public CostedHandler {
   int info(uint flags) override;
   ha_rows records_in_range(uint key, const key_range* first, const key_range* last, page_range*) override;
   ha_rows estimate_rows_upper_bound() override;
+  ha_rows all_rows() const;  // about; for a join, MariaDB's figure may be lower (selectivity.h)
   const key_map* keys_to_use_for_scanning() override;
   double scan_cost() override;
   double read_cost(uint key, uint ranges, ha_rows rows) override;

@@ -1,158 +1,30 @@
 #include "sequence.h"
 
-#include <deque>
-
-#include "connections.h"
 #include "errors.h"
 #include "guard.h"
 #include "ha_ndb.h"
 #include "meta/server_image.h"
 #include "schema_client.h"
-#include "sequence_lock.h"
-#include "sequence_state.h"
-#include "settings.h"
+#include "sequence_reserve.h"
 #include "statement.h"
-#include "write_gate.h"
 
 namespace ndb::mariadb {
 namespace {
 
-constexpr std::size_t kDrawnTogetherMax = 1024;
-constexpr std::size_t kDrawnFirst = 2;  // the value of one NEXTVAL, and the one that is installed after it
-
-// The only row of a sequence's table.
-class SequenceRow {
- public:
-  SequenceRow(client::Table table, const TABLE_SHARE& share)
-      : table_(std::move(table)), first_field_(*share.field[0]) {}
-
-  Result<SequenceState> read() const {
-    const auto cluster = connections().get();
-    std::string image;
-    const Result<bool> found = cluster ? (*cluster)->read(table_, key_, &image) : cluster.failure();
-    return found ? decoded(image) : found.failure();
+// How often the statement can draw, if that is known. MariaDB opens a sequence once for each of its NEXTVALs.
+SequenceReserve::Demand demand_of(const THD& thd, const TABLE_SHARE& sequence) {
+  LEX& statement = *thd.lex;
+  const bool inserts_one_row = has_trait(statement, kInsertsValues) && statement.many_values.elements == 1;
+  SequenceReserve::Demand demand{.is_open = statement.uses_stored_routines() || has_trait(statement, kLocksTables)};
+  for (const TABLE_LIST* t = statement.query_tables; t != nullptr; t = t->next_global) {
+    const bool is_target = inserts_one_row && t == statement.query_tables;
+    if (t->table != nullptr && t->table->s == &sequence && t->lock_type >= TL_FIRST_WRITE) demand.values++;
+    const bool is_sequence = t->table != nullptr && t->table->s->sequence != nullptr;
+    if (!is_sequence && !is_target && t->prelocking_placeholder != TABLE_LIST::PRELOCK_FK) demand.is_open = true;
   }
-
-  // In a transaction of its own, which no rollback undoes. `change` may be called again.
-  // If the row is still as `expected`, that takes one round trip instead of two.
-  Failure update(bool is_durable, const std::optional<SequenceState>& expected,
-                 const std::function<void(SequenceState&)>& change) const {
-    if (expected) {
-      SequenceState state = *expected;
-      change(state);
-      Failure failure = in_transaction(is_durable, [&](client::Transaction& x) {
-        const Failure refused = add(x, wire::Op::read_exclusive, *expected, wire::kExpected | wire::kNoWait);
-        return refused ? refused : add(x, wire::Op::write, state);
-      });
-      if (failure.error != Error::verify_failed) return failure;
-    }
-    return in_transaction(is_durable, [&](client::Transaction& x) -> Failure {
-      std::string image;
-      const Result<bool> found = x.read_key(table_, key_, &image, client::Lock::exclusive);
-      auto state = found ? decoded(image) : found.failure();
-      if (!state) return state.failure();
-      change(*state);
-      return add(x, wire::Op::write, *state);
-    });
-  }
-
-  Failure write(const SequenceState& state) const {
-    return in_transaction(true, [&](client::Transaction& x) { return add(x, wire::Op::write, state); });
-  }
-
- private:
-  static Failure in_transaction(bool is_durable, const std::function<Failure(client::Transaction&)>& work) {
-    const auto cluster = connections().get();
-    if (!cluster) return cluster.failure();
-    WriteGate::Pass pass(servers::Space::commits);
-    if (Failure failure = pass.enter(current_thd)) return failure;
-    return (*cluster)->run([&](client::Transaction& x) {
-      const Failure failure = work(x);
-      return failure ? failure : x.commit(is_durable);
-    });
-  }
-
-  Result<SequenceState> decoded(Bytes image) const {
-    if (image.empty()) return {Error::no_such_row, "the sequence was not created completely; drop it"};
-    SequenceState::Numbers numbers{};
-    for (std::size_t i = 0; i < numbers.size(); i++)
-      numbers.at(i) = table_.shape().get(image, static_cast<std::uint16_t>(i)).i;
-    return SequenceState(numbers, first_field_);
-  }
-
-  Failure add(client::Transaction& x, wire::Op op, const SequenceState& state, std::uint8_t flags = 0) const {
-    std::vector<store::Value> values;
-    for (const longlong number : state.numbers()) {
-      const bool is_signed = table_.definition().columns[values.size()].type != meta::Type::ubigint;
-      values.push_back(is_signed ? store::Value::of_int(number)
-                                 : store::Value::of_uint(static_cast<ulonglong>(number)));
-    }
-    values.push_back(store::Value::of_bytes(key_));
-    Writer image;
-    if (const Error e = table_.shape().encode(values, image); e != Error::ok) return table_.shape().explain(values, e);
-    return x.add(op, table_, key_, image.view(), flags);
-  }
-
-  client::Table table_;
-  const Field& first_field_;
-  std::string key_ = std::string(meta::kHiddenKeyBytes, '\0');
-};
-
-// The values that this server has drawn in advance. Its lock guards them.
-class Reserve final : public Handler_share {
- public:
-  SequenceLock lock;
-  std::atomic<std::size_t> statements = 0;  // that may draw
-
-  // Gives back what is unused, lets `change` act on the cluster's state, and draws anew.
-  Failure renew(const SequenceRow& row, std::size_t wanted, const std::function<void(SequenceState&)>& change = {}) {
-    const std::optional<SequenceState> unused = values_.empty() ? std::nullopt : std::optional(values_.front().before);
-    const std::optional<SequenceState> left = left_;
-    const bool only_gives_back = wanted == 0 && !change;
-    is_durable_ = !only_gives_back && (settings::durable(current_thd) || (is_durable_ && statements != 0));
-    Failure failure = row.update(is_durable_, left, [&](SequenceState& state) {
-      if (unused && state == left) state = *unused;
-      if (change) change(state);
-      for (values_.clear(); values_.size() < wanted;) {
-        const SequenceState before = state;
-        const std::optional<SequenceState> drawn = state.draw();
-        if (!drawn) break;
-        values_.push_back({before, *drawn});
-      }
-      left_ = state;
-    });
-    drawn_together_ = wanted;
-    if (failure) values_.clear();
-    return failure;
-  }
-
-  // MariaDB has moved from the installed value to this state, by NEXTVAL or by SETVAL.
-  Failure follow(const SequenceRow& row, const SequenceState& moved) {
-    if (values_.empty() || !moved.follows(values_.front().drawn))
-      return renew(row, 1, [&](SequenceState& state) { state.advance_to(moved); });
-    if (values_.size() > 1) return values_.pop_front(), Failure{};
-    const Unused in_use = values_.front();
-    values_.clear();
-    Failure failure = renew(row, std::min(2 * drawn_together_, kDrawnTogetherMax));
-    if (failure) values_ = {in_use}, left_.reset();  // MariaDB goes back to that value
-    return failure;
-  }
-
-  // REQUIRES: renew() has succeeded.
-  void install(SEQUENCE& in_memory) const {
-    (values_.empty() ? left_.value().without_cache() : values_.front().drawn).install(in_memory);
-  }
-  bool is_empty() const { return values_.empty(); }
-
- private:
-  struct Unused {
-    SequenceState before, drawn;
-  };
-  std::deque<Unused> values_;
-  std::optional<SequenceState> left_;  // in the cluster
-  std::size_t drawn_together_ = 1;
-  bool is_durable_ = false;  // one of the statements that share the values may need that
-};
+  if (demand.values == 0) return {.values = 1, .is_open = true};
+  return demand;
+}
 
 // MariaDB puts its own ha_sequence in front of it, which passes on only some calls.
 class SequenceHandler final : public ha_ndb {
@@ -242,11 +114,11 @@ class SequenceHandler final : public ha_ndb {
         kReported);
   }
 
-  Reserve& reserve() {
+  SequenceReserve& reserve() {
     lock_shared_ha_data();
     SCOPE_EXIT([&] { unlock_shared_ha_data(); });
-    if (table_share->ha_share == nullptr) table_share->ha_share = new Reserve;
-    return *static_cast<Reserve*>(table_share->ha_share);
+    if (table_share->ha_share == nullptr) table_share->ha_share = new SequenceReserve;
+    return *static_cast<SequenceReserve*>(table_share->ha_share);
   }
 
   // MariaDB takes it around each read of the row. While it initialises the sequence, it holds the lock already.
@@ -259,19 +131,18 @@ class SequenceHandler final : public ha_ndb {
     const SEQUENCE& sequence = *table_share->sequence;
     const enum_sql_command command = thd.lex->sql_command;
     if (sequence.initialized != SEQUENCE::SEQ_READY_TO_USE || command == SQLCOM_ALTER_TABLE) return {};
-    return reserve().lock.run(*table, [&] { return install_first_value(command); });
+    return reserve().lock.run(*table, [&] { return install_first_value(thd); });
   }
 
-  Failure install_first_value(enum_sql_command command) {
+  Failure install_first_value(const THD& thd) {
     SEQUENCE& sequence = *table_share->sequence;
-    if (command == SQLCOM_ALTER_SEQUENCE) {  // it starts from the first value that is not cached
+    if (thd.lex->sql_command == SQLCOM_ALTER_SEQUENCE) {  // it starts from the first value that is not cached
       auto state = row_.value().read();
       if (state) state->take_options(SequenceState(*state)), state->install(sequence);
       return state.failure();
     }
-    if (Failure f = reserve().renew(row_.value(), kDrawnFirst)) return f;
+    if (Failure f = reserve().enter(row_.value(), thd, [&] { return demand_of(thd, *table_share); })) return f;
     reserve().install(sequence);
-    reserve().statements++;
     may_draw_ = true;
     return {};
   }
@@ -279,11 +150,7 @@ class SequenceHandler final : public ha_ndb {
   // Values that cannot go back leave a gap.
   Failure end_statement() {
     if (!std::exchange(may_draw_, false)) return {};
-    if (--reserve().statements != 0) return {};
-    (void)reserve().lock.run(*table, [&] {
-      if (reserve().statements != 0 || reserve().is_empty()) return Failure{};
-      return reserve().renew(row_.value(), 0);
-    });
+    if (reserve().leave(*ha_thd())) (void)reserve().lock.run(*table, [&] { return reserve().give_back(row_.value()); });
     return {};
   }
 
@@ -293,14 +160,13 @@ class SequenceHandler final : public ha_ndb {
     const LEX& lex = *ha_thd()->lex;
     const bool alters = lex.sql_command == SQLCOM_ALTER_SEQUENCE;
     if (const SequenceState moved = SequenceState::of(sequence); !alters && written.has_row_of(moved)) {
-      if (Failure f = reserve().follow(row_.value(), moved)) return f;
+      if (Failure f = reserve().follow(row_.value(), *ha_thd(), moved)) return f;
       return reserve().install(sequence), Failure{};
     }
     if (alters && may_draw_) Statement::of(ha_thd()).finally([this] { install_again(); });
     const bool keeps_place = alters && !restarts(written, sequence);
-    return reserve().renew(row_.value(), may_draw_ ? 1 : 0, [&](SequenceState& state) {
-      keeps_place ? state.take_options(written) : void(state = written);
-    });
+    return reserve().redefine(
+        row_.value(), [&](SequenceState& state) { keeps_place ? state.take_options(written) : void(state = written); });
   }
 
   // ALTER SEQUENCE ends by installing its own state, and under LOCK TABLES no begin_statement() corrects that.

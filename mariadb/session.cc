@@ -275,6 +275,7 @@ int Session::fail(const Failure& cause) {
 void Session::end_statement() {
   if (const std::uint64_t replays = buffer_.take_replays(); replays != 0) counters.repeated_statements += replays;
   if (x_.active()) listed_.set_changed_rows(x_.writes().changed_rows());
+  if (thd_->spcont == nullptr) borrowed_numbers_.give_back();
   in_statement_ = statement_writes_ = false;
 }
 
@@ -298,6 +299,7 @@ void Session::end_transaction() {
   statement_pass_.leave();
   commit_pass_.leave();
   locks_.end_transaction();
+  borrowed_numbers_.give_back();
   end_statement();
 }
 

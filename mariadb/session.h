@@ -5,6 +5,7 @@
 
 #include <functional>
 
+#include "client/borrowed_numbers.h"
 #include "commit_order.h"
 #include "handler/seen_commits.h"
 #include "handler/write_buffer.h"
@@ -67,8 +68,9 @@ class Session {
   bool may_have_written() const { return writes_; }  // the transaction, apart from changes of definitions
   void note_target_row();                            // it has read a row of a table that it has locked for writing
   void note_insert() { seen_.note_insert(x_); }
+  // For its stored programs, until the transaction or the outermost statement ends.
+  client::BorrowedNumbers& borrowed_numbers() { return borrowed_numbers_; }
 
-  std::uint64_t count_row() { return ++rows_read_; }
   template <class Request>
   Failure attempt(const Request& request) {
     return buffer_.attempt(request);
@@ -119,6 +121,7 @@ class Session {
   Statement statement_{thd_};
   WriteGate::Pass statement_pass_{servers::Space::statements}, commit_pass_{servers::Space::commits};
   handler::SeenCommits seen_;
+  client::BorrowedNumbers borrowed_numbers_;
   bool writes_ = false;  // a statement of the transaction may have
   bool ignores_kill_ = false;
   query_id_t locking_query_ = 0;
@@ -130,7 +133,6 @@ class Session {
   bool has_failed_statement_ = false;
   bool had_moment_ = false;  // before the statement
   bool has_level_ = false;   // the transaction has chosen it
-  std::uint64_t rows_read_ = 0;
 };
 
 }  // namespace ndb::mariadb

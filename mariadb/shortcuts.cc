@@ -60,9 +60,11 @@ bool commits_at_once(THD& thd, const StatementTraits& traits) {
 }
 
 bool is_plain_insert(const THD& thd) {
-  if (thd.lex->sql_command != SQLCOM_INSERT || thd.spcont != nullptr) return false;
+  if (thd.lex->sql_command != SQLCOM_INSERT) return false;
   if (thd.lex->query_tables == nullptr) return false;
   for (const TABLE_LIST* other = thd.lex->query_tables->next_global; other != nullptr; other = other->next_global) {
+    const TABLE_SHARE* share = other->table != nullptr ? other->table->s : nullptr;
+    if (share != nullptr && share->sequence != nullptr && is_ours(share->db_type())) continue;
     if (other->prelocking_placeholder != TABLE_LIST::PRELOCK_FK) return false;  // the statement does not read those
   }
   return true;

@@ -165,6 +165,7 @@ void Statement::end(Frame& ending) {
   ending.enter(Phase::executed);
   ending.epilogue = nullptr;
   run_newest_first(ending.final_actions);
+  if (&ending == &outermost_) contain([this] { Session::of(thd_).borrowed_numbers().give_back(); });
   if (has_run) {
     contain([this] {
       admit_end(thd_);

@@ -24,11 +24,15 @@ Result<Sample> draw_sample(Result<client::Scan> scan, std::size_t rows, std::siz
   return sample;
 }
 
-Result<IndexSample> IndexSample::draw(client::Cluster& cluster, const client::Table& table) {
+client::ScanOptions sample_scan(const client::Table& table, std::size_t rows) {
   const std::size_t fragments = table.definition().distribution.groups.size();
-  client::ScanOptions options{.batch_rows = static_cast<std::uint16_t>(kSampledRows / fragments + 1),
-                              .parallel = static_cast<std::uint32_t>(fragments),
-                              .stable = false};
+  return {.batch_rows = static_cast<std::uint16_t>(rows / fragments + 1),
+          .parallel = static_cast<std::uint32_t>(fragments),
+          .stable = false};
+}
+
+Result<IndexSample> IndexSample::draw(client::Cluster& cluster, const client::Table& table) {
+  client::ScanOptions options = sample_scan(table, kSampledRows);
   for (const meta::OrderedIndex& index : table.definition().ordered) {
     for (const meta::OrderedIndex::Part& part : index.parts) options.columns.push_back(part.column);
   }

@@ -12,6 +12,7 @@ struct Sample {
 };
 // The first rows of a scan without a range. It goes by the hashes of the keys, so they are a random choice.
 Result<Sample> draw_sample(Result<client::Scan> scan, std::size_t rows, std::size_t bytes_max);
+client::ScanOptions sample_scan(const client::Table& table, std::size_t rows);  // each fragment gives its share
 
 // The sort keys of a few hundred rows. They tell how large a range is, even if some values are far more common than
 // others.

@@ -4,6 +4,7 @@
 
 namespace ndb::mariadb {
 
+bool is_given(Item* item);  // a literal, a parameter, or a variable of a stored program
 // Whether it has one value during the statement, and evaluating it has no effect besides warnings.
 bool is_plain_constant(Item* item);
 bool is_plain_expression(Item* item, std::vector<Field*>* columns);  // the same for each row of these, which it adds

@@ -33,8 +33,7 @@ bool DirectUpdate::suits_statement() const {
 
 // Into record[0]. Null: these are no field and no constant, or it does not fit.
 Field* DirectUpdate::store(Item* target, Item* constant) {
-  if (target->type() != Item::FIELD_ITEM || !constant->basic_const_item() || !constant->is_evaluable_expression())
-    return nullptr;
+  if (target->type() != Item::FIELD_ITEM || !is_given(constant)) return nullptr;
   Field* field = static_cast<Item_field*>(target)->field;
   return field->table == &form_ && constant->save_in_field(field, false) == 0 ? field : nullptr;
 }
@@ -78,7 +77,7 @@ bool DirectUpdate::assign(Item* target, Item* value) {
     return false;
   const auto is_assigned = [&](std::uint16_t column) { return std::ranges::count(assigned_, column) != 0; };
   if (is_assigned(to->column)) return false;
-  if (value->basic_const_item()) {
+  if (is_given(value)) {
     if (targets_.emplace_back(store(target, value)) == nullptr) return false;
   } else {
     const std::optional<Computed> computed = value_for_column(value, *to, binding_);

@@ -12,14 +12,19 @@ namespace {
 
 using store::Compare;
 
-// Or a parameter. A view's constant column is none: an outer join can make it NULL.
-bool is_literal(Item& item) { return item.type() == Item::CONST_ITEM && item.basic_const_item() && !item.is_null(); }
+// A view's constant column is none: an outer join can make it NULL.
+bool is_literal(Item& item) { return item.type() == Item::CONST_ITEM && is_given(&item) && !item.is_null(); }
 
 // Each function returns the items of a filter in postfix order, or nothing.
 class FilterBuilder {
  public:
   using Items = std::optional<std::string>;
-  enum class Mode : std::uint8_t { comparisons, expressions, bounds };  // the last one also compares indexed dates
+  enum class Mode : std::uint8_t {
+    comparisons,
+    expressions,
+    estimate,  // the same, and the sets of equal columns that MariaDB has while it plans
+    bounds,    // comparisons, also of indexed dates
+  };
   FilterBuilder(const Binding& binding, Mode mode) : binding_(binding), mode_(mode) {}
   bool whole() const { return whole_; }
 
@@ -29,7 +34,8 @@ class FilterBuilder {
       items = of_list(*static_cast<Item_cond*>(item), depth);
     } else if (item->type() == Item::FUNC_ITEM) {
       items = of_function(*static_cast<Item_func*>(item));
-      const auto computed = !items && mode_ == Mode::expressions ? expression_for(item, binding_) : std::nullopt;
+      const bool computes = mode_ == Mode::expressions || mode_ == Mode::estimate;
+      const auto computed = !items && computes ? expression_for(item, binding_) : std::nullopt;
       if (computed && !computed->is_time) items = store::FilterWriter().expression(computed->code).view();
     }
     whole_ = whole_ && items.has_value();
@@ -77,9 +83,20 @@ class FilterBuilder {
       case Item_func::BETWEEN:
       case Item_func::IN_FUNC:
         return of_values(static_cast<Item_func_opt_neg&>(f));
+      case Item_func::MULT_EQUAL_FUNC:
+        return mode_ == Mode::estimate ? of_equals(static_cast<Item_equal&>(f)) : std::nullopt;
       default:
         return std::nullopt;
     }
+  }
+
+  Items of_equals(Item_equal& equals) const {
+    Item* constant = equals.get_const();
+    Item_equal_fields_iterator columns(equals);
+    for (Item* column = nullptr; constant != nullptr && (column = columns++) != nullptr;) {
+      if (field_of(column) != nullptr) return comparison(column, Compare::eq, constant, equals.compare_collation());
+    }
+    return std::nullopt;
   }
 
   // For MariaDB, a date that is NOT NULL and zero IS NULL.
@@ -175,6 +192,10 @@ PushedCondition filter_for(Item* condition, const Binding& binding) {
       return {*items, builder.whole(), filter->has_expressions()};
   }
   return {};
+}
+
+std::string filter_for_estimate(Item* condition, const Binding& binding) {
+  return FilterBuilder(binding, FilterBuilder::Mode::estimate).of(condition, 0).value_or("");
 }
 
 std::optional<client::RangeOptions> range_for(Item* condition, const Binding& binding) {

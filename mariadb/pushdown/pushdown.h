@@ -12,6 +12,7 @@ struct PushedCondition {
   bool has_expressions = false;
 };
 PushedCondition filter_for(Item* condition, const Binding& binding);
+std::string filter_for_estimate(Item* condition, const Binding& binding);                // while MariaDB plans a join
 std::optional<client::RangeOptions> range_for(Item* condition, const Binding& binding);  // that has all its rows
 
 }  // namespace ndb::mariadb

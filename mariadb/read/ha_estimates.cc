@@ -3,6 +3,7 @@
 #include "partitions.h"
 #include "persistent_statistics.h"
 #include "plan.h"
+#include "selectivity.h"
 #include "statement.h"
 #include "table_facts.h"
 
@@ -153,6 +154,8 @@ void ha_ndb::take_estimates(std::shared_ptr<const Estimates> summary, bool for_p
   summary_ = std::move(summary);
 }
 
+ha_rows ha_ndb::all_rows() const { return std::max(stats.records, static_cast<ha_rows>(summary_->rows)); }
+
 // A list of tables shares one question about their sizes. It asks about a table's indexes only if it shows them, and
 // the number of rows has changed.
 void ha_ndb::describe_for_people(uint flags) {
@@ -189,6 +192,8 @@ int ha_ndb::info(uint flags) {
   } else if (wants_figures) {
     take_estimates(binding_->known().statistics->get(cluster_table()), false);
     restrict_plans(*binding_, *summary_, reader_ ? &*reader_ : nullptr);
+    if (read_ahead() != nullptr && reader_->row_lock() == client::Lock::none)
+      stats.records = rows_in_join(*binding_, stats.records);
   }
   if ((flags & HA_STATUS_AUTO) != 0 && table->found_next_number_field != nullptr)
     stats.auto_increment_value = next_number();
@@ -222,6 +227,7 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
   if (client::RangeOptions places; !summary_->sample.empty() && binding_->key(key).order != nullptr &&
                                    set_places(*binding_, key, {bound(first), bound(last)}, &places))
     rows = std::round(summary_->rows * summary_->sample.share_of(places, rows / summary_->rows));
+  if (stats.records < all_rows()) rows = std::min(rows, static_cast<double>(stats.records));  // selectivity.h
   return std::max<ha_rows>(static_cast<ha_rows>(rows), 1);  // 0 would be taken for a fact
 }
 
@@ -229,7 +235,7 @@ ha_rows ha_ndb::records_in_range(uint key, const key_range* first, const key_ran
 ha_rows ha_ndb::estimate_rows_upper_bound() {
   constexpr ha_rows kSpareRows = 1024;
   const ndb::handler::OwnRows* own = Session::of(ha_thd()).transaction().writes().changed(definition().id);
-  return 2 * stats.records + (own != nullptr ? own->all().size() : 0) + kSpareRows;
+  return 2 * all_rows() + (own != nullptr ? own->all().size() : 0) + kSpareRows;
 }
 
 // MariaDB has its plan, and looks for an index that saves it a sort of the whole table. For ORDER BY, it takes only a
@@ -248,7 +254,7 @@ const key_map* ha_ndb::keys_to_use_for_scanning() {
 double ha_ndb::scan_cost() {
   constexpr double kSortedRowCost = 1;  // MariaDB charges nothing for a sort, and this much for a row in index order
   const bool needs_sort = read_ahead() != nullptr && sorts_by_primary_key(*binding_);
-  return 4 * kRoundTripCost + static_cast<double>(stats.records) * (needs_sort ? kSortedRowCost : kRowCost);
+  return 4 * kRoundTripCost + static_cast<double>(all_rows()) * (needs_sort ? kSortedRowCost : kRowCost);
 }
 
 double ha_ndb::read_cost(uint key, uint ranges, ha_rows rows) {

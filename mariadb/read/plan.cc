@@ -25,6 +25,11 @@ bool has_limit(const JOIN& join) {
 
 bool has_limit(LEX& statement) { return written_limit(*statement.first_select_lex()) != 0; }
 
+ha_rows rows_to_change(LEX& statement) {
+  const bool has_one_table = statement.sql_command == SQLCOM_UPDATE || statement.sql_command == SQLCOM_DELETE;
+  return has_one_table ? written_limit(*statement.first_select_lex()) : 0;
+}
+
 bool skips_in_index(const JOIN_TAB& tab) {
   return tab.select != nullptr && tab.select->quick != nullptr &&
          tab.select->quick->get_type() == QUICK_SELECT_I::QS_TYPE_GROUP_MIN_MAX;

@@ -6,6 +6,8 @@ namespace ndb::mariadb {
 
 bool has_limit(const JOIN& join);  // at which it may stop reading
 bool has_limit(LEX& statement);
+// An UPDATE or DELETE of one table looks at so many rows at least, if it has them. 0: it is another statement.
+ha_rows rows_to_change(LEX& statement);
 // A cursor will read so many rows at least, if it has them, and may then stop. 0: it reads to its end.
 ha_rows rows_needed(const TABLE& table);
 double expected_lookups(const TABLE& table);  // 0 = unknown

@@ -11,12 +11,6 @@ constexpr std::size_t kIndexesAheadMax = 8;  // of one table in one statement
 constexpr std::size_t kPositionBytesMax = 64u << 20;
 constexpr std::size_t kFirstKeysMin = 16, kFirstKeysOfAll = 256;
 
-bool takes_values_of(const FieldCodec& to, const FieldCodec& from) {
-  const auto is_text = [](Form form) { return form == Form::padded || form == Form::varying; };
-  if (is_text(to.form()) || to.form() != from.form()) return is_text(to.form()) && is_text(from.form());
-  return to.form() != Form::blob && (to.form() != Form::decimal || same_type(to.column(), from.column()));
-}
-
 void count_batches(handler::Prefetcher& rows) {
   if (const std::uint64_t batches = rows.take_batches(); batches != 0) counters.batched_reads += batches;
 }
@@ -25,106 +19,61 @@ void count_batches(handler::Prefetcher& rows) {
 
 // ---- where keys come from
 
-ReadAhead::Source ReadAhead::Source::of(Item* item, const Binding::BoundField& target) {
-  while (item != nullptr && (item = item->real_item())->type() == Item::CACHE_ITEM)
-    item = static_cast<Item_cache*>(item)->get_example();
-  const Field* field =
-      item != nullptr && item->type() == Item::FIELD_ITEM ? static_cast<Item_field*>(item)->field : nullptr;
-  if (field == nullptr || field->table == target.field->table || field->table->const_table) return {};
-  auto* owner = dynamic_cast<ha_ndb*>(field->table->file);
-  ReadAhead* table = owner != nullptr ? owner->read_ahead() : nullptr;
-  const Binding::BoundField* bound = table != nullptr ? table->binding_.bound(*field) : nullptr;
-  return bound != nullptr && takes_values_of(target.codec, bound->codec) ? Source{table, bound} : Source{};
+ReadAhead* ReadAhead::of(const TABLE& table) {
+  const auto* owner = dynamic_cast<ha_ndb*>(table.file);
+  return owner != nullptr ? owner->read_ahead() : nullptr;
 }
 
-store::Value ReadAhead::Source::value(std::string* scratch) const {
-  const Binding& binding = table->binding_;
-  return table->previewed_.empty() ? binding.value_in_record(*field, scratch)
-                                   : binding.table().shape().get(table->previewed_, field->column);
+bool ReadAhead::can_foresee(const TABLE_REF& ref) const {
+  const std::optional<NextKeys> keys = NextKeys::of(binding_, ref);
+  return keys && std::ranges::all_of(keys->columns(), [](const Field* f) { return of(*f->table) != nullptr; });
 }
-
-// None: a part changes in a way that cannot be foreseen.
-std::vector<ReadAhead::Source> ReadAhead::sources_of(const TABLE_REF& ref) const {
-  std::vector<Source> sources;
-  if (!binding_.key(static_cast<uint>(ref.key)).digests.empty()) return sources;
-  for (uint p = 0; p < ref.key_parts; p++) {
-    sources.push_back(Source::of(ref.items[p], *binding_.bound(*binding_.form().key_info[ref.key].key_part[p].field)));
-    if (sources.back().table == nullptr && !ref.items[p]->const_item()) return {};
-  }
-  return sources;
-}
-
-bool ReadAhead::can_foresee(const TABLE_REF& ref) const { return !sources_of(ref).empty(); }
 
 void ReadAhead::will_look_up(uint key, const uchar* tuple) {
   const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
   is_planned_ = tab != nullptr && tab->ref.key == static_cast<int>(key) && tab->ref.key_buff == tuple;
-  if (!is_planned_) {
-    ref_ = nullptr;
-  } else if (ref_ != &tab->ref && !binding_.form().const_table) {
-    sources_ = sources_of(tab->ref);
-    ref_ = std::ranges::any_of(sources_, [](const Source& s) { return s.table != nullptr; }) ? &tab->ref : nullptr;
+  if (!is_planned_ || ref_ == &tab->ref || binding_.form().const_table) return;
+  ref_ = &tab->ref;
+  keys_ = NextKeys::of(binding_, tab->ref);
+  if (keys_ && keys_->columns().empty()) keys_.reset();
+}
+
+// Null: the present look-up has none.
+const NextKeys* ReadAhead::next_keys() const {
+  const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
+  if (!is_planned_ || !keys_ || tab == nullptr || ref_ != &tab->ref) return nullptr;
+  return keys_->index() == ref_->key && keys_->index() == static_cast<int>(present_->key) ? &*keys_ : nullptr;
+}
+
+// NOWAIT and SKIP LOCKED care about each lock. A LIMIT may end the statement, so it locks up to a quarter too many.
+std::size_t ReadAhead::keys_to_guess(const handler::Locking& locking) const {
+  constexpr std::size_t kLookupsWithoutGuess = 8;
+  if (locking.lock == client::Lock::none) return SIZE_MAX;
+  if (locking.wait != client::Wait::wait) return 0;
+  LEX& statement = *binding_.form().in_use->lex;
+  if (!has_limit(statement)) return SIZE_MAX;
+  const std::size_t spare = lookups_ > kLookupsWithoutGuess ? lookups_ / 4 : 0;
+  const ha_rows needed = rows_to_change(statement);
+  return needed > lookups_ ? std::max<std::size_t>(needed - lookups_, spare) : spare;
+}
+
+// The result is that of preview_records().
+bool ReadAhead::guess_keys(Bytes key, const handler::Prefetcher::EachKey& each) {
+  const NextKeys* keys = next_keys();
+  std::size_t left = keys != nullptr ? keys_to_guess(present_->rows->options().locking) : 0;
+  if (left == 0) return true;
+  const handler::Prefetcher::EachKey guess = [&](Bytes next) { return each(next) && --left != 0; };
+  const client::Lookups& lookups = present_->rows->lookups();
+  if (StagedKeys::supplies(*keys)) {
+    present_->staged.each_after(key, {*keys, lookups}, guess);
+    return true;
   }
+  SCOPE_VALUE(is_previewing_, true);
+  std::string next;
+  return keys->preview([&](client::Values values) { return !lookups.encode(values, &next) || guess(next); });
 }
 
 // ---- previews
-
-// The table that has delivered a row last is the innermost one, and changes first.
-bool ReadAhead::preview(std::span<const Source> sources, const std::function<bool()>& each) {
-  ReadAhead* innermost = nullptr;
-  for (const Source& s : sources) {
-    if (s.table != nullptr && (innermost == nullptr || s.table->last_row_ > innermost->last_row_)) innermost = s.table;
-  }
-  return innermost != nullptr && !innermost->is_previewing_ && innermost->next_rows(each);
-}
-
-void ReadAhead::preview_columns(std::span<Field* const> columns, const std::function<bool()>& each) {
-  uchar* record = binding_.form().record[0];
-  const std::string present(view_of(record, binding_.form().s->reclength));
-  std::string scratch;
-  const auto decode = [&](Field* field) {
-    const Binding::BoundField* f = binding_.bound(*field);
-    const store::Value value = f != nullptr ? binding_.table().shape().get(previewed_, f->column) : store::Value();
-    field->set_notnull();
-    return !value.is_null() && !value.reference && f->codec.write(value, record + f->offset, &scratch);
-  };
-  next_rows([&] { return (!previewed_.empty() && !std::ranges::all_of(columns, decode)) || each(); });
-  std::ranges::copy(present, record);
-}
-
-bool ReadAhead::next_values(const std::function<bool(client::Values)>& each) const {
-  const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
-  if (tab == nullptr || ref_ != &tab->ref || static_cast<int>(present_->key) != ref_->key) return false;
-  std::vector<store::Value> values(sources_.size());
-  std::vector<std::string> scratch(sources_.size());
-  const KEY_PART_INFO* part = binding_.form().key_info[ref_->key].key_part;
-  const uchar* at = ref_->key_buff;
-  for (std::size_t p = 0; p < values.size(); at += part[p++].store_length) {
-    if (sources_[p].table != nullptr || (part[p].null_bit != 0 && *at != 0)) continue;
-    const FieldCodec& codec = binding_.bound(*part[p].field)->codec;
-    if (!codec.read_key(part[p], at + (part[p].null_bit != 0 ? 1 : 0), &values[p], &scratch[p])) return false;
-  }
-  return preview(sources_, [&] {
-    for (std::size_t p = 0; p < values.size(); p++) {
-      if (sources_[p].table == nullptr) continue;
-      values[p] = sources_[p].value(&scratch[p]);
-      if (values[p].is_null() || values[p].reference) return true;  // MariaDB will hardly ask
-    }
-    return each(values);
-  });
-}
-
-// The table that supplies them is not the cluster's.
-void ReadAhead::next_keys_from_elsewhere(Bytes key, const handler::Prefetcher::EachKey& each) const {
-  const JOIN_TAB* tab = binding_.form().reginfo.join_tab;
-  if (!is_planned_ || tab == nullptr || tab->ref.key != static_cast<int>(present_->key)) return;
-  const client::Lookups& lookups = present_->rows->lookups();
-  present_->staged.each_after(key, {*tab, binding_, lookups}, each);
-  std::string next;
-  const bool has_position = preview_recursion(
-      *tab, [&](longlong value) { return !lookups.encode({{store::Value::of_int(value)}}, &next) || each(next); });
-  NDB_CHECK(has_position);
-}
 
 bool ReadAhead::show(Rows rows, const std::function<bool()>& each) {
   for (Reader r(rows.value_or(Bytes())); r.left() > 0;) {
@@ -134,28 +83,33 @@ bool ReadAhead::show(Rows rows, const std::function<bool()>& each) {
   return rows.has_value();
 }
 
-bool ReadAhead::next_sorted(READ_RECORD& rows, const std::function<bool()>& each) {
+void ReadAhead::preview_sort(READ_RECORD& rows, const std::function<bool()>& each) {
   if (!rows.sort_info->using_addon_fields()) {
     for (const uchar* at = rows.cache_pos; by_position_ != nullptr && at != rows.cache_end; at += rows.ref_length) {
       if (!show(by_position_->known(key_at(at)), each)) break;
     }
-    return false;
+    return;
   }
   preview_sorted(rows, each);
-  return false;
 }
 
-bool ReadAhead::next_rows(const std::function<bool()>& each) {
+bool ReadAhead::preview(const std::function<bool()>& each) {
+  if (is_previewing_) return true;
   SCOPE_VALUE(is_previewing_, true);
   SCOPE_VALUE(previewed_, Bytes());
-  if (READ_RECORD* sorted = sorted_rows(binding_.form())) return next_sorted(*sorted, each);
+  if (READ_RECORD* sorted = sorted_rows(binding_.form())) {
+    preview_sort(*sorted, each);
+    return true;
+  }
   if (!cursor_ || !cursor_->preview([&](Bytes image) { return previewed_ = image, each(); }) || present_ == nullptr)
-    return false;
+    return true;
   const handler::Prefetcher& rows = *present_->rows;
-  if (!listed_.empty())
-    return std::ranges::all_of(listed_, [&](const Listed& next) { return show(rows.known(next.key), each); });
+  for (const Listed& next : listed_) {
+    if (!show(rows.known(next.key), each)) break;
+  }
+  const NextKeys* keys = listed_.empty() ? next_keys() : nullptr;
   std::string key;
-  return next_values([&](client::Values values) {
+  return keys == nullptr || keys->preview([&](client::Values values) {
     if (rows.copy() == nullptr) return !rows.lookups().encode(values, &key) || show(rows.known(key), each);
     client::RangeOptions range;
     return set_range(*rows.options().order, values, {}, {}, &range) != Error::ok ||
@@ -177,16 +131,17 @@ void ReadAhead::preview_locked(const handler::EachImage& each) const {
 Failure ReadAhead::read_value(const handler::CommittedRows& rows, std::uint16_t column, const store::Value& value,
                               std::string* whole) {
   constexpr std::size_t kPreviewedRowsMax = 1024;
+  bool has_position = true;
   const auto next = [&](const handler::ValuePrefetcher::EachReference& each) {
-    if (is_previewing_) return;
     std::size_t seen = 0;
-    next_rows([&] {
+    has_position = preview([&] {
       if (previewed_.empty() || ++seen > kPreviewedRowsMax) return false;
       const store::Value later = binding_.table().shape().get(previewed_, column);
       return !later.reference || each(later.bytes);
     });
   };
-  return long_values_.try_emplace(column, binding_.table()).first->second.read(rows, value, next, whole);
+  Failure failure = long_values_.try_emplace(column, binding_.table()).first->second.read(rows, value, next, whole);
+  return has_position ? failure : lost_position();
 }
 
 ReadAhead::Index ReadAhead::open(uint key, client::Access::Way way, const Cursor::Options& options) const {
@@ -204,7 +159,7 @@ ReadAhead::Index ReadAhead::open(uint key, client::Access::Way way, const Cursor
   if (options.projects && options.locking.lock == client::Lock::none) o.access.columns = binding_.columns_of(fields);
   o.access.uses_directory = options.locking.lock == client::Lock::none;
   if (o.access.columns.empty()) fields.clear();
-  o.table_rows = static_cast<double>(form.file->stats.records);
+  o.table_rows = static_cast<double>(static_cast<const ha_ndb*>(form.file)->all_rows());
   o.expected_keys = expected_lookups(form);
   const ha_rows needed = rows_needed(form);
   const bool is_careful = needed != 0 || options.locking.lock != client::Lock::none;
@@ -215,7 +170,7 @@ ReadAhead::Index ReadAhead::open(uint key, client::Access::Way way, const Cursor
 
 handler::Prefetcher* ReadAhead::prefetcher(uint key, bool is_point, const Cursor::Options& options) {
   present_ = nullptr;
-  if (!std::exchange(has_read_, true) && ref_ == nullptr) return nullptr;
+  if (!std::exchange(has_read_, true) && !keys_) return nullptr;
   if (!is_point && (key == MAX_KEY ? binding_.primary_order() : binding_.key(key).order) == nullptr) return nullptr;
   const client::Access::Way way = !is_point                   ? client::Access::ordered
                                   : binding_.key(key).primary ? client::Access::primary
@@ -230,19 +185,14 @@ handler::Prefetcher* ReadAhead::prefetcher(uint key, bool is_point, const Cursor
   return present_->rows.get();
 }
 
-// A statement with LIMIT, NOWAIT or SKIP LOCKED cares about each lock, so none is taken on a guess.
 Result<ReadAhead::Rows> ReadAhead::rows_of(Bytes key) {
   handler::Prefetcher& rows = *present_->rows;
-  Result<Rows> found = rows.rows_of(key, [&](const handler::Prefetcher::EachKey& each) {
-    const handler::Locking& locking = rows.options().locking;
-    if (locking.lock != client::Lock::none &&
-        (locking.wait != client::Wait::wait || has_limit(*binding_.form().in_use->lex)))
-      return;
-    if (ref_ == nullptr) return next_keys_from_elsewhere(key, each);
-    std::string next;
-    next_values([&](client::Values values) { return !rows.lookups().encode(values, &next) || each(next); });
-  });
+  lookups_++;
+  bool has_position = true;
+  Result<Rows> found =
+      rows.rows_of(key, [&](const handler::Prefetcher::EachKey& each) { has_position = guess_keys(key, each); });
   count_batches(rows);
+  if (!has_position) return lost_position();
   return found;
 }
 

@@ -1,6 +1,6 @@
 // Foresees the keys that one statement will look up in one open table, and fetches their rows together.
 //
-// MariaDB asks for one key at a time, but its plan says which columns of other tables supply the values. The cursors of
+// MariaDB asks for one key at a time, but its plan says how the rows of other tables make the keys. The cursors of
 // those tables have their next rows in memory, or can foresee them in turn. Unlike MariaDB's join buffer, this keeps
 // the order of the rows, so a LIMIT still ends the statement early; it also serves subqueries and writes.
 #pragma once
@@ -18,33 +18,25 @@ class ReadAhead {
  public:
   using Rows = handler::Prefetcher::Rows;
 
-  // A column of a table that the statement reads.
-  struct Source {
-    ReadAhead* table = nullptr;  // null: the item is something else
-    const Binding::BoundField* field = nullptr;
-
-    static Source of(Item* item, const Binding::BoundField& target);  // whose values the target can take as they are
-    store::Value value(std::string* scratch) const;                   // in the present or the previewed row
-  };
-  // Previews the rows that these sources will probably have next, until `each` returns false.
-  static bool preview(std::span<const Source> sources, const std::function<bool()>& each);
-
-  void preview_columns(std::span<Field* const> columns, const std::function<bool()>& each);  // next_records.h
+  static ReadAhead* of(const TABLE& table);  // null: it is not the cluster's, or the statement reads it row by row
 
   // All must outlive it.
-  ReadAhead(Binding& binding, Session& session, handler::WriteBuffer& buffer, const std::optional<Cursor>& cursor)
-      : binding_(binding), session_(session), buffer_(buffer), cursor_(cursor) {}
+  ReadAhead(Binding& binding, handler::WriteBuffer& buffer, const std::optional<Cursor>& cursor)
+      : binding_(binding), buffer_(buffer), cursor_(cursor) {}
 
   // ---- for the handler
   const Binding& binding() const { return binding_; }
   bool can_foresee(const TABLE_REF& ref) const;
-  void will_look_up(uint key, const uchar* tuple);      // as the plan says, or otherwise
-  bool reads_one_value() const { return is_planned_; }  // so MariaDB wants no row beyond that look-up
-  void note_row() { last_row_ = session_.count_row(); }
+  void will_look_up(uint key, const uchar* tuple);            // as the plan says, or otherwise
+  bool reads_one_value() const { return is_planned_; }        // so MariaDB wants no row beyond that look-up
   void preview_locked(const handler::EachImage& each) const;  // the next rows, as far as they are locked
   // A long value of the present row.
   Failure read_value(const handler::CommittedRows& rows, std::uint16_t column, const store::Value& value,
                      std::string* whole);
+
+  // ---- for preview_records(), whose result it has. Its next rows show in previewed(), or else in its record.
+  [[nodiscard]] bool preview(const std::function<bool()>& each);
+  Bytes previewed() const { return previewed_; }
 
   // Ranges that the statement is sure to read, in this order.
   struct Listed {
@@ -71,23 +63,22 @@ class ReadAhead {
     std::unique_ptr<handler::Prefetcher> rows;
     StagedKeys staged{};
   };
-  std::vector<Source> sources_of(const TABLE_REF& ref) const;
   Index open(uint key, client::Access::Way way, const Cursor::Options& options) const;
-  bool next_values(const std::function<bool(client::Values)>& each) const;
-  void next_keys_from_elsewhere(Bytes key, const handler::Prefetcher::EachKey& each) const;
-  bool next_rows(const std::function<bool()>& each);
-  bool next_sorted(READ_RECORD& rows, const std::function<bool()>& each);
+  const NextKeys* next_keys() const;
+  std::size_t keys_to_guess(const handler::Locking& locking) const;
+  bool guess_keys(Bytes key, const handler::Prefetcher::EachKey& each);
+  void preview_sort(READ_RECORD& rows, const std::function<bool()>& each);
   bool show(Rows rows, const std::function<bool()>& each);
 
   Binding& binding_;
-  Session& session_;
   handler::WriteBuffer& buffer_;
   const std::optional<Cursor>& cursor_;
   std::list<Index> indexes_;
   Index* present_ = nullptr;
   bool has_read_ = false, is_planned_ = false;
-  const TABLE_REF* ref_ = nullptr;  // of the present look-up, if it has sources
-  std::vector<Source> sources_;     // for each of its parts
+  const TABLE_REF* ref_ = nullptr;  // of the last planned look-up
+  std::optional<NextKeys> keys_;    // of that, if they vary and can be foreseen
+  std::size_t lookups_ = 0;
   std::list<Listed> listed_;
   std::map<std::uint16_t, handler::ValuePrefetcher> long_values_;  // by column
   std::unique_ptr<handler::Prefetcher> by_position_;
@@ -95,7 +86,6 @@ class ReadAhead {
   std::size_t positions_fetched_ = 0;
   Bytes previewed_;  // empty: the row is in MariaDB's record
   bool is_previewing_ = false;
-  std::uint64_t last_row_ = 0;  // its number among all that the session has read
 };
 
 inline Bytes key_at(const uchar* position) { return view_of(position + sizeof(std::uint16_t), uint2korr(position)); }

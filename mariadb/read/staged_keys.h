@@ -4,20 +4,20 @@
 #pragma once
 #include "server.h"
 
-#include "binding.h"
 #include "handler/prefetcher.h"
+#include "next_keys.h"
 
 namespace ndb::mariadb {
 
 class StagedKeys {
  public:
   struct Target {  // the index that the statement looks them up in
-    const JOIN_TAB& tab;
-    const Binding& binding;
+    const NextKeys& keys;
     const client::Lookups& lookups;
   };
 
-  // Shows the keys that follow this one, until `each` returns false. None if the plan has no such source.
+  static bool supplies(const NextKeys& keys);  // their columns are all of such a table
+  // Shows the keys that follow this one, until `each` returns false. REQUIRES: supplies().
   void each_after(Bytes key, const Target& target, const handler::Prefetcher::EachKey& each);
 
  private:

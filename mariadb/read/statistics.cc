@@ -16,6 +16,7 @@ std::shared_ptr<const Estimates> Statistics::get(const client::Table& table, boo
     const bool due = fresh || changed || asked_at_ == 0 || now - asked_at_ > kTrusted;
     if (!due || !connections().in_contact() || is_write_locked(table.definition())) return summary_;
     asked_at_ = now;  // others go on with the old figures meanwhile
+    if (fresh || changed) sampled_at_ = 0;
     changes_ = 0;
   }
   const auto cluster = connections().get();
@@ -27,6 +28,25 @@ std::shared_ptr<const Estimates> Statistics::get(const client::Table& table, boo
   const std::lock_guard lock(mutex_);
   if (summary) summary_ = std::make_shared<Estimates>(Estimates{std::move(*summary), std::move(sample)});
   return summary_;
+}
+
+std::shared_ptr<const handler::Sample> Statistics::sample(const client::Table& table) {
+  constexpr Time kTrusted = 60 * kSecond;
+  constexpr std::size_t kRows = 1000, kBytesMax = 256u << 10;
+  const Time now = os::monotonic_now();
+  {
+    const std::lock_guard lock(mutex_);
+    const bool due = sampled_at_ == 0 || now - sampled_at_ > kTrusted;
+    if (!due || !connections().in_contact() || is_write_locked(table.definition())) return sample_;
+    sampled_at_ = now;
+  }
+  const auto cluster = connections().get();
+  auto drawn = cluster
+                   ? handler::draw_sample((*cluster)->scan(table, handler::sample_scan(table, kRows)), kRows, kBytesMax)
+                   : cluster.failure();
+  const std::lock_guard lock(mutex_);
+  if (drawn) sample_ = std::make_shared<handler::Sample>(std::move(*drawn));
+  return sample_;
 }
 
 }  // namespace ndb::mariadb

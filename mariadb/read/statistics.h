@@ -23,12 +23,15 @@ class Statistics {
     const std::lock_guard lock(mutex_);
     return summary_;
   }
+  // Whole rows. It draws them when they are first needed, and again when they are old. Never null.
+  std::shared_ptr<const handler::Sample> sample(const client::Table& table);
   void count_change() { changes_.fetch_add(1, std::memory_order_relaxed); }
 
  private:
   std::mutex mutex_;
   std::shared_ptr<const Estimates> summary_ = std::make_shared<Estimates>();
-  Time asked_at_ = 0;
+  std::shared_ptr<const handler::Sample> sample_ = std::make_shared<handler::Sample>();
+  Time asked_at_ = 0, sampled_at_ = 0;
   std::atomic<std::uint64_t> changes_{0};  // inserts and deletes
 };
 

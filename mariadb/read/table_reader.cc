@@ -23,6 +23,10 @@ bool has_one_source(THD& thd) {
          !StatementTraits::of(&thd).calls_routines && thd.in_sub_stmt == 0;
 }
 
+bool updates_or_deletes(const LEX& statement) {
+  return has_trait(statement, kChangesRows) && !has_trait(statement, kInsertsValues | kInsertsSelected | kLoads);
+}
+
 }  // namespace
 
 TableReader::TableReader(ha_ndb& owner, Binding& binding, const ReadLock& lock, ReadPosition& position)
@@ -88,6 +92,7 @@ Cursor::Options TableReader::cursor_options(Extent extent) const {
   locking.alone = is_only_read();
   locking.provisional = true;
   locking.awaits_writers = !is_semi_consistent();
+  locking.shares_absent_keys = lock_.is_for_writes() && updates_or_deletes(*form_.in_use->lex);
   locking.ignores_snapshot = buffer_.transaction().read_view().detects_conflicts() && reads_only_entries();
   ha_rows needed = caller_ == Caller::constant ? 0 : rows_needed(form_);
   if (needed == 0 && extent == Extent::unknown && locking.lock != client::Lock::none) needed = 1;
@@ -118,7 +123,6 @@ int TableReader::take(Bytes image, uchar* record) {
   handler::ProvisionalLocks* locks = buffer_.transaction().locks().provisional_locks();
   may_reject_ = locks != nullptr && row_lock() != client::Lock::none;
   if (may_reject_) locks->use(binding_.table(), position_.image);
-  if (ahead_) ahead_->note_row();
   list_.rows++;
   if (lock_.mode != client::Lock::none) session_.row_waits().count_locked_rows(1);
   const bool changes = lock_.is_for_writes();

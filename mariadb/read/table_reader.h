@@ -30,7 +30,7 @@ class TableReader {
   TableReader(const TableReader&) = delete;
   TableReader& operator=(const TableReader&) = delete;
 
-  void enable_read_ahead() { ahead_ = std::make_unique<ReadAhead>(binding_, session_, buffer_, cursor_); }
+  void enable_read_ahead() { ahead_ = std::make_unique<ReadAhead>(binding_, buffer_, cursor_); }
   ReadAhead* read_ahead() const { return ahead_.get(); }  // null: the statement reads row by row
   void set_filter(std::string filter) { filter_ = std::move(filter); }
   client::Lock row_lock() const;

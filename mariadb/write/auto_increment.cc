@@ -4,6 +4,7 @@
 
 #include "connections.h"
 #include "meta/features.h"
+#include "session.h"
 #include "settings.h"
 
 namespace ndb::mariadb {
@@ -36,14 +37,22 @@ NumberSource::NumberSource(THD* thd, client::Cluster* own, const client::Table& 
   numbering_ = meta::numbering_of(*(*cluster_)->catalog());
   has_blocks_ = block_ > 1;
   if (has_blocks_) cluster_ = connections().get();
+  if (!has_blocks_ && own != nullptr && thd->spcont != nullptr) borrowed_ = &Session::of(thd).borrowed_numbers();
 }
 
 Result<std::uint64_t> NumberSource::take(const wire::CounterChange& change) const {
+  if (borrowed_ != nullptr) return borrowed_->take(**cluster_, table_, column_, change);
   return cluster_ ? numbers().take(change, block_) : cluster_.failure();
 }
 
 Failure NumberSource::raise(std::uint64_t least, std::uint64_t most) const {
+  if (borrowed_ != nullptr && borrowed_->raise(table_.id(), least)) return {};
   return cluster_ ? numbers().raise(least, most) : cluster_.failure();
+}
+
+Failure NumberSource::recover() const {
+  if (borrowed_ != nullptr) borrowed_->give_up(table_.id());
+  return cluster_ ? numbers().recover() : cluster_.failure();
 }
 
 // MariaDB gets the drawn numbers singly if the cluster's numbering leaves out some of the session's, or if the column

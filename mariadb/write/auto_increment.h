@@ -4,7 +4,7 @@
 #pragma once
 #include "server.h"
 
-#include "client/numbers.h"
+#include "client/borrowed_numbers.h"
 #include "meta/numbering.h"
 
 namespace ndb::mariadb {
@@ -19,7 +19,7 @@ class NumberSource {
   Failure raise(std::uint64_t least, std::uint64_t most) const;
   bool has_passed(std::uint64_t least) const { return cluster_ && numbers().has_passed(least); }
   Result<std::uint64_t> peek() const { return cluster_ ? numbers().peek(has_blocks_) : cluster_.failure(); }
-  Failure recover() const { return cluster_ ? numbers().recover() : cluster_.failure(); }
+  Failure recover() const;
   bool has_blocks() const { return has_blocks_; }
   meta::Numbering numbering() const { return numbering_; }
 
@@ -29,6 +29,7 @@ class NumberSource {
   const client::Table& table_;
   const std::uint64_t block_;
   Result<std::shared_ptr<client::Cluster>> cluster_;
+  client::BorrowedNumbers* borrowed_ = nullptr;  // null: the statement is no part of a stored program
   meta::Numbering numbering_;
   std::uint16_t column_ = 0;
   bool has_blocks_ = false;

@@ -88,8 +88,7 @@ Failure NextInserts::preview(const Each& each) {
     return {};
   ha_rows left = statement.unit.lim.get_select_limit() - join->send_records - 1;
   const Each up_to_limit = [&](const handler::ConflictProbe::ValueOf& row) { return each(row) && --left != 0; };
-  return !is_union && join->aggr_tables == 0 && preview_columns(up_to_limit) ? Failure{}
-                                                                             : preview_computed(*join, up_to_limit);
+  return preview_computed(*join, up_to_limit);
 }
 
 // A BLOB keeps its value outside the record, where the present row still needs it.
@@ -117,42 +116,27 @@ void NextInserts::preview_values(const Each& each) {
   std::ranges::copy(record, form.record[0]);
 }
 
-bool NextInserts::preview_columns(const Each& each) {
-  LEX& statement = *binding_.form().in_use->lex;
-  const auto items = items_of(statement.first_select_lex()->item_list);
-  if (items.size() != targets_.size()) return false;
-  std::vector<ReadAhead::Source> sources(scratch_.size());
-  for (std::size_t i = 0; i < items.size(); i++) {
-    if (targets_[i] == nullptr || items[i].get().const_item()) continue;
-    sources[targets_[i]->column] = ReadAhead::Source::of(&items[i].get(), *targets_[i]);
-    if (sources[targets_[i]->column].table == nullptr) return false;
-  }
-  const auto row = [&](std::uint16_t c) {
-    return sources[c].table != nullptr ? sources[c].value(&scratch_[c]) : in_record(c);
-  };
-  ReadAhead::preview(sources, [&] { return each(row); });
-  return true;
-}
-
 Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
   constexpr std::size_t kFutilePreviewsMax = 16;
   TABLE& form = binding_.form();
   const List<Item>* results =
       join.aggr_tables == 0 ? &join.fields_list : join.join_tab[join.exec_join_tab_cnt() + join.aggr_tables - 1].fields;
-  futile_previews_ += std::exchange(previewed_, join.send_records) + 1 >= join.send_records ? 1U : 0U;
-  if (results == nullptr || results->elements != targets_.size() || futile_previews_ > kFutilePreviewsMax ||
-      form.in_use->lex->limit_rows_examined != nullptr)
-    return {};
+  if (results == nullptr || results->elements != targets_.size()) return {};
   std::vector<std::pair<Item*, Field*>> computed;
   std::vector<Field*> columns;
   auto target = targets_.begin();
   for (Item& item : items_of(*results)) {
     const Binding::BoundField* to = *target++;
-    if (to == nullptr || is_plain_constant(&item)) continue;
+    if (to == nullptr || (join.aggr_tables == 0 ? item.const_item() : is_plain_constant(&item))) continue;
     if (to->codec.form() == Form::blob || !is_plain_expression(&item, &columns)) return {};
     computed.emplace_back(&item, to->field);
   }
-  const std::string record(view_of(form.record[0], form.s->reclength));
+  const bool was_futile = std::exchange(previewed_, join.send_records) + 1 >= join.send_records;
+  const bool is_cheap = std::ranges::all_of(columns, [](Field* f) { return ReadAhead::of(*f->table) != nullptr; });
+  if (was_futile && !is_cheap) futile_previews_++;
+  if (futile_previews_ > kFutilePreviewsMax) return {};
+  SavedRecords saved;
+  saved.add(form);
   SCOPE_VALUE(form.auto_increment_field_not_null, form.auto_increment_field_not_null);
   const TrialConversion trial(form.in_use);
   const auto show = [&] {
@@ -160,9 +144,8 @@ Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
     return !std::ranges::all_of(computed, stores) || each(std::bind_front(&NextInserts::in_record, this));
   };
   const bool is_restored = preview_records(columns, show);
-  std::ranges::copy(record, form.record[0]);
   if (form.in_use->killed != NOT_KILLED) return {Error::cancelled, {}};
-  return is_restored ? Failure{} : Failure{Error::os_failed, "an intermediate result cannot be read"};
+  return is_restored ? Failure{} : lost_position();
 }
 
 }  // namespace ndb::mariadb

@@ -21,7 +21,6 @@ class NextInserts {
  private:
   bool gets_new_uuids(const Binding::BoundField& field) const;
   void preview_values(const Each& each);
-  bool preview_columns(const Each& each);  // false: the keys are not just columns of the cluster's tables
   Failure preview_computed(JOIN& join, const Each& each);
   store::Value in_record(std::uint16_t column);
 

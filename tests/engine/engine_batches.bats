@@ -320,3 +320,55 @@ loads_in_batches() {
   say COMMIT
   gives 1 'SELECT count(*) FROM journal' $((3 + 3 * 20 + 2))
 }
+
+@test "computed keys, and keys from a subquery with a LIMIT, go in batches" {
+  writes_within 40 "UPDATE orders SET total = (SELECT n FROM users WHERE email = concat('u', orders.id * 7 % 2000)) WHERE id <= 1000"
+  writes_within 40 'SELECT sum(total) FROM users u STRAIGHT_JOIN orders o ON o.id = crc32(u.email) % 3000 WHERE u.id <= 1000 FOR UPDATE'
+  writes_within 40 'UPDATE (SELECT user FROM orders ORDER BY id LIMIT 1000) d STRAIGHT_JOIN users u ON u.id = d.user + 1 SET n = 7'
+  writes_within 40 'UPDATE orders SET total = 7 WHERE state + id IN (SELECT id FROM users) LIMIT 1000'
+  writes_within 70 'UPDATE orders SET total = 7 WHERE (SELECT n FROM users WHERE users.id = orders.id) IS NULL LIMIT 1'
+}
+
+@test "a trigger takes its numbers in blocks, and leaves no gap" {
+  on 1 'CREATE TABLE prices (id INT PRIMARY KEY, n INT); INSERT INTO prices SELECT seq, 0 FROM seq_1_to_1000;
+        CREATE TABLE audit (id INT AUTO_INCREMENT PRIMARY KEY, old INT);
+        CREATE TRIGGER repriced AFTER UPDATE ON prices FOR EACH ROW INSERT INTO audit (old) VALUES (OLD.n)'
+  within 50 'UPDATE prices SET n = n + 1'
+  gives 2 'INSERT INTO audit VALUES (); SELECT last_insert_id(), count(*) FROM audit' '3001 3001'
+}
+
+@test "a statement in a loop takes no more round trips than alone, and NEXTVAL takes one" {
+  on 1 'CREATE SEQUENCE tickets; CREATE TABLE looped (id INT PRIMARY KEY DEFAULT nextval(tickets), k INT, KEY (k));
+        INSERT INTO looped (k) SELECT 0 FROM seq_1_to_20'
+  counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
+  while IFS='|' read -r most statement; do
+    loop="BEGIN NOT ATOMIC DECLARE b INT DEFAULT ($counter); FOR i IN 1..20 DO $statement; END FOR; SELECT ($counter) - b; END"
+    taken=$(for _ in 1 2 3; do on 1 "$loop" --delimiter=//; done | sort -n | head -n 1)
+    ((taken <= 20 * most)) || { echo "$taken round trips for 20 times: $statement" && false; }
+  done <<'END'
+1|SET @n = nextval(tickets)
+2|INSERT INTO looped (k) VALUES (i)
+1|UPDATE looped SET k = k + i WHERE id = i
+END
+  first=$(on 2 'SELECT nextval(tickets)')
+  for turn in 1 2 3; do
+    gives 1 'SELECT nextval(tickets)' $((first + 2 * turn - 1))
+    gives 2 'SELECT nextval(tickets)' $((first + 2 * turn))
+  done
+  fewest=$(for _ in 1 2 3; do
+    on 2 'DO nextval(tickets)'
+    on 1 "SET @before = ($counter); DO nextval(tickets); SELECT ($counter) - @before"
+  done | sort -n | head -n 1)
+  [ "$fewest" = 1 ]
+}
+
+@test "a large join begins with the small table that a condition without an index narrows" {
+  on 1 "CREATE TABLE lands (id INT PRIMARY KEY, name VARCHAR(20)); INSERT INTO lands SELECT seq, concat('land ', seq) FROM seq_1_to_25;
+        CREATE TABLE firms (id INT PRIMARY KEY, land INT, KEY (land)); INSERT INTO firms SELECT seq, seq % 25 + 1 FROM seq_1_to_500;
+        CREATE TABLE deals (id INT PRIMARY KEY, n INT); INSERT INTO deals SELECT seq, seq FROM seq_1_to_4000;
+        CREATE TABLE parts (deal INT, line INT, firm INT, PRIMARY KEY (deal, line), KEY (firm));
+        INSERT INTO parts SELECT seq DIV 3, seq % 3, seq % 500 + 1 FROM seq_3_to_12002; ANALYZE TABLE lands, firms, deals, parts"
+  report="SELECT sum(n) FROM deals JOIN parts ON deal = deals.id JOIN firms ON firms.id = firm JOIN lands ON lands.id = land
+          WHERE name = 'land 7'"
+  (($(rows_read "$report") < 1500))
+}

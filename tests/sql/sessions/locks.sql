@@ -154,3 +154,27 @@ CREATE FUNCTION swallows() RETURNS INT BEGIN DO (SELECT n FROM wanted WHERE id =
 --error 1213 4060
 --order a b b a a
 --end
+
+--case deletes and updates of absent keys hold up only inserts
+CREATE TABLE cache (name VARCHAR(20) PRIMARY KEY, token INT UNIQUE, n INT);
+--before DELETE FROM cache; INSERT INTO cache VALUES ('zone', 90, 0)
+--for write in DELETE FROM cache | UPDATE cache SET n = n + 1
+--for keys in name = 'a' | token = 1 | name IN ('a', 'b') | token IN (1, 2)
+--session a on 1: BEGIN; ${write} WHERE ${keys} | COMMIT
+--session b on 2: BEGIN; ${write} WHERE ${keys} | COMMIT
+--session c on 2: INSERT INTO cache VALUES ('a', 1, 0)
+--order a b c a b
+--end
+--end
+
+--case a join with computed keys locks nothing for the rows that it rejects
+CREATE TABLE a (id INT PRIMARY KEY, word VARCHAR(9)); CREATE TABLE b (id INT PRIMARY KEY, n INT);
+INSERT INTO a SELECT seq, if(seq = 20, 'no', 'yes') FROM seq_1_to_40; INSERT INTO b SELECT seq, 0 FROM seq_1_to_900; ANALYZE TABLE a, b;
+--before UPDATE b SET n = 0
+--session b on 2: BEGIN; UPDATE b SET n = 1 WHERE id = 60 | COMMIT
+--for write in UPDATE a STRAIGHT_JOIN b ON b.id = a.id * 3 SET n = 2 WHERE reverse(word) = 'sey'
+  | DELETE FROM a WHERE reverse(word) = 'sey' AND (SELECT n FROM b WHERE b.id = a.id * 3) = 7
+--session a on 1: BEGIN; ${write} | COMMIT
+--order a b a b
+--order b a b a
+--end
