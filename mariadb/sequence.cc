@@ -109,6 +109,7 @@ class SequenceHandler final : public ha_ndb {
     return guarded(
         [&] {
           const Failure failure = work();
+          if (failure.error == Error::row_changed) return report(ha_thd(), failure);
           return failure ? report_change(ha_thd(), failure) : 0;
         },
         kReported);

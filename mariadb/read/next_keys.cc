@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include "constants.h"
 #include "next_records.h"
 
 namespace ndb::mariadb {
@@ -10,18 +9,23 @@ namespace {
 
 // The cache of an IN holds only the present value of its left side.
 Item* uncached(Item* item) {
-  while (item != nullptr && (item = item->real_item())->type() == Item::CACHE_ITEM)
-    item = static_cast<Item_cache*>(item)->get_example();
+  while (item != nullptr && item->real_item()->type() == Item::CACHE_ITEM)
+    item = static_cast<Item_cache*>(item->real_item())->get_example();
   return item;
 }
 
-// False: the value is NULL or does not fit, so MariaDB will hardly ask for it.
-bool store_in_record(Item& expression, Field& target) {
+enum class Stored { value, null, misfit };
+
+Stored store_in_record(Item& expression, Field& target) {
   target.set_notnull();
-  if (expression.type() != Item::FIELD_ITEM)
-    return expression.save_in_field(&target, true) == 0 && !target.is_real_null();
+  if (expression.type() != Item::FIELD_ITEM) {
+    const bool fits = expression.save_in_field(&target, true) == 0;
+    if (expression.null_value || target.is_real_null()) return Stored::null;
+    return fits ? Stored::value : Stored::misfit;
+  }
   Field& source = *static_cast<Item_field&>(expression).field;
-  return !source.is_null() && target.store_field(&source) == 0;
+  if (source.is_null()) return Stored::null;
+  return target.store_field(&source) == 0 ? Stored::value : Stored::misfit;
 }
 
 // Null: there is none, or the rows have passed it already.
@@ -41,13 +45,15 @@ std::optional<NextKeys> NextKeys::of(const Binding& binding, const TABLE_REF& re
   for (uint p = 0; p < ref.key_parts; p++) {
     const Binding::BoundField* target = binding.bound(*binding.form().key_info[ref.key].key_part[p].field);
     Item* expression = uncached(ref.items[p]);
-    const bool is_constant = expression != nullptr ? expression->const_item() : ref.items[p]->const_item();
-    keys.parts_.push_back({target, is_constant ? nullptr : expression});
-    if (is_constant) continue;
+    if ((expression != nullptr ? expression->real_item() : ref.items[p])->const_item()) {
+      keys.parts_.push_back({target, nullptr});
+      continue;
+    }
     if (target->codec.form() == Form::blob) return std::nullopt;  // its value lies outside the record
-    if (expression == nullptr || !is_plain_expression(expression, &keys.columns_)) return std::nullopt;
+    if (expression == nullptr || !keys.plain_.add(expression)) return std::nullopt;
+    keys.parts_.push_back({target, expression->real_item()});
   }
-  if (std::ranges::contains(keys.columns_, &binding.form(), &Field::table)) return std::nullopt;
+  if (std::ranges::contains(keys.columns(), &binding.form(), &Field::table)) return std::nullopt;
   keys.heed_conditions();
   return keys;
 }
@@ -57,19 +63,17 @@ void NextKeys::heed(Item* condition) {
   std::vector<std::reference_wrapper<Item>> terms{*condition};
   if (is_cond_and(condition)) terms = items_of(*static_cast<Item_cond*>(condition)->argument_list());
   for (Item& term : terms) {
-    std::vector<Field*> columns;
-    if (!is_plain_expression(&term, &columns)) return;
+    PlainExpressions alone;
+    if (!alone.add(&term)) return;
     const auto is_at_hand = [](const Field* column) { return is_stored(*column) && (column->flags & BLOB_FLAG) == 0; };
-    if (!std::ranges::all_of(columns, is_at_hand)) continue;
-    conditions_.push_back(&term);
-    columns_.insert(columns_.end(), columns.begin(), columns.end());
+    if (std::ranges::all_of(alone.columns(), is_at_hand) && plain_.add(&term)) conditions_.push_back(&term);
   }
 }
 
 // MariaDB looks up no key for a row that it rejects.
 void NextKeys::heed_conditions() {
   std::set<const TABLE*> tables;
-  for (const Field* column : columns_) tables.insert(column->table);
+  for (const Field* column : columns()) tables.insert(column->table);
   for (const TABLE* table : tables) {
     if (Item* condition = condition_of(*table)) heed(condition);
   }
@@ -89,21 +93,27 @@ void NextKeys::compute(const ShowRows& show_rows, const Each& each) const {
   SavedRecords saved;
   saved.add(form);
   const TrialConversion trial(form.in_use);
+  // MariaDB may look up such a key, and then each look-up would preview the same rows again.
+  constexpr int kMisfitsMax = 16;
+  int misfits = 0;
   show_rows([&] {
     if (!std::ranges::all_of(conditions_, &Item::val_bool)) return true;
     for (std::size_t p = 0; p < parts_.size(); p++) {
       const auto& [target, expression] = parts_[p];
       if (expression == nullptr) continue;
-      if (!store_in_record(*expression, *target->field)) return true;
-      if (!target->codec.read(target->field->ptr, &values[p], &scratch[p])) return true;
+      const Stored stored = store_in_record(*expression, *target->field);
+      if (stored == Stored::null && (ref_->null_rejecting >> p & 1) != 0) return true;
+      if (stored != Stored::value || !target->codec.read(target->field->ptr, &values[p], &scratch[p]))
+        return ++misfits < kMisfitsMax;
     }
     return each(values);
   });
+  plain_.restore();
 }
 
 bool NextKeys::preview(const Each& each) const {
   bool has_position = true;
-  compute([&](const std::function<bool()>& each_row) { has_position = preview_records(columns_, each_row); }, each);
+  compute([&](const std::function<bool()>& each_row) { has_position = preview_records(columns(), each_row); }, each);
   return has_position;
 }
 

@@ -6,6 +6,7 @@
 #include "server.h"
 
 #include "binding.h"
+#include "constants.h"
 
 namespace ndb::mariadb {
 
@@ -17,9 +18,10 @@ class NextKeys {
   static std::optional<NextKeys> of(const Binding& binding, const TABLE_REF& ref);
 
   int index() const { return index_; }
-  std::span<Field* const> columns() const { return columns_; }  // that the expressions read; none: they are constant
+  std::span<Field* const> columns() const { return plain_.columns(); }  // none: the expressions are constant
 
-  // Each is called during a look-up. `show_rows` calls its argument with the next values in the records of columns().
+  // Each is called during a look-up. `show_rows` calls its argument with the next values in the records of columns(),
+  // and then restores them.
   using ShowRows = std::function<void(const std::function<bool()>& each_row)>;
   void compute(const ShowRows& show_rows, const Each& each) const;
   [[nodiscard]] bool preview(const Each& each) const;  // as preview_records()
@@ -38,7 +40,7 @@ class NextKeys {
   int index_;
   std::vector<Part> parts_;
   std::vector<Item*> conditions_;
-  std::vector<Field*> columns_;
+  PlainExpressions plain_;  // of the parts and the conditions
 };
 
 }  // namespace ndb::mariadb

@@ -53,10 +53,10 @@ bool StagedKeys::read_more(const Target& target) {
   keys_.clear();
   position_ = 0;
   TABLE& table = *target.keys.columns().front()->table;
-  SavedRecords saved;
-  saved.add(table);
   ha_rows row = 0;
   const auto show_rows = [&](const std::function<bool()>& each_row) {
+    SavedRecords saved;
+    saved.add(table);
     scan_with_clone(table, [&](const uchar* record) {
       if (row++ < rows_read_) return true;
       for (Field* column : target.keys.columns()) copy_to_record(*column, record);

@@ -123,14 +123,15 @@ Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
       join.aggr_tables == 0 ? &join.fields_list : join.join_tab[join.exec_join_tab_cnt() + join.aggr_tables - 1].fields;
   if (results == nullptr || results->elements != targets_.size()) return {};
   std::vector<std::pair<Item*, Field*>> computed;
-  std::vector<Field*> columns;
+  PlainExpressions plain;
   auto target = targets_.begin();
   for (Item& item : items_of(*results)) {
     const Binding::BoundField* to = *target++;
     if (to == nullptr || (join.aggr_tables == 0 ? item.const_item() : is_plain_constant(&item))) continue;
-    if (to->codec.form() == Form::blob || !is_plain_expression(&item, &columns)) return {};
+    if (to->codec.form() == Form::blob || !plain.add(&item)) return {};
     computed.emplace_back(&item, to->field);
   }
+  const std::span<Field* const> columns = plain.columns();
   const bool was_futile = std::exchange(previewed_, join.send_records) + 1 >= join.send_records;
   const bool is_cheap = std::ranges::all_of(columns, [](Field* f) { return ReadAhead::of(*f->table) != nullptr; });
   if (was_futile && !is_cheap) futile_previews_++;
@@ -144,6 +145,7 @@ Failure NextInserts::preview_computed(JOIN& join, const Each& each) {
     return !std::ranges::all_of(computed, stores) || each(std::bind_front(&NextInserts::in_record, this));
   };
   const bool is_restored = preview_records(columns, show);
+  plain.restore();
   if (form.in_use->killed != NOT_KILLED) return {Error::cancelled, {}};
   return is_restored ? Failure{} : lost_position();
 }

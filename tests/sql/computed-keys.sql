@@ -23,6 +23,30 @@ SELECT b.id FROM a STRAIGHT_JOIN b ON b.id = a.id + 1 ORDER BY a.id LIMIT 60 FOR
 --error 1690
 SELECT sum(b.id) FROM a STRAIGHT_JOIN b ON b.id = a.id + 1 FOR UPDATE;
 
+--case a constant that only later rows need gives its error or warning
+CREATE TABLE a (id INT PRIMARY KEY, n INT, w VARCHAR(30)); CREATE TABLE b (id INT PRIMARY KEY, v INT);
+INSERT INTO a SELECT seq, 0, seq FROM seq_1_to_60; INSERT INTO b SELECT seq, seq FROM seq_1_to_3000;
+SET @big = 9223372036854775807;
+--error 1292
+UPDATE a SET n = (SELECT v FROM b WHERE b.id = a.id + 1) WHERE id + 0 < 30 OR crc32(w) > concat('1', 'x');
+--error 1292
+UPDATE a SET n = (SELECT v FROM b WHERE b.id = a.id + 1) WHERE id + 0 < 30 OR DATE '2020-01-01' + INTERVAL id DAY > concat('2020-13', '-45');
+--error 1690
+SELECT count(*) FROM a STRAIGHT_JOIN b ON b.id = a.id + if(a.id > 30, @big + 1, 0) FOR UPDATE;
+SELECT count(*) FROM a STRAIGHT_JOIN b ON b.id = a.id + if(a.id > 30, cast('1x' AS SIGNED), 0) FOR UPDATE; SHOW COUNT(*) WARNINGS;
+
+--case a value that the statement holds during a subquery stays that of the present row
+CREATE TABLE a (id INT PRIMARY KEY, w VARCHAR(30), n INT, r VARCHAR(60)); CREATE TABLE b (name VARCHAR(60) PRIMARY KEY, v INT);
+INSERT INTO a SELECT seq, concat(' w', seq), nullif(seq % 4, 0), NULL FROM seq_1_to_400;
+INSERT INTO b SELECT concat('w', seq), seq FROM seq_2001_to_6000;
+--for value in trim(w) | substr(w, 2) | w | n + id
+CREATE OR REPLACE VIEW d AS SELECT id, r, ${value} x FROM a;
+UPDATE d SET r = concat_ws(':', x, (SELECT v FROM b WHERE b.name = concat(d.x))); SELECT id, r FROM a ORDER BY id;
+SELECT id, ${value} x FROM a HAVING x <> coalesce((SELECT name FROM b WHERE b.name = concat(x) FOR UPDATE), concat('w', id)) ORDER BY id;
+--end
+SELECT a.id FROM a JOIN a c ON c.id = a.id AND c.w = a.w
+  WHERE a.w <> 'x' AND a.w = coalesce((SELECT name FROM b WHERE b.name = concat(a.id) FOR UPDATE), concat(' w', a.id)) ORDER BY 1;
+
 --case expressions with effects run as often as with InnoDB
 CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b (id INT PRIMARY KEY); INSERT INTO a SELECT seq FROM seq_1_to_40; INSERT INTO b SELECT * FROM a;
 CREATE FUNCTION counted(n INT) RETURNS INT DETERMINISTIC BEGIN SET @calls = @calls + 1; RETURN n; END;
