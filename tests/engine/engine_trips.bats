@@ -128,9 +128,11 @@ write_rows() { seq 60000 | awk '{ print $1 "\t" $1 % 7 }' >"$1"; }
   for query in "SELECT c, n FROM @ FORCE INDEX (c) WHERE c IN ($(seq -s , 1 100)) OR c IS NULL" \
     "SELECT id FROM @ FORCE INDEX (word) WHERE word IN ($(seq -f "'W%g'" -s , 3950 4050)) ORDER BY id + 0" \
     'SELECT seq, n FROM seq_1_to_200 LEFT JOIN @ FORCE INDEX (c) ON c = seq AND n < 3000 ORDER BY 1, 2' \
+    'SELECT seq, n FROM seq_1_to_200 STRAIGHT_JOIN @ FORCE INDEX (word) ON word = concat("w", 7 * seq) ORDER BY 1' \
     'SELECT a.id, b.n FROM @ a STRAIGHT_JOIN @ b FORCE INDEX (word) ON b.word = concat("w", a.n) WHERE a.id < 200 ORDER BY 1'; do
     buffers="SET join_cache_level = 6, optimizer_switch = 'join_cache_hashed=off'"
-    on 1 "$buffers; EXPLAIN ${query//@/t}" | grep 'Batched key reads'
+    # Between the cluster's own tables, the engine foresees the keys and needs no join buffer.
+    [[ $query == *@*@* ]] || on 1 "$buffers; EXPLAIN ${query//@/t}" | grep 'Batched key reads'
     query="$buffers; $query"
     scans=$(on 1 "$counter") batches=$(on 1 "${counter/scans/batched_reads}")
     diff <(on 1 "${query//@/t}") <(on 1 "${query//@/i}")
