@@ -1,49 +1,16 @@
 #include "cli/default_options.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <cstdlib>
 
-#include "cli/exit.h"
-#include "compat/option_file.h"
-#include "os/files.h"
+#include "cli/options_on_disk.h"
 
 namespace ndb::cli {
 namespace {
-
-class OptionsOnDisk final : public compat::OptionSource {
- public:
-  explicit OptionsOnDisk(std::string program) : program_(std::move(program)) {}
-
-  Result<std::optional<std::string>> read(const std::string& path) override {
-    struct stat s {};
-    if (::stat(path.c_str(), &s) != 0 || S_ISDIR(s.st_mode) || ::access(path.c_str(), R_OK) != 0)
-      return std::optional<std::string>();
-    if (S_ISREG(s.st_mode) && (s.st_mode & S_IWOTH) != 0) {
-      print_note(program_, "warning: option file '" + path + "' is ignored, because every user may write it");
-      return std::optional<std::string>();
-    }
-    auto text = os::read_file(path, compat::kOptionBytesMax);
-    if (!text) return text.failure();
-    return std::optional(std::move(*text));
-  }
-
-  Result<std::vector<std::string>> list(const std::string& directory) override { return os::list_directory(directory); }
-
- private:
-  std::string program_;
-};
 
 std::string variable(const char* name) {
   const char* value = std::getenv(name);
   return value != nullptr ? value : "";
 }
-
-struct OptionPath {
-  std::string path;
-  bool must_exist = false;
-};
 
 std::vector<OptionPath> option_paths(bool unasked, const compat::Arguments& given) {
   if (given.flag("no-defaults")) return {};
@@ -65,12 +32,7 @@ Result<std::vector<std::string>> default_options(const std::string& name, const 
   for (const std::string& group : {std::string("mysql_cluster"), std::string(program.group)}) {
     if (!group.empty()) groups.insert(groups.end(), {group, group + suffix});
   }
-  OptionsOnDisk disk(name);
-  compat::OptionFiles files(disk, std::move(groups));
-  for (const auto& [path, must_exist] : option_paths(unasked, given)) {
-    if (Failure f = files.read(path, must_exist)) return f;
-  }
-  return files.words();
+  return read_option_files(name, std::move(groups), option_paths(unasked, given));
 }
 
 }  // namespace ndb::cli
