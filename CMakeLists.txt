@@ -150,7 +150,7 @@ foreach(tool IN LISTS tools)
   endif()
 endforeach()
 
-ndb_optimise_lightly(ndb-cert ndb-config ndb-converge ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox)
+ndb_optimise_lightly(ndb-cert ndb-config ndb-converge ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox ndb-size)
 ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its client
 
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the
