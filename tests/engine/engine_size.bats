@@ -52,10 +52,11 @@ application() {
   until_true gives 1 'SELECT count(*) IN (2159, 2160) FROM message' 1
 }
 
-@test "long values, full-text indexes, NULLs and tables without a key" {
+@test "long values, full-text and global indexes, NULLs and tables without a key" {
   for table in "(id INT KEY, b LONGBLOB) SELECT seq id, repeat('x', 1000 * seq) b FROM seq_1_to_200" \
     "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq % 999 id, group_concat(left(md5(seq), 7)) b FROM seq_1_to_50000 GROUP BY 1" \
     "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq id, concat('the cat was with this ', seq) b FROM seq_1_to_9000" \
+    "(id INT KEY, n INT, KEY (n) COMMENT 'NDB_INDEX=GLOBAL') SELECT seq id, seq % 999 n FROM seq_1_to_30000" \
     "($(printf 'n%s BIGINT, ' {1..40}) u CHAR(99) UNIQUE) SELECT seq FROM seq_1_to_20000"; do
     on 1 "CREATE TABLE t $table"
     estimate_holds
@@ -76,6 +77,11 @@ application() {
     CREATE TABLE wide (k VARCHAR(703) KEY, x VARCHAR(4000), y VARCHAR(4000), FULLTEXT (x));
     CREATE TABLE members (m ENUM('active', 'discontinued'), s VARCHAR(760), d DECIMAL(65, 38), PRIMARY KEY (m, s));
     CREATE TABLE no_members (m ENUM('active', 'discontinued') REFERENCES members (m));
+    CREATE TABLE flags (encrypted CHAR(3) CHECK (encrypted = 'yes'), f FLOAT(5, 2) UNIQUE, g FLOAT REFERENCES flags (f));
+    CREATE TABLE states (e ENUM('on', 'off') CHARSET latin1 KEY);
+    CREATE TABLE no_charset (e ENUM('on', 'off') CHARSET utf8mb4 REFERENCES states (e));
+    CREATE TABLE no_option (n INT, KEY (n) COMMENT 'NDB_INDEX=NEAR');
+    CREATE TABLE no_globals (id INT KEY $(printf ", c%s INT, KEY (c%s) COMMENT 'NDB_INDEX=GLOBAL'" {1..9}{,}));
     CREATE TABLE no_decimal (m DECIMAL(11) REFERENCES b (m));
     CREATE TABLE no_fraction (d DATETIME REFERENCES b (d));
     CREATE TABLE no_suffix (n INT, id INT, FOREIGN KEY (n, id) REFERENCES b (n, id));
@@ -148,10 +154,15 @@ END
   on 1 'CREATE TABLE log (n INT); CREATE USER writer@localhost; GRANT INSERT ON log TO writer@localhost'
   run ndb-size "$DB" -- --user=writer
   [[ $status == 1 && $output == *'lacks '*log*DataMemory=*'not checked: accounts'* ]]
+  ndb-size --format=json nowhere 2>&1 >/dev/null | grep 'Unknown database'
   run ndb-size nowhere
   [[ $status == 1 && $output == 'ndb-size: '*"Unknown database 'nowhere'" ]]
   run ndb-size --nodes=3 "$DB"
   [[ $status == 2 && $output == *'multiple of --replicas' ]]
+  for wrong in --replicas={,0,5} --disk-saving= --format=tsv; do
+    run ndb-size "$wrong" "$DB"
+    [[ $status == 2 ]]
+  done
 }
 
 # bats test_tags=long

@@ -1,0 +1,105 @@
+#include "contents.h"
+
+#include "base/text.h"
+#include "connector/quoting.h"
+#include "joined.h"
+#include "store/charset.h"
+#include "store/value.h"
+#include "store/words.h"
+
+namespace ndb::sizing {
+namespace {
+
+constexpr int kSampledRows = 500, kSampledCharacters = 200'000;
+
+// Collects the aggregates of one scan, and where their results go.
+class Aggregates {
+ public:
+  void add(std::string expression, std::int64_t* result) {
+    expressions_.push_back(std::move(expression));
+    results_.push_back(result);
+  }
+
+  void read(connector::Session& session, const SourceTable& table) const {
+    const std::string query = fmt::format("SELECT {} FROM {}", joined(expressions_), table.quoted_name());
+    const connector::Row row = session.row(query);
+    for (std::size_t i = 0; i < results_.size(); i++) *results_[i] = row.integer(i);
+  }
+
+ private:
+  std::vector<std::string> expressions_;
+  std::vector<std::int64_t*> results_;
+};
+
+// The cluster stores all text in UTF-8.
+void count_bytes(const SourceColumn& source, ColumnContents* contents, Aggregates* scan) {
+  std::string value = connector::quote_name(source.name);
+  if (!source.collation.empty()) value = fmt::format("convert({} USING utf8mb4)", value);
+  scan->add(fmt::format("sum(length({}))", value), &contents->bytes);
+  const bool is_short = source.bytes != 0 && source.bytes <= limits::kValuePartBytes;  // a geometry has no limit
+  if (is_short) return;
+  const std::string is_long = fmt::format("length({}) > {}", value, limits::kValuePartBytes);
+  scan->add(fmt::format("sum({})", is_long), &contents->long_values);
+  scan->add(fmt::format("sum(if({}, length({}), 0))", is_long, value), &contents->long_bytes);
+}
+
+// The 30th of February is refused everywhere; a zero month or day only in an index, unless all of the date is zero.
+std::string is_bad_date(const std::string& name, bool is_indexed) {
+  std::string impossible = fmt::format("day({0}) > day(last_day(concat(left({0}, 8), '01')))", name);
+  if (!is_indexed) return impossible;
+  return fmt::format("{1} OR (year({0}) + month({0}) + day({0}) > 0 AND month({0}) * day({0}) = 0)", name, impossible);
+}
+
+void count_column(const ClusterTable& table, std::size_t number, ColumnContents* contents, Aggregates* scan) {
+  const meta::Column& column = table.definition().columns[number];
+  if (!column.nullable) scan->add("count(*)", &contents->values);
+  if (column.hidden) return;
+  const SourceColumn& source = table.origin(number);
+  const std::string name = connector::quote_name(source.name);
+  if (column.nullable) scan->add(fmt::format("count({})", name), &contents->values);
+  if (store::is_variable(column)) count_bytes(source, contents, scan);
+  if (column.type == meta::Type::date || column.type == meta::Type::datetime)
+    scan->add(fmt::format("sum({})", is_bad_date(name, table.source().is_indexed(source))), &contents->bad_dates);
+  if (column.type == meta::Type::float32 && source.expression.empty())
+    scan->add(fmt::format("sum(CAST(CONCAT({0}) AS FLOAT) <> {0})", name), &contents->rounded);
+}
+
+WordSample sample_words(connector::Session& session, const ClusterTable& table, const meta::FullTextIndex& index,
+                        std::int64_t rows) {
+  const meta::Table& definition = table.definition();
+  std::vector<std::string> names;
+  for (const std::string& name : definition.names(index.columns)) names.push_back(connector::quote_name(name));
+  const std::string query =
+      fmt::format("SELECT left(convert(concat_ws(' ', {}) USING utf8mb4), {}) FROM {} WHERE rand(1) * {} < {}",
+                  joined(names), kSampledCharacters, table.source().quoted_name(), rows, kSampledRows);
+  const store::WordRules rules(definition, index);
+  const meta::Charset charset = charset_of(definition.columns[index.columns.front()].collation);
+  WordSample sample;
+  for (const connector::Row& row : session.rows(query)) {
+    if (!store::valid_text(charset, row[0])) continue;  // a collator takes only valid text
+    std::vector<std::string> keys;
+    rules.add_keys(row[0], &keys);
+    sample.rows++;
+    for (const store::CountedWord& word : store::WordRules::counted(std::move(keys))) {
+      sample.words++;
+      sample.key_bytes += std::ssize(word.key);
+    }
+  }
+  return sample;
+}
+
+}  // namespace
+
+Contents read_contents(connector::Session& session, const ClusterTable& table) {
+  Contents contents;
+  contents.columns.resize(table.definition().columns.size());
+  Aggregates scan;
+  scan.add("count(*)", &contents.rows);
+  for (std::size_t i = 0; i < contents.columns.size(); i++) count_column(table, i, &contents.columns[i], &scan);
+  scan.read(session, table.source());
+  for (const meta::FullTextIndex& index : table.definition().fulltext)
+    contents.samples.push_back(sample_words(session, table, index, contents.rows));
+  return contents;
+}
+
+}  // namespace ndb::sizing

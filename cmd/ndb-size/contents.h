@@ -1,0 +1,33 @@
+// What the rows of a table hold, as the server counts it.
+#pragma once
+#include <cstdint>
+#include <vector>
+
+#include "cluster_table.h"
+#include "connector/session.h"
+
+namespace ndb::sizing {
+
+struct ColumnContents {
+  std::int64_t values = 0;                       // that are not NULL
+  std::int64_t bytes = 0;                        // of all values in the cluster; 0 in a column of a fixed size
+  std::int64_t long_values = 0, long_bytes = 0;  // those of them that go into the side table
+  std::int64_t bad_dates = 0;                    // that the engine would refuse
+  std::int64_t rounded = 0;                      // values that a dump would change
+};
+
+// A word counts once for each row that has it.
+struct WordSample {
+  std::int64_t rows = 0, words = 0, key_bytes = 0;
+};
+
+struct Contents {
+  std::int64_t rows = 0;
+  std::vector<ColumnContents> columns;  // by column of the cluster's definition
+  std::vector<WordSample> samples;      // by its full-text indexes
+};
+
+// It scans the table once, and once more for each full-text index.
+Contents read_contents(connector::Session& session, const ClusterTable& table);
+
+}  // namespace ndb::sizing
