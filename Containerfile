@@ -14,7 +14,7 @@ COPY --from=packages /packages /packages
 RUN groupadd --system --gid 999 ndb && useradd --system --uid 999 --gid ndb --home-dir /var/lib/ndb ndb && \
     version=$(dpkg-deb --field /packages/mariadb-plugin-ndb_*.deb Depends | grep -oP 'core \(= \K[^)]+') && \
     apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends /packages/*.deb \
-      mariadb-server-core="$version" mariadb-client="$version" mariadb-client-core="$version" python3 tini tzdata xz-utils zstd && \
+      mariadb-server-core="$version" mariadb-client="$version" mariadb-client-core="$version" tini tzdata xz-utils zstd && \
     rm -rf /packages /var/lib/apt/lists/* && \
     install -d -m 1777 /run/mysqld && install -d /docker-entrypoint-initdb.d
 COPY container/container.cnf /etc/mysql/mariadb.conf.d/ndb_container.cnf

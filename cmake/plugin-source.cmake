@@ -7,7 +7,7 @@ foreach(library IN LISTS engine_libraries)
   ndb_add_library(${library} libraries)
 endforeach()
 install(TARGETS ${libraries} ARCHIVE DESTINATION ${tree}/lib ${component})
-install(DIRECTORY lib DESTINATION ${tree} ${component} FILES_MATCHING PATTERN *.h PATTERN *.def)
+install(DIRECTORY lib DESTINATION ${tree} ${component} FILES_MATCHING PATTERN *.h PATTERN *.def PATTERN connector EXCLUDE)
 install(DIRECTORY mariadb DESTINATION ${tree} USE_SOURCE_PERMISSIONS ${component}
         PATTERN ndb-mariadb-build EXCLUDE PATTERN CMakeLists.txt EXCLUDE)
 install(FILES mariadb/package/CMakeLists.txt CMakePresets.json DESTINATION ${tree} ${component})

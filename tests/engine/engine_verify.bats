@@ -274,6 +274,33 @@ alternate() {
   done
 }
 
+@test "it logs in as mariadb would, by port or socket, with includes, groups and TLS" {
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 \
+    -keyout key.pem -out cert.pem 2>/dev/null
+  start_plain tls 4 --ssl-cert="$PWD/cert.pem" --ssl-key="$PWD/key.pem" --ssl-ca="$PWD/cert.pem"
+  at tls -e "CREATE DATABASE $DB; GRANT ALL ON *.* TO far@'127.0.0.1' IDENTIFIED BY 'a b' REQUIRE SSL;
+             GRANT ALL ON *.* TO known@'127.0.0.1' IDENTIFIED BY 'a b' REQUIRE X509"
+  port=$(cat "$DIR/tls.port")
+  printf '%s\n' '[client]' host=127.0.0.1 "port=$port" user=far 'password="a b"' '[mysqldump]' user=nobody >base.cnf
+  logs_in() { # STATUS [LINE..]
+    printf '%s\n' "!include $PWD/base.cnf" '[mariadb-client]' "${@:2}" >far.cnf
+    run ndb-compare --source="$DIR/one.cnf" --target=far.cnf "$DB"
+    [ "$status" = "$1" ] || { echo "${*:2}: $status: $output" && false; }
+  }
+  logs_in 0 compress connect_timeout=60 no-auto-rehash database=mysql default-character-set=latin1 loose-novelty
+  logs_in 0 ssl-verify-server-cert "ssl-ca=$PWD/cert.pem"
+  logs_in 0 user=known "ssl-cert=$PWD/cert.pem" "ssl-key=$PWD/key.pem"
+  logs_in 5 user=known
+  logs_in 5 skip-ssl
+  logs_in 5 pass=wrong
+  logs_in 5 ssl-verify-server-cert
+  logs_in 5 ssl-verfy-server-cert
+  [[ $output == *"the target: the client option '--ssl-verfy-server-cert' is not known" ]]
+  ndb-size "$DB" -- --no-defaults -h 127.0.0.1 "-P$port" --user far '-pa b'
+  MYSQL_PWD='a b' ndb-size "$DB" -- --defaults-file="$DIR/one.cnf" --host=127.0.0.1 --port="$port" -Cufar
+  ndb-size "$DB" -- --defaults-file=base.cnf --host=localhost -S "$DIR/tls.sock" -u root --skip-password
+}
+
 @test "it refuses what could give a false verdict" {
   refuses() {
     run ndb-compare "${@:3}"
