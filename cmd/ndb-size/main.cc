@@ -54,18 +54,17 @@ int fail(std::string_view sentence, int status = cli::kExitRefused) {
   return cli::report_refusal(kToolName, connector::printable(sentence), status);
 }
 
+Report read_report(const connector::Login& login, const Arguments& arguments) {
+  connector::Session session(login);
+  session.run("SET SESSION TRANSACTION READ ONLY");
+  return make_report(session, {arguments.databases.begin(), arguments.databases.end()}, arguments.target);
+}
+
 int print_report(const Arguments& arguments) {
   const auto login = connector::Login::read(kToolName, arguments.client_options);
   if (!login) return fail(login.failure().sentence());
-  Report report;
-  try {
-    connector::Session session(*login);
-    session.run("SET SESSION TRANSACTION READ ONLY");
-    report = make_report(session, {arguments.databases.begin(), arguments.databases.end()}, arguments.target);
-  } catch (const std::exception& error) {
-    return fail(error.what());
-  }
-  std::signal(SIGPIPE, SIG_DFL);  // a reader such as head may leave early
+  const Report report = read_report(*login, arguments);
+  std::signal(SIGPIPE, SIG_DFL);  // the session is closed, and a reader such as head may leave early
   cli::print(arguments.format == "json" ? as_json(report) : as_table(report));
   return report.unread.empty() ? cli::kExitDone : cli::kExitRefused;
 }
@@ -101,5 +100,9 @@ int main(int argc, char** argv) {
   using ndb::sizing::kToolName;
   ndb::cli::report_lack_of_memory(kToolName);
   ndb::cli::begin_output(1, argv);  // without the options, so that failures go to standard error in both formats
-  return ndb::cli::end_output(kToolName, ndb::sizing::run({argv + 1, argv + argc}));
+  try {
+    return ndb::cli::end_output(kToolName, ndb::sizing::run({argv + 1, argv + argc}));
+  } catch (const std::exception& error) {
+    return ndb::sizing::fail(error.what());
+  }
 }

@@ -8,18 +8,19 @@
 namespace ndb::sizing {
 namespace {
 
-// Each gives the members of a StoredObject.
-constexpr std::string_view kObjectQueries[] = {
-    "SELECT 'view', table_schema, table_name, view_definition, definer FROM information_schema.views "
-    "WHERE table_schema NOT IN ('sys', 'mysql')",
-    "SELECT 'trigger', event_object_schema, trigger_name, action_statement, definer FROM information_schema.triggers "
-    "WHERE event_object_schema NOT IN ('sys', 'mysql')",
-    "SELECT 'event', event_schema, event_name, event_definition, definer FROM information_schema.events "
-    "WHERE event_schema NOT IN ('sys', 'mysql')",
-    "SELECT lower(routine_type), routine_schema, routine_name, routine_definition, definer "
-    "FROM information_schema.routines WHERE routine_schema NOT IN ('sys', 'mysql')",
+// A table of information_schema, and its expressions for the members of a StoredObject.
+struct Listing {
+  std::string_view table, kind, database, name, text;
+};
+constexpr Listing kListings[] = {
+    {"views", "'view'", "table_schema", "table_name", "view_definition"},
+    {"triggers", "'trigger'", "event_object_schema", "trigger_name", "action_statement"},
+    {"events", "'event'", "event_schema", "event_name", "event_definition"},
+    {"routines", "lower(routine_type)", "routine_schema", "routine_name", "routine_definition"}};
+
+constexpr std::string_view kColumnsWithSequences =
     "SELECT 'column', table_schema, CONCAT(table_name, '.', column_name), column_default, '' "
-    "FROM information_schema.columns WHERE column_default LIKE '%val(%'"};  // NEXTVAL and LASTVAL
+    "FROM information_schema.columns WHERE column_default LIKE '%val(%'";  // NEXTVAL and LASTVAL
 
 bool belongs_to_name(char c) {
   const auto byte = static_cast<unsigned char>(c);
@@ -51,9 +52,14 @@ bool StoredObject::calls(const std::string& function) const {
 
 std::vector<StoredObject> list_stored_objects(connector::Session& session) {
   std::vector<StoredObject> objects;
-  for (const std::string_view query : kObjectQueries) {
+  const auto add = [&](std::string_view query) {
     for (const connector::Row& row : session.rows(query)) objects.push_back({row[0], row[1], row[2], row[3], row[4]});
+  };
+  for (const auto& [table, kind, database, name, text] : kListings) {
+    add(fmt::format("SELECT {1}, {2}, {3}, {4}, definer FROM information_schema.{0} WHERE {2} NOT IN ('sys', 'mysql')",
+                    table, kind, database, name, text));
   }
+  add(kColumnsWithSequences);
   return objects;
 }
 
