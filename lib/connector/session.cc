@@ -44,13 +44,18 @@ void set_text_option(MYSQL* connection, const Login& login, const TextOption& te
   if (const char* const value = login.find(text.name)) mysql_options(connection, text.option, value);
 }
 
-// Like mariadb, it uses TLS if the server offers it, and insists on it only if it must verify the server.
+void set_switch(MYSQL* connection, mysql_option option, bool is_on) {
+  const my_bool value = is_on ? 1 : 0;
+  mysql_options(connection, option, &value);
+}
+
+// Like mariadb, it uses TLS if the server offers it, and insists on it only if it must verify the server. Whether it
+// must by default depends on the library's version, as it does for mariadb.
 void set_tls_options(MYSQL* connection, const Login& login) {
-  const my_bool verifies = number_option(login, "ssl-verify-server-cert") != 0;
-  mysql_options(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
-  if (number_option(login, "ssl", 1) == 0) return;
-  const my_bool uses_tls = 1;
-  mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &uses_tls);
+  if (number_option(login, "ssl", 1) == 0) return set_switch(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, false);
+  set_switch(connection, MYSQL_OPT_SSL_ENFORCE, true);
+  if (const char* const verifies = login.find("ssl-verify-server-cert"))
+    set_switch(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, *verifies == '1');
   for (const TextOption& text : kTlsOptions) set_text_option(connection, login, text);
 }
 
