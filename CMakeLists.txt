@@ -118,6 +118,7 @@ target_link_libraries(ndb_log PUBLIC raft)
 target_link_libraries(ndb_native PUBLIC OpenSSL::Crypto ZLIB::ZLIB)
 target_link_libraries(ndb_os PUBLIC OpenSSL::SSL SQLite3::SQLite3 Threads::Threads)
 target_link_libraries(ndb_sql PUBLIC SQLite3::SQLite3)
+target_link_libraries(ndb_store PUBLIC zstd)
 
 include(GNUInstallDirs)
 add_custom_target(tools)  # the programs without the tests

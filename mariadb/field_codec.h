@@ -78,7 +78,7 @@ class FieldCodec {
   uint bytes_;             // in the record
   uint length_bytes_ = 0;  // in front of a VARCHAR or a BLOB
   uint decimals_;
-  const Compression_method* compression_;  // in the record only; the cluster stores the plain value
+  const Compression_method* compression_;  // in the record only; the cluster gets the plain value
   uint capacity_;                          // in bytes
 };
 

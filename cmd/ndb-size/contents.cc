@@ -1,10 +1,16 @@
 #include "contents.h"
 
+#include <cmath>
+#include <map>
+
 #include "base/text.h"
 #include "connector/quoting.h"
 #include "joined.h"
+#include "meta/word_table.h"
 #include "store/charset.h"
+#include "store/row_packer.h"
 #include "store/value.h"
+#include "store/word_list.h"
 #include "store/words.h"
 
 namespace ndb::sizing {
@@ -36,6 +42,11 @@ void count_bytes(const SourceColumn& source, ColumnContents* contents, Aggregate
   std::string value = connector::quote_name(source.name);
   if (!source.collation.empty()) value = fmt::format("convert({} USING utf8mb4)", value);
   scan->add(fmt::format("sum(length({}))", value), &contents->bytes);
+  if (source.is_compressed()) {  // zlib stands in for Zstandard
+    scan->add(fmt::format("sum(if(length({0}) < {1}, 0, greatest(0, length({0}) - length(compress({0})))))", value,
+                          store::RowPacker::kCompressedMin),
+              &contents->saved_bytes);
+  }
   const bool is_short = source.bytes != 0 && source.bytes <= limits::kValuePartBytes;  // a geometry has no limit
   if (is_short) return;
   const std::string is_long = fmt::format("length({}) > {}", value, limits::kValuePartBytes);
@@ -75,16 +86,29 @@ WordSample sample_words(connector::Session& session, const ClusterTable& table, 
   const store::WordRules rules(definition, index);
   const meta::Charset charset = charset_of(definition.columns[index.columns.front()].collation);
   WordSample sample;
+  std::map<std::string, int> rows_of_words;
   for (const connector::Row& row : session.rows(query)) {
     if (!store::valid_text(charset, row[0])) continue;  // a collator takes only valid text
     std::vector<std::string> keys;
     rules.add_keys(row[0], &keys);
     sample.rows++;
+    std::size_t room = 0;  // in the row's last list
     for (const store::CountedWord& word : store::WordRules::counted(std::move(keys))) {
+      const std::size_t bytes = store::ListedWord{word.key}.bytes();
+      if (bytes > room) {
+        sample.lists++;
+        room = meta::kWordListBytesMax;
+      }
+      room -= bytes;
       sample.words++;
-      sample.key_bytes += std::ssize(word.key);
+      sample.list_bytes += static_cast<std::int64_t>(bytes);
+      rows_of_words[word.key]++;
     }
   }
+  // A word that only one sampled row has stands for others as rare.
+  const double scale = static_cast<double>(rows) / static_cast<double>(std::max<std::int64_t>(sample.rows, 1));
+  for (const auto& [key, count] : rows_of_words)
+    sample.run_bytes += std::llround(static_cast<double>(key.size() + 2) * (count == 1 ? scale : 1));
   return sample;
 }
 

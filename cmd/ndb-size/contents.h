@@ -12,13 +12,16 @@ struct ColumnContents {
   std::int64_t values = 0;                       // that are not NULL
   std::int64_t bytes = 0;                        // of all values in the cluster; 0 in a column of a fixed size
   std::int64_t long_values = 0, long_bytes = 0;  // those of them that go into the side table
+  std::int64_t saved_bytes = 0;                  // of `bytes`, in a COMPRESSED column
   std::int64_t bad_dates = 0;                    // that the engine would refuse
   std::int64_t rounded = 0;                      // values that a dump would change
 };
 
 // A word counts once for each row that has it.
 struct WordSample {
-  std::int64_t rows = 0, words = 0, key_bytes = 0;
+  std::int64_t rows = 0, words = 0;
+  std::int64_t lists = 0, list_bytes = 0;  // that hold them (meta/word_table.h)
+  std::int64_t run_bytes = 0;              // of the heads of runs (engine/postings.h), for all rows of the table
 };
 
 struct Contents {

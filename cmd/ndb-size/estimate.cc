@@ -36,15 +36,23 @@ class Estimator {
   Footprint own_rows() const {
     constexpr auto kReferenceBytes = static_cast<std::int64_t>(store::LongValue::kReferenceBytes);
     std::vector<double> lengths;
-    for (const ColumnContents& column : contents_.columns)
-      lengths.push_back(mean(column.bytes - column.long_bytes + column.long_values * kReferenceBytes, contents_.rows));
-    return footprint_of(table_, static_cast<double>(contents_.rows), lengths);
+    double saved_bytes = 0;
+    for (std::size_t i = 0; i < contents_.columns.size(); i++) {
+      const ColumnContents& column = contents_.columns[i];
+      const std::int64_t short_bytes = column.bytes - column.long_bytes;
+      lengths.push_back(mean(short_bytes + column.long_values * kReferenceBytes, contents_.rows));
+      saved_bytes += mean(short_bytes, contents_.rows) * mean(column.saved_bytes, column.bytes);
+      saved_bytes += mean(contents_.rows - column.values, contents_.rows) * least_bytes_of(table_.columns[i]);
+    }
+    return footprint_of(table_, static_cast<double>(contents_.rows), lengths, saved_bytes);
   }
 
   // The last part of a value is half full on average.
   Footprint long_values() const {
     std::int64_t values = 0, bytes = 0;
+    double saved_bytes = 0;
     for (const ColumnContents& column : contents_.columns) {
+      saved_bytes += static_cast<double>(column.long_bytes) * mean(column.saved_bytes, column.bytes);
       values += column.long_values;
       bytes += column.long_bytes;
     }
@@ -54,7 +62,7 @@ class Estimator {
         std::ranges::any_of(columns_for_disk(table_), [&](auto c) { return is_long(table_.columns[c].type); });
     std::vector<double> lengths(side.columns.size());
     lengths.back() = mean(bytes, parts);
-    return footprint_of(side, static_cast<double>(parts), lengths);
+    return footprint_of(side, static_cast<double>(parts), lengths, saved_bytes * mean(1, parts));
   }
 
   // A row with NULL in one of the columns has no entry.
@@ -79,13 +87,15 @@ class Estimator {
   Footprint words(const meta::FullTextIndex& index, const WordSample& sample) const {
     const meta::Table hidden = word_table(table_, index);
     std::vector<double> lengths(hidden.columns.size());
-    lengths[meta::kWordColumn] = mean(sample.key_bytes, sample.words);
+    lengths[meta::kWordColumn] = mean(sample.list_bytes, sample.lists);
     for (const std::uint16_t c : table_.primary_key) {
       const meta::Column& column = table_.columns[c];
       lengths[meta::kRowKeyColumn] +=
           store::is_variable(column) ? sizeof(std::uint16_t) + mean_length(c) : store::stored_bytes(column);
     }
-    return footprint_of(hidden, mean(sample.words, sample.rows) * static_cast<double>(contents_.rows), lengths);
+    const auto rows = static_cast<double>(contents_.rows);
+    Footprint sum = footprint_of(hidden, mean(sample.lists, sample.rows) * rows, lengths);
+    return sum += footprint_of_postings(mean(sample.words, sample.rows) * rows, static_cast<double>(sample.run_bytes));
   }
 
   // Of the values that are not NULL.

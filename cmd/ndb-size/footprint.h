@@ -17,7 +17,12 @@ struct Footprint {
 
 // Of one table without its hidden ones: slots, hash index and ordered indexes. `mean_bytes` has the mean length of each
 // column's values, and 0 for a column of a fixed size. STORAGE DISK moves what the definition wants on disk.
-Footprint footprint_of(const meta::Table& table, double rows, std::span<const double> mean_bytes);
+// `saved_bytes`: what NULLs and compression would save of the mean row.
+Footprint footprint_of(const meta::Table& table, double rows, std::span<const double> mean_bytes,
+                       double saved_bytes = 0);
+Footprint footprint_of_postings(double postings, double run_bytes);  // as in engine/postings.h
+
+double least_bytes_of(const meta::Column& column);  // in an image, even for NULL
 
 // What the hash index of a fragment takes from its first row on.
 double hash_segment_bytes();

@@ -21,6 +21,7 @@ struct SourceColumn {
   bool is_virtual = false;
   bool auto_increment = false;
 
+  bool is_compressed() const { return !has_members() && full_type.contains("COMPRESSED"); }
   bool has_members() const { return type == "enum" || type == "set"; }
 };
 

@@ -69,7 +69,7 @@ Bytes CheckpointWriter::step(std::size_t bytes_max) {
       continue_state();
     } else if (rows_ == nullptr) {
       end_fragment();
-    } else if (rows_->cold() != nullptr) {
+    } else if (rows_->cold() != nullptr || rows_->has_packed_rows()) {
       scan_cold();
     } else {
       scan_some(bytes_max - out_.size());
@@ -161,9 +161,18 @@ void CheckpointWriter::scan_cold() {
   };
   std::uint8_t layout = ColdRows::kNoLayout;
   work::add(found_.size());
+  Writer entry;
   for (const RowRef ref : found_) {
-    sequence = rows_->row(ref)->sequence;
-    rows_->cold()->save(*rows_->row(ref), &layout, add);
+    const Row& row = *rows_->row(ref);
+    sequence = row.sequence;
+    if (row.remnant()) {
+      rows_->cold()->save(row, &layout, add);
+      continue;
+    }
+    entry.clear();
+    entry.put(row.packed() ? ColdRows::Entry::packed : ColdRows::Entry::image);
+    entry.raw(row.view());
+    add(entry.view());
   }
   if (open) end_chunk(at);
   if (cursor_ == kScanEnd) end_fragment();

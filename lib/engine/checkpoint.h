@@ -6,7 +6,7 @@
 //   chunk   u32 bytes in all · u32 crc32c of all that follows · u32 number, from 0 · u8 kind · u8[3] 0, then its body
 //   records the rest of a large state, as records (record.h)
 //   rows    for each row: u64 sequence · u16 bytes · image
-//   cold    in place of `rows`, for a fragment with remnants: the same, with an entry of ColdRows::save() for the image
+//   cold    in place of `rows`, for a fragment with remnants or packed rows: the same, with a ColdRows::Entry for the image
 //   copies  u32 table · u16 fragment · u16 0, then as `rows`: rows that have come to a fragment since its `fragment`
 //           chunk, and that the redo log lacks. It may stand anywhere behind that chunk
 //
@@ -132,7 +132,7 @@ class CheckpointReader {
   // After Item::rows, until next(): the rows one by one; false = no more.
   bool row(Sequence* sequence, Bytes* image);
   const FragmentRef& rows_of() const { return rows_of_; }
-  bool cold() const { return cold_; }  // they are entries of ColdRows::save()
+  bool cold() const { return cold_; }  // they are entries (ColdRows::Entry)
   const Failure& failure() const { return failure_; }
 
  private:

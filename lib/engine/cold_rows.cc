@@ -101,7 +101,6 @@ void ColdRows::save(const Row& row, std::uint8_t* layout, const std::function<vo
     write_body();
     entry(w.view());
   };
-  if (!row.remnant()) return give(Entry::image, [&] { w.raw(row.view()); });
   const Locator at = Locator::in(row.view());
   const ValueLog::Segment& s = log_.segments()[at.segment];
   if (s.buffer != nullptr) return give(Entry::image, [&] { w.raw(Bytes(*s.buffer).substr(at.offset, at.bytes)); });

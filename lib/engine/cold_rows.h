@@ -23,7 +23,7 @@ struct Placement {
 class ColdRows {
  public:
   // An entry of a checkpoint begins with one of these (docs/internals/FORMATS.md).
-  enum class Entry : std::uint8_t { image, segment, layout, remnant };
+  enum class Entry : std::uint8_t { image, segment, layout, remnant, packed };
   // Where a pass over the rows has come to.
   struct Pass {
     bool wanted = false;
@@ -61,10 +61,10 @@ class ColdRows {
   Locator append(std::uint64_t hash, Bytes image);
 
   // ---- checkpoints
-  // Gives the entries for a row: with its segment and its layout if they are new. *layout: the last one given.
+  // Gives the entries for a remnant: with its segment and its layout if they are new. *layout: the last one given.
   void save(const Row& row, std::uint8_t* layout, const std::function<void(Bytes)>& entry);
   static bool is_row(Bytes entry) {
-    return !entry.empty() && (load<Entry>(entry.data()) == Entry::image || load<Entry>(entry.data()) == Entry::remnant);
+    return !entry.empty() && load<Entry>(entry.data()) != Entry::segment && load<Entry>(entry.data()) != Entry::layout;
   }
   static constexpr std::uint8_t kNoLayout = 0xff;
   bool unpack(std::uint8_t layout, Bytes remnant, Writer& to) const {
@@ -87,12 +87,5 @@ class ColdRows {
   std::uint8_t target_ = kNoLayout;  // none: new rows stay whole
   std::uint64_t image_bytes_ = 0;    // of all remnants
 };
-
-// What memory has of a row: its image, or the hollow image of its remnant. Enough for its key and its indexed columns.
-inline Bytes in_memory(const Row& row, const ColdRows* cold) {
-  if (row.remnant()) [[unlikely]]
-    return cold->hollow(row);
-  return row.view();
-}
 
 }  // namespace ndb::store

@@ -24,7 +24,9 @@ struct Compaction {
 struct CompactionPlace {
   static constexpr std::uint64_t kBehindRows = std::uint64_t{1} << 32;
   std::uint64_t hash = 0;  // rows, and the segments of the hash index
-  bool sweeps = false;     // then the ordered indexes
+  bool behind_postings = false;
+  std::string posting{};
+  bool sweeps = false;  // then the ordered indexes
   std::size_t tree = 0;
   std::string sort_key{};
 };

@@ -9,10 +9,10 @@ namespace {
 
 constexpr std::size_t kShortRangeRows = 32;  // are cached like rows that are read by key
 
-// Finds all of CursorRows::live. Only a table with columns on disk needs `add`, which costs several times as much.
+// Finds all of CursorRows::live. Only rows that are not plain need `add`, which costs several times as much.
 template <class Add>
 void add_live(const Fragment& rows, CursorRows& out, Add add) {
-  if (rows.cold() != nullptr) return void(std::ranges::for_each(out.live, add));
+  if (rows.cold() != nullptr || rows.has_packed_rows()) return void(std::ranges::for_each(out.live, add));
   out.found.resize(out.live.size());
   Cursor::Found* found = out.found.data();
   for (const RowRef ref : out.live) (found++)->image = rows.row(ref)->view();
@@ -56,15 +56,28 @@ CursorRows::Needs CursorRows::Needs::of(const RowShape& shape, const Filter& fil
 void Cursor::begin_part(CursorRows& out) {
   out.found.clear();
   out.live.clear();
-  if (!out.hollow.empty()) out.hollow.clear();
+  out.free_rooms();
   out.missed = false;
 }
 
 inline void Cursor::add(RowRef ref, CursorRows& out) const {
   const Row& row = *rows_.row(ref);
-  if (row.remnant()) [[unlikely]]
-    return add_remnant(ref, out);
+  if (!row.plain()) [[unlikely]]
+    return row.remnant() ? add_remnant(ref, out) : add_packed(row, out);
   out.found.push_back({row.view(), false});
+}
+
+// It inflates a compressed value only for a reader that will look at it.
+void Cursor::add_packed(const Row& row, CursorRows& out) const {
+  const RowPacker& packer = *rows_.forms().packer;
+  const CursorRows::Needs& needs = out.needs;
+  char* const room = out.room_for(Fragment::bytes_of(row));
+  if (packer.compressed().none()) return out.found.push_back({packer.unpack(row.view(), room), false});
+  const ColumnSet untested = packer.compressed() & ~needs.of_filter, unread = untested & ~needs.columns;
+  const bool is_tested_first = needs.filter != nullptr && untested == packer.compressed() && unread != untested;
+  Bytes image = packer.unpack(row.view(), room, is_tested_first ? untested : unread);
+  if (is_tested_first && needs.filter->matches(image)) image = packer.unpack(row.view(), room, unread);
+  out.found.push_back({image, false});
 }
 
 void Cursor::add_remnant(RowRef ref, CursorRows& out) const {
@@ -75,8 +88,10 @@ void Cursor::add_remnant(RowRef ref, CursorRows& out) const {
   if ((missing & needs.of_filter).none() && (lacks_nothing || needs.filter != nullptr)) {
     const Bytes hollow = rows_.in_memory(ref);
     work::add_bytes(hollow.size());
-    if (lacks_nothing || !needs.filter->matches(hollow))
-      return out.found.push_back({out.hollow.emplace_back(hollow), false});
+    if (lacks_nothing || !needs.filter->matches(hollow)) {
+      char* const room = out.room_for(hollow.size());
+      return out.found.push_back({Bytes(room, hollow.copy(room, hollow.size())), false});
+    }
   }
   const Bytes image = rows_.whole(ref, rows_.cold()->log().pins(), needs.demand);
   out.missed = out.missed || image.empty();
@@ -100,13 +115,29 @@ bool Cursor::end_part(CursorRows& out) {
 
 bool HashCursor::needs(Bytes, std::uint64_t hash) const { return !scan_has_passed(position_, meta::index_hash(hash)); }
 
-bool HashCursor::next(std::size_t rows_max, CursorRows& out) {
+// Its position is then a hash: the scan has a single range (store/scan_cursor.h).
+std::optional<HashRange> HashCursor::follow_postings(const Filter* filter, std::size_t rows_max, CursorRows& out) {
+  const auto sought = filter != nullptr ? filter->sought_word() : std::nullopt;
+  if (!sought || !follows_postings_ || position_ > UINT32_MAX) return std::nullopt;
+  const auto from = static_cast<std::uint32_t>(position_);
+  const std::optional<HashRange> hashes = rows_.scan_for(sought->column, sought->word, from, out.live, rows_max);
+  follows_postings_ = hashes.has_value();
+  return hashes;
+}
+
+bool HashCursor::next(std::size_t rows_max, CursorRows& out, const Filter* filter) {
   const OldVersions* versions = changes();
   begin_part(out);
-  const std::uint64_t from = position_ == 0 ? scan_begin(rows_.range_bits()) : position_;
+  std::uint64_t from = position_, next = 0;
   out.needs.demand = Demand::in_bulk;
   HashRange hashes;
-  std::uint64_t next = rows_.scan(from, out.live, rows_max, &hashes);
+  if (const std::optional<HashRange> followed = follow_postings(filter, rows_max, out)) {
+    hashes = *followed;
+    next = hashes.to > UINT32_MAX ? kScanEnd : hashes.to;
+  } else {
+    if (position_ == 0) from = scan_begin(rows_.range_bits());
+    next = rows_.scan(from, out.live, rows_max, &hashes);
+  }
   if (versions == nullptr) {
     add_live(rows_, out, [&](RowRef ref) { add(ref, out); });
   } else {
@@ -117,7 +148,7 @@ bool HashCursor::next(std::size_t rows_max, CursorRows& out) {
     for (const OldImage* old : out.old) add(*old, out);
     for (const RowRef ref : out.live) {
       if (to < hashes.to && meta::index_hash(rows_.hash_of(ref)) >= to) continue;
-      if (!versions->has_changed(*rows_.row(ref), rows_.cold(), point())) add(ref, out);
+      if (!versions->has_changed(*rows_.row(ref), rows_.forms(), point())) add(ref, out);
     }
   }
   if (!end_part(out)) return false;
@@ -181,7 +212,7 @@ Bytes RangeCursor::merge(const OldVersions& versions, Bytes covered, std::size_t
   SortBuffer live_buffer, old_buffer;
   auto old = out.old.begin();
   for (const RowRef ref : out.live) {
-    if (versions.has_changed(*rows_.row(ref), rows_.cold(), point())) continue;
+    if (versions.has_changed(*rows_.row(ref), rows_.forms(), point())) continue;
     if (old != out.old.end() || !cut.empty()) {
       work::add(1);
       const Bytes key = order_->sort_key(rows_.in_memory(ref), live_buffer);

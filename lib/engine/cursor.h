@@ -6,13 +6,14 @@
 //   cursor.next(100, rows);      // in a later step: as they were at hold(), unless the state says otherwise
 //
 // Without hold() a cursor reads the rows as they are, and costs writers nothing. A cursor of a snapshot is not
-// held either: the snapshot keeps its versions. Images stay valid until the fragment or its old versions change.
+// held either: the snapshot keeps its versions. Images stay valid until the fragment or its old versions change,
+// or the next call.
 //
 // Images are whole, or hollow (remnant.h) if they have all that CursorRows::needs names. When a part has to wait for a
 // data file, next() returns false and stays where it is; the value log's pins then hold the rows of that part.
 #pragma once
-#include <deque>
 #include <memory>
+#include <memory_resource>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,7 @@ class Cursor : private OldVersions::Reader {
   void lose(Loss loss) override;
   void leave();
   void add_remnant(RowRef ref, CursorRows& out) const;
+  void add_packed(const Row& row, CursorRows& out) const;
 
   State state_ = State::live;
   OldVersions::Handle handle_;
@@ -84,9 +86,20 @@ struct CursorRows {
     // `column_bits`: as store/projection.h takes them; null = all columns.
     static Needs of(const RowShape& shape, const Filter& filter, const Bytes* column_bits);
   };
-  Needs needs;  // matters for remnants only
-  std::deque<std::string> hollow;
+  Needs needs;  // matters only if needs_matter()
+  static bool needs_matter(const Fragment& rows) {
+    return rows.cold() != nullptr || rows.forms().packer->compressed().any();
+  }
   bool missed = false;
+
+  // For the images that no slot holds.
+  char* room_for(std::size_t bytes) { return static_cast<char*>(rooms_.allocate(bytes, 1)); }
+  void free_rooms() { rooms_.release(); }
+
+ private:
+  static constexpr std::size_t kKeptBytes = limits::kScanBatchBytes;
+  std::unique_ptr<char[]> kept_ = std::make_unique_for_overwrite<char[]>(kKeptBytes);
+  std::pmr::monotonic_buffer_resource rooms_{kept_.get(), kKeptBytes};
 };
 
 class HashCursor final : public Cursor {
@@ -95,12 +108,15 @@ class HashCursor final : public Cursor {
 
   std::uint64_t position() const { return position_; }  // store/scan_cursor.h
   // About so many rows; possibly none before the end. REQUIRES: live or held, and not at the end.
-  bool next(std::size_t rows_max, CursorRows& out);
+  // It may leave out rows that do not pass the filter.
+  bool next(std::size_t rows_max, CursorRows& out, const Filter* filter = nullptr);
 
  private:
   bool needs(Bytes image, std::uint64_t hash) const override;
+  std::optional<HashRange> follow_postings(const Filter* filter, std::size_t rows_max, CursorRows& out);
 
   std::uint64_t position_;
+  bool follows_postings_ = true;  // until that has failed
 };
 
 class RangeCursor final : public Cursor {

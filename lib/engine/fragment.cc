@@ -14,11 +14,19 @@ namespace {
 // A row is copied and summed, and its memory may be touched for the first time, or given back.
 constexpr std::uint64_t row_work(std::size_t bytes) { return 1 + bytes / 256; }
 constexpr std::uint64_t kSegmentWork = 16;  // a scan reads a whole segment of the index, even if its rows are gone
+
+const RowPacker* or_idle(const RowPacker* packer) {
+  static const RowPacker idle;
+  return packer != nullptr ? packer : &idle;
+}
+
+std::size_t saving_of(const Row& row) { return std::max<std::size_t>(Fragment::bytes_of(row), row.bytes) - row.bytes; }
 }  // namespace
 
-Fragment::Fragment(Slab& slab, Memory& memory, const RowShape& shape)
-    : slab_(slab), shape_(shape), index_(slab), ordered_(slab) {
+Fragment::Fragment(Slab& slab, Memory& memory, const RowShape& shape, const RowPacker* packer)
+    : slab_(slab), shape_(shape), index_(slab), ordered_(slab), forms_{or_idle(packer)} {
   NDB_CHECK(&slab.memory() == &memory);
+  ordered_.set_forms(forms_);
 }
 
 Fragment::~Fragment() {
@@ -29,6 +37,7 @@ Fragment::~Fragment() {
 bool Fragment::drop_some() {
   end_readers();
   if (ordered_.drop_some()) return true;
+  if (postings_ != nullptr && postings_->drop_some()) return true;
   found_.clear();
   if (!index_.take_segment(found_)) {
     rows_ = 0;
@@ -40,7 +49,7 @@ bool Fragment::drop_some() {
   for (const auto& e : found_) slab_.prefetch(e.ref);
   for (const auto& e : found_) {
     if (slab_.at(e.ref)->committed()) rows_--;
-    if (slab_.at(e.ref)->remnant()) release_remnant(*slab_.at(e.ref));
+    if (!slab_.at(e.ref)->plain()) release_form(*slab_.at(e.ref));
     work::add(row_work(slab_.slot_bytes(e.ref)));
     row_bytes_ -= slab_.slot_bytes(e.ref);
     slab_.free(e.ref);
@@ -50,10 +59,13 @@ bool Fragment::drop_some() {
 
 std::unique_ptr<Fragment> Fragment::take_all() {
   end_readers();
-  auto all = std::make_unique<Fragment>(slab_, slab_.memory(), shape_);
+  auto all = std::make_unique<Fragment>(slab_, slab_.memory(), shape_, forms_.packer);
   index_.give(all->index_);
   ordered_.give(all->ordered_);
   if (cold_ != nullptr) all->cold_ = cold_->take_all();
+  if (postings_ != nullptr) all->postings_ = std::exchange(postings_, std::make_unique<Postings>(slab_));
+  std::swap(packed_rows_, all->packed_rows_);
+  std::swap(saved_bytes_, all->saved_bytes_);
   std::swap(sums_, all->sums_);
   std::swap(rows_, all->rows_);
   std::swap(checksum_, all->checksum_);
@@ -184,7 +196,7 @@ void Fragment::end_readers() {
 [[gnu::noinline]] void Fragment::keep_version(std::uint64_t hash, const Row* before, Bytes after, Sequence sequence) {
   OldVersions::Replacement change{hash, {}, after, 0, sequence};
   if (before != nullptr) {
-    change.before = store::in_memory(*before, cold_.get());
+    change.before = before->remnant() ? forms_.in_memory(*before) : forms_.image(*before);
     change.before_sequence = before->sequence;
     if (before->remnant()) {
       change.cold = cold_.get();
@@ -199,7 +211,11 @@ void Fragment::end_readers() {
 
 bool Fragment::compact_some(const Compaction& compaction, CompactionPlace* place) {
   constexpr std::size_t kRowsInBulk = 32, kAhead = 8;  // of a segment: a sweep costs less than searching for so many
-  if (place->hash >= CompactionPlace::kBehindRows) return ordered_.compact_some(compaction, place);
+  if (place->hash >= CompactionPlace::kBehindRows) {
+    if (postings_ == nullptr || place->behind_postings) return ordered_.compact_some(compaction, place);
+    place->behind_postings = !postings_->compact_some(compaction, &place->posting);
+    return true;
+  }
   place->hash = index_.compact(static_cast<std::uint32_t>(place->hash), compaction, found_);
   const bool in_bulk = found_.size() >= kRowsInBulk || compaction.everything || ordered_.has_stale();
   for (std::size_t i = 0; i < found_.size(); i++) {
@@ -225,6 +241,37 @@ void Fragment::relocate(const HashIndex::Entry& entry, bool in_bulk) {
   slab_.free(entry.ref);
 }
 
+// ---- forms
+
+Fragment::Stored Fragment::stored_form(Bytes image) const {
+  const Bytes remnant = cold_ != nullptr ? cold_->stored_form(image) : image;
+  if (remnant.data() != image.data()) return {.bytes = remnant, .is_remnant = true};
+  const Bytes packed = forms_.packer->may_pack(image) ? forms_.packer->pack(image) : image;
+  return {.bytes = packed, .is_packed = packed.data() != image.data()};
+}
+
+[[gnu::noinline]] bool Fragment::has_key(const Row& row, Bytes key) const {
+  return shape_.key_equals(forms_.in_memory(row), key);
+}
+
+void Fragment::mark_whole(Row& row, bool is_packed) {
+  row.set_whole(is_packed);
+  if (!is_packed) return;
+  NDB_PROBE("store.row_is_packed");
+  packed_rows_++;
+  saved_bytes_ += saving_of(row);
+}
+
+[[gnu::noinline]] void Fragment::release_form(const Row& row) {
+  if (row.remnant()) {
+    cold_->unmark(row);
+    cold_->log().release(Locator::in(row.view()));
+  } else if (row.packed()) {
+    packed_rows_--;
+    saved_bytes_ -= saving_of(row);
+  }
+}
+
 // ---- changing
 
 // The row has become visible.
@@ -233,6 +280,8 @@ void Fragment::enter(RowRef ref, std::uint64_t hash) {
     keep_version(hash, nullptr, in_memory(ref), row(ref)->sequence);
   count(*row(ref), hash, sum_of(*row(ref)));
   if (!ordered_.empty()) enter_everywhere(ordered_, ref, hash, rows_);
+  if (postings_ != nullptr) [[unlikely]]
+    add_postings(ref, hash);
 }
 
 // The row is about to be removed.
@@ -241,8 +290,8 @@ void Fragment::leave(RowRef ref, std::uint64_t hash) {
     keep_version(hash, row(ref), {}, 0);
   uncount(hash, sum_of(*row(ref)));
   if (!ordered_.empty()) ordered_.leave(ref, hash);
-  if (row(ref)->remnant()) [[unlikely]]
-    release_remnant(*row(ref));
+  if (postings_ != nullptr) [[unlikely]]
+    remove_postings(ref, hash);
 }
 
 inline void Fragment::count(const Row& row, std::uint64_t hash, std::uint64_t sum) {
@@ -280,11 +329,21 @@ inline void Fragment::uncount(std::uint64_t hash, std::uint64_t sum) {
   return ref;
 }
 
+[[gnu::noinline]] Error Fragment::insert_any_form(std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
+  const Stored stored = stored_form(image);
+  const RowRef ref = new_row(hash, stored.bytes, sequence, 0);
+  if (ref == 0) return Error::memory_full;
+  stored.is_remnant ? cold_->mark(*row(ref), cold_->append(hash, image)) : mark_whole(*row(ref), stored.is_packed);
+  enter(ref, hash);
+  if (out != nullptr) *out = ref;
+  return Error::ok;
+}
+
 [[gnu::flatten]] Error Fragment::put(Bytes key, std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out) {
   RowRef ref = find(key, hash);
   if (ref == 0) {
-    if (cold_ != nullptr) [[unlikely]]
-      return insert_cold(hash, image, sequence, out);
+    if (!stays_plain(image)) [[unlikely]]
+      return insert_any_form(hash, image, sequence, out);
     ref = new_row(hash, image, sequence, 0);
     if (ref == 0) return Error::memory_full;
     enter(ref, hash);
@@ -296,7 +355,14 @@ inline void Fragment::uncount(std::uint64_t hash, std::uint64_t sum) {
   return Error::ok;
 }
 
-RowRef Fragment::add_uncommitted(std::uint64_t hash, Bytes image) { return new_row(hash, image, 0, kRowUncommitted); }
+RowRef Fragment::add_uncommitted(std::uint64_t hash, Bytes image) {
+  if (!forms_.packer->may_pack(image)) [[likely]]
+    return new_row(hash, image, 0, kRowUncommitted);
+  const Bytes stored = forms_.packer->pack(image);
+  const RowRef ref = new_row(hash, stored, 0, kRowUncommitted);
+  if (ref != 0) mark_whole(*row(ref), stored.data() != image.data());
+  return ref;
+}
 
 void Fragment::commit_insert(RowRef ref) { commit_insert(ref, hash_of(ref)); }
 
@@ -314,13 +380,13 @@ bool Fragment::fits(RowRef ref, std::size_t image_bytes) const {
   return need <= slot && (slot - need <= slot / 4 || Slab::rounded(need) == slot);
 }
 
-template <bool kCold>
+// Without kAnyForm, the row is plain and stays so.
+template <bool kAnyForm>
 [[gnu::always_inline]] inline Error Fragment::replace_image(RowRef* ref, std::uint64_t hash, Bytes new_image,
                                                             Sequence sequence) {
   work::add(row_work(new_image.size()));
   NDB_CHECK(new_image.size() <= limits::kRowBytesMax);
-  Bytes stored = kCold ? cold_->stored_form(new_image) : new_image;
-  const bool becomes_remnant = kCold && stored.data() != new_image.data();
+  auto [stored, becomes_packed, becomes_remnant] = kAnyForm ? stored_form(new_image) : Stored{new_image};
   Row* r = slab_.at(*ref);
   RowRef moved = 0;
   if (stored.size() != r->bytes && !fits(*ref, stored.size())) {
@@ -328,16 +394,19 @@ template <bool kCold>
     if (moved == 0 && grows(*ref, stored.size())) return Error::memory_full;
   }
   const bool committed = r->committed();
+  const std::uint64_t sum_if_packed = becomes_packed && committed ? block_hash(new_image) : 0;
   std::optional<OrderedIndexes::Set> changing;
   std::uint64_t old_sum = 0;
   if (committed) {
     if (kept_ != nullptr) [[unlikely]]
       keep_version(hash, r, new_image, sequence);
-    old_sum = kCold ? sum_of(*r) : block_hash(r->view());
+    old_sum = kAnyForm ? sum_of(*r) : block_hash(r->view());
+    if (kAnyForm && postings_ != nullptr) remove_postings(*ref, hash);
     if (!ordered_.empty()) changing = ordered_.change(*ref, new_image, hash);
   }
   const Locator at = becomes_remnant ? cold_->append(hash, new_image) : Locator{};
-  if (kCold && r->remnant()) {  // its bytes and its layout stay until the indexes have moved it
+  if (kAnyForm && r->packed()) release_form(*r);
+  if (kAnyForm && r->remnant()) {  // its bytes and its layout stay until the indexes have moved it
     cold_->unmark(*r);
     const Locator old = Locator::in(r->view());
     becomes_remnant ? cold_->log().replace(old, at, cold_->name_of(hash), new_image) : cold_->log().release(old);
@@ -352,7 +421,7 @@ template <bool kCold>
     std::memcpy(m->image(), stored.data(), stored.size());
     stored = Bytes(m->image(), stored.size());
     m->bytes = static_cast<std::uint16_t>(stored.size());
-    if (kCold) becomes_remnant ? m->set_remnant(cold_->target()) : m->set_whole();
+    if (kAnyForm) becomes_remnant ? m->set_remnant(cold_->target()) : m->set_whole(becomes_packed);
     if (changing) ordered_.move(*ref, moved, hash, *changing);
     slab_.free(*ref);
     *ref = moved;
@@ -361,19 +430,22 @@ template <bool kCold>
   r->sequence = sequence;
   r->bytes = static_cast<std::uint16_t>(stored.size());
   std::memmove(r->image(), stored.data(), stored.size());
-  if (kCold) becomes_remnant ? cold_->mark(*r, at) : r->set_whole();
-  if (committed) recount(*r, hash, (becomes_remnant ? at.hash : block_hash(r->view())) - old_sum);
+  if (kAnyForm) becomes_remnant ? cold_->mark(*r, at) : mark_whole(*r, becomes_packed);
+  if (!committed) return Error::ok;
+  const std::uint64_t sum = becomes_remnant ? at.hash : becomes_packed ? sum_if_packed : block_hash(r->view());
+  recount(*r, hash, sum - old_sum);
   if (changing) ordered_.enter(*ref, hash, *changing);
+  if (kAnyForm && postings_ != nullptr) add_postings(*ref, hash);
   return Error::ok;
 }
 
-[[gnu::noinline]] Error Fragment::update_cold(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
-  return replace_image<true>(ref, hash, new_image, sequence);
+[[gnu::noinline]] Error Fragment::update_any_form(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence) {
+  return replace_image<true>(ref, hash, image, sequence);
 }
 
 [[gnu::noinline]] Error Fragment::update(RowRef* ref, std::uint64_t hash, Bytes new_image, Sequence sequence) {
-  if (cold_ != nullptr) [[unlikely]]
-    return update_cold(ref, hash, new_image, sequence);
+  if (!stays_plain(new_image) || (has_packed_rows() && row(*ref)->packed())) [[unlikely]]
+    return update_any_form(ref, hash, new_image, sequence);
   return replace_image<false>(ref, hash, new_image, sequence);
 }
 
@@ -406,6 +478,8 @@ void Fragment::remove_buckets(const BucketSet& buckets, const HashRange& hashes)
     work::add(row_work(r.bytes));
     if (kept_ != nullptr) keep_version(hash, &r, {}, 0);
     uncount(hash, sum_of(r));
+    if (postings_ != nullptr) remove_postings(ref, hash);
+    if (r.packed()) release_form(r);
     NDB_CHECK(index_.erase(meta::index_hash(hash), ref));
     row_bytes_ -= slab_.slot_bytes(ref);
     ordered_.leave_later(ref, hash);
@@ -417,11 +491,9 @@ void Fragment::remove_ref(RowRef ref) { remove_ref(ref, hash_of(ref)); }
 void Fragment::remove_ref(RowRef ref, std::uint64_t hash) {
   const Row* r = slab_.at(ref);
   work::add(row_work(r->bytes));
-  if (r->committed()) {
-    leave(ref, hash);
-  } else if (r->remnant()) {
-    release_remnant(*r);
-  }
+  if (r->committed()) leave(ref, hash);
+  if (!r->plain()) [[unlikely]]
+    release_form(*r);
   NDB_CHECK(index_.erase(meta::index_hash(hash), ref));
   row_bytes_ -= slab_.slot_bytes(ref);
   slab_.free(ref);

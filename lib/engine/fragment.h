@@ -9,8 +9,9 @@
 // and that the key is the image's. A RowRef stays the same until its row is removed, or put() or update() say that
 // it moved, or, unless the row is locked, until compact_some().
 //
-// A committed row of a Disk Data table may be a *remnant* (cold_rows.h). Changes always bring whole images, and neither
-// read nor wait. Readers choose: key_of() and hash_of(), in_memory() for indexed columns, whole() for everything.
+// Any row may be *packed* (store/row_packer.h), and a committed row of a Disk Data table may be a *remnant*
+// (cold_rows.h). Changes always bring whole images, and neither read nor wait. Readers choose: key_of() and hash_of(),
+// in_memory() for indexed columns, whole() for everything. The image of a packed row lasts as long as row_forms.h says.
 //
 // Costs, 40-byte image, warm: find 15 ns, insert 60 ns, update in place 30 ns; no allocation per operation. A batch
 // is best done in three passes over its operations: prefetch(), prefetch_row(), then the operation itself.
@@ -22,7 +23,8 @@
 #include <vector>
 
 #include "base/errors.h"
-#include "engine/cold_rows.h"
+#include "engine/postings.h"
+#include "engine/row_forms.h"
 #include "store/bucket_sums.h"
 #include "engine/index.h"
 #include "engine/ordered_indexes.h"
@@ -36,19 +38,18 @@ using BucketSet = std::bitset<limits::kBuckets>;
 
 class Fragment {
  public:
-  // The slab lives on `memory`; all three must outlive the fragment.
-  Fragment(Slab& slab, Memory& memory, const RowShape& shape);
+  // The slab lives on `memory`. All arguments must outlive the fragment. Without a packer, no row is packed.
+  Fragment(Slab& slab, Memory& memory, const RowShape& shape, const RowPacker* packer = nullptr);
   ~Fragment();  // drops all rows; for a large fragment call drop_some() before
   Fragment(const Fragment&) = delete;
   Fragment& operator=(const Fragment&) = delete;
 
   const RowShape& shape() const noexcept { return shape_; }
   Row* row(RowRef ref) const noexcept { return slab_.at(ref); }
-  Bytes image(RowRef ref) const noexcept {
-    NDB_CHECK(!row(ref)->remnant());
-    return row(ref)->view();
-  }
-  Bytes in_memory(RowRef ref) const { return store::in_memory(*row(ref), cold_.get()); }
+  const RowForms& forms() const noexcept { return forms_; }
+  bool has_packed_rows() const noexcept { return packed_rows_ != 0; }
+  Bytes image(RowRef ref) const { return forms_.image(*row(ref)); }  // REQUIRES: it is no remnant
+  Bytes in_memory(RowRef ref) const { return forms_.in_memory(*row(ref)); }
   Bytes key_of(RowRef ref, KeyBuffer& buffer) const {
     return shape_.key_of(shape_.key_in_place() ? row(ref)->view() : in_memory(ref), buffer);
   }
@@ -57,8 +58,22 @@ class Fragment {
     return shape_.hash(key_of(ref, buffer));
   }
   // The size and the XXH3 of the whole image.
-  static std::size_t bytes_of(const Row& r) { return r.remnant() ? Locator::in(r.view()).bytes : r.bytes; }
-  static std::uint64_t sum_of(const Row& r) { return r.remnant() ? Locator::in(r.view()).hash : block_hash(r.view()); }
+  static std::size_t bytes_of(const Row& r) {
+    if (r.plain()) return r.bytes;
+    return r.remnant() ? Locator::in(r.view()).bytes : RowPacker::image_bytes(r.view());
+  }
+  std::uint64_t sum_of(const Row& r) const {
+    if (r.plain()) [[likely]]
+      return block_hash(r.view());
+    return r.remnant() ? Locator::in(r.view()).hash : block_hash(forms_.image(r));
+  }
+  // What a committed row with this image would hold, until the next call. A remnant has no locator yet.
+  struct Stored {
+    Bytes bytes;
+    bool is_packed = false, is_remnant = false;
+  };
+  Stored stored_form(Bytes image) const;
+  bool stays_plain(Bytes image) const { return !has_extras_ && !forms_.packer->may_pack(image); }  // or it may
 
   // ---- reading
   void prefetch(std::uint64_t hash) const noexcept { index_.prefetch(meta::index_hash(hash)); }
@@ -72,7 +87,7 @@ class Fragment {
   RowRef find(Bytes key, std::uint64_t hash) const {
     return index_.find(meta::index_hash(hash), [&](RowRef ref) {
       const Row& r = *slab_.at(ref);
-      return shape_.key_in_place() || !r.remnant() ? shape_.key_equals(r.view(), key) : remnant_has_key(r, key);
+      return shape_.key_in_place() || r.plain() ? shape_.key_equals(r.view(), key) : has_key(r, key);
     });
   }
   RowRef find_committed(Bytes key, std::uint64_t hash) const {
@@ -93,6 +108,15 @@ class Fragment {
   unsigned fill_range_bits() const noexcept { return std::min(range_bits() + 1, HashIndex::kRangeBitsMax); }
   // Appends the committed rows with these hashes.
   void range(const HashRange& hashes, std::vector<RowRef>& out);
+
+  // ---- postings
+  // From now on, this column of each row is a list of words. REQUIRES: there are no rows.
+  void index_words(std::uint16_t column);
+  // As scan(), but in ascending order from the hash `from`, and it may pass over rows that lack the word. It returns
+  // the hashes that it has covered. Nothing: only scan() can find the rows.
+  std::optional<HashRange> scan_for(std::uint16_t column, const SoughtWord& word, std::uint32_t from,
+                                    std::vector<RowRef>& out, std::size_t rows_max);
+  bool has_postings() const noexcept { return postings_ != nullptr; }
 
   // ---- ordered indexes
   const OrderedIndexes& ordered() const noexcept { return ordered_; }
@@ -183,13 +207,15 @@ class Fragment {
   BucketSum bucket_sum(std::uint16_t bucket) const { return sums_.get(bucket); }
   // How many average rows take so many bytes, as whole images: from 1 to `most`.
   std::size_t rows_in(std::size_t batch_bytes, std::size_t most) const noexcept {
-    const std::uint64_t average = (bytes() + disk_bytes()) / std::max<std::uint64_t>(1, rows_);
+    const std::uint64_t average = (bytes() + disk_bytes() + saved_bytes_) / std::max<std::uint64_t>(1, rows_);
     return std::clamp<std::size_t>(batch_bytes / (average + 1), 1, most);
   }
   std::uint64_t disk_bytes() const noexcept { return cold_ == nullptr ? 0 : cold_->image_bytes(); }
   // Memory: slots of rows, indexes, sums. A part of a page that no row uses is counted nowhere.
   std::uint64_t row_bytes() const noexcept { return row_bytes_; }
-  std::uint64_t bytes() const noexcept { return row_bytes_ + index_.bytes() + sums_.bytes() + ordered_.bytes(); }
+  std::uint64_t bytes() const noexcept {
+    return row_bytes_ + index_.bytes() + sums_.bytes() + ordered_.bytes() + (postings_ ? postings_->bytes() : 0);
+  }
   std::uint64_t charged_bytes() const noexcept;  // to DataMemory: without the sums
 
  private:
@@ -206,14 +232,19 @@ class Fragment {
   void end_readers();
   void relocate(const HashIndex::Entry& entry, bool in_bulk);
   bool fits(RowRef ref, std::size_t image_bytes) const;
-  template <bool kCold>
+  template <bool kAnyForm>
   Error replace_image(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
-  Error update_cold(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
+  Error update_any_form(RowRef* ref, std::uint64_t hash, Bytes image, Sequence sequence);
+  bool has_key(const Row& row, Bytes key) const;
+  Error insert_any_form(std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
+  void mark_whole(Row& row, bool is_packed);
+  void release_form(const Row& row);  // it is about to go, or to get other bytes
+  // fragment_postings.cc
+  Bytes words_of(RowRef ref) const;
+  void add_postings(RowRef ref, std::uint64_t hash);
+  void remove_postings(RowRef ref, std::uint64_t hash);
   // fragment_cold.cc
-  bool remnant_has_key(const Row& row, Bytes key) const;
-  Error insert_cold(std::uint64_t hash, Bytes image, Sequence sequence, RowRef* out);
-  void release_remnant(const Row& row);
-  bool restore_as(RowRef ref, std::uint64_t hash, Bytes stored, Bytes appended, const Locator* kept);
+  bool restore_as(RowRef ref, std::uint64_t hash, const Stored& stored, Bytes appended, const Locator* kept);
 
   Slab& slab_;
   const RowShape& shape_;
@@ -221,11 +252,16 @@ class Fragment {
   BucketSums sums_;
   OrderedIndexes ordered_;
   std::unique_ptr<ColdRows> cold_;
+  RowForms forms_;
+  std::unique_ptr<Postings> postings_;
+  std::uint16_t words_column_ = 0;
+  bool has_extras_ = false;        // cold rows or postings
   KeptVersions* kept_ = nullptr;   // null: no reader
   Sequence highest_sequence_ = 0;  // that any row has had
   std::uint64_t rows_ = 0;
   std::uint64_t checksum_ = 0;
   std::uint64_t row_bytes_ = 0;
+  std::uint64_t packed_rows_ = 0, saved_bytes_ = 0;
   std::vector<HashIndex::Entry> found_;  // scan's; its memory is kept
 };
 

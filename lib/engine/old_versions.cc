@@ -222,10 +222,10 @@ const OldImage* OldVersions::find(Bytes key, std::uint64_t hash, const ReadPoint
   return v == nullptr ? nullptr : &v->old;
 }
 
-bool OldVersions::has_changed(const Row& row, const ColdRows* cold, const ReadPoint& point) const {
+bool OldVersions::has_changed(const Row& row, const RowForms& forms, const ReadPoint& point) const {
   if (!any_after(point) || row.sequence < lowest_sequence_) return false;
   KeyBuffer buffer;
-  const Bytes key = shape_.key_of(in_memory(row, cold), buffer);
+  const Bytes key = shape_.key_of(forms.in_memory(row), buffer);
   return find(key, shape_.hash(key), point) != nullptr;
 }
 

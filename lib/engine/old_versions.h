@@ -124,7 +124,7 @@ class OldVersions {
   // What the row was. Null: it has not changed since.
   const OldImage* find(Bytes key, std::uint64_t hash, const ReadPoint& point) const;
   // Whether this row of the fragment was different, or absent.
-  bool has_changed(const Row& row, const ColdRows* cold, const ReadPoint& point) const;
+  bool has_changed(const Row& row, const RowForms& forms, const ReadPoint& point) const;
   // A version that this epoch may see lacks a column of an ordered index, so its place in that order is wrong.
   bool unsorted(Epoch epoch) const { return unsorted_before_ > epoch; }
   // Appends the replaced images with these hashes, about one batch. Returns the hash before which all are covered.

@@ -35,14 +35,14 @@ void OrderedIndexes::define(const Orders& orders, bool build, std::vector<std::u
   tell_trees();
 }
 
-void OrderedIndexes::set_cold(const ColdRows* cold) {
-  cold_ = cold;
+void OrderedIndexes::set_forms(const RowForms& forms) {
+  forms_ = forms;
   tell_trees();
 }
 
 void OrderedIndexes::tell_trees() {
   for (const Index& i : all_) {
-    i.tree->set_cold(cold_);
+    i.tree->set_forms(forms_);
     i.tree->set_stale(has_stale());
   }
 }
@@ -127,7 +127,7 @@ void OrderedIndexes::move(RowRef row, RowRef to, std::uint64_t hash, Set changin
 // ---- rows in bulk
 
 // A builder's run would outlast the sweep, and a remnant cannot be read once its row has gone.
-bool OrderedIndexes::keeps_slots() const { return !all_.empty() && cold_ == nullptr && complete(); }
+bool OrderedIndexes::keeps_slots() const { return !all_.empty() && forms_.cold == nullptr && complete(); }
 
 void OrderedIndexes::leave_later(RowRef row, std::uint64_t hash) {
   if (!keeps_slots()) {

@@ -37,7 +37,7 @@ class OrderedIndexes {
 
   // These are the indexes from now on. `build`: there are rows. The trees of others are moved to *dropped.
   void define(const Orders& orders, bool build, std::vector<std::unique_ptr<Tree>>* dropped);
-  void set_cold(const ColdRows* cold);  // before a row is a remnant
+  void set_forms(const RowForms& forms);  // before there is a row that is not plain
   bool empty() const noexcept { return all_.empty(); }
   // nullptr: it is not complete, or there is none.
   const Tree* find(std::uint64_t id) const;
@@ -111,13 +111,13 @@ class OrderedIndexes {
   void keep_stale(RowRef slot);
   void free_stale(std::size_t slots);
   void tell_trees();
-  Bytes image_of(RowRef row) const { return in_memory(*slab_.at(row), cold_); }
+  Bytes image_of(RowRef row) const { return forms_.in_memory(*slab_.at(row)); }
   Bytes key_of(const Index& i, RowRef row, std::uint64_t hash, SortBuffer& buffer) const {
     return i.tree->order().sort_key(image_of(row), hash, buffer);
   }
 
   Slab& slab_;
-  const ColdRows* cold_ = nullptr;
+  RowForms forms_;
   std::vector<Index> all_;
   std::optional<std::uint64_t> postponed_beyond_;
   std::uint64_t reserved_bytes_ = 0;

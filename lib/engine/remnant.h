@@ -7,14 +7,12 @@
 // A key of fixed columns has the same place in a remnant as in an image. For everything else a remnant is unpacked to a
 // *hollow* image (store/row.h), in which the missing columns are empty or zero, and mean nothing.
 #pragma once
-#include <bitset>
 #include <vector>
 
 #include "store/row.h"
+#include "store/row_packer.h"
 
 namespace ndb::store {
-
-using ColumnSet = std::bitset<limits::kColumnsMax>;
 
 // Where a whole image is in the value log, and how to recognise it.
 struct Locator {

@@ -32,6 +32,7 @@ using RowRef = std::uint32_t;  // 0 = none
 
 inline constexpr std::uint16_t kRowUncommitted = 1;  // inserted, its transaction not committed
 inline constexpr std::uint16_t kRowRemnant = 2;      // it holds a remnant instead of its image (remnant.h)
+inline constexpr std::uint16_t kRowPacked = 16;      // it holds a packed row instead (store/row_packer.h)
 // Slots that only the stale entries of trees still name (tree.h).
 inline constexpr std::uint16_t kRowRemoved = 4;
 inline constexpr std::uint16_t kRowMoved = 8;  // its `lock` is the new slot
@@ -47,6 +48,8 @@ struct Row {
   Bytes view() const noexcept { return {image(), bytes}; }
   bool committed() const noexcept { return (flags & kRowUncommitted) == 0; }
   bool remnant() const noexcept { return (flags & kRowRemnant) != 0; }
+  bool packed() const noexcept { return (flags & kRowPacked) != 0; }
+  bool plain() const noexcept { return (flags & (kRowRemnant | kRowPacked)) == 0; }  // view() is its image
   bool removed() const noexcept { return (flags & kRowRemoved) != 0; }
   bool moved() const noexcept { return (flags & kRowMoved) != 0; }
   void set_removed() noexcept { flags |= kRowRemoved; }
@@ -56,7 +59,7 @@ struct Row {
   }
   static constexpr std::size_t kLayoutsMax = 128;
   std::uint8_t layout() const noexcept { return static_cast<std::uint8_t>(flags >> 8); }
-  void set_whole() noexcept { flags &= kRowUncommitted; }
+  void set_whole(bool packed) noexcept { flags = (flags & kRowUncommitted) | (packed ? kRowPacked : 0); }
   void set_remnant(std::uint8_t layout) noexcept {
     flags = static_cast<std::uint16_t>((flags & kRowUncommitted) | kRowRemnant | layout << 8);
   }

@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/cold_rows.h"
+#include "engine/row_forms.h"
 #include "engine/compaction.h"
 #include "engine/inner_node.h"
 #include "engine/slab.h"
@@ -46,7 +46,7 @@ class Tree {
   Tree(const Tree&) = delete;
   Tree& operator=(const Tree&) = delete;
 
-  void set_cold(const ColdRows* cold) { cold_ = cold; }  // before a remnant is inserted
+  void set_forms(const RowForms& forms) { forms_ = forms; }  // before a row is inserted that is not plain
   void set_stale(bool may_be) { may_be_stale_ = may_be; }
   const SortOrder& order() const noexcept { return *order_; }
   const std::shared_ptr<const SortOrder>& shared_order() const noexcept { return order_; }
@@ -109,7 +109,7 @@ class Tree {
   };
 
   Leaf& leaf(RowRef ref) const noexcept { return *reinterpret_cast<Leaf*>(slab_.at(ref)); }
-  Bytes image_of(RowRef row) const { return in_memory(*slab_.at(row), cold_); }
+  Bytes image_of(RowRef row) const { return forms_.in_memory(*slab_.at(row)); }
   RowRef current(RowRef row) const noexcept;
   Path path_to(const SortPlace& place) const;
   unsigned count_before(const Leaf& in, const SortPlace& place) const;
@@ -134,7 +134,7 @@ class Tree {
 
   Slab& slab_;
   std::shared_ptr<const SortOrder> order_;
-  const ColdRows* cold_ = nullptr;
+  RowForms forms_;
   mutable Subtree root_;  // readers and writers share Path
   std::uint64_t rows_ = 0;
   std::uint64_t bytes_ = 0;

@@ -4,8 +4,7 @@
 #include <cmath>
 #include <set>
 
-#include "client/reads/index_range.h"
-#include "meta/word_table.h"
+#include "handler/word_postings.h"
 
 namespace ndb::handler {
 namespace {
@@ -64,22 +63,20 @@ void TextSearch::Found::combine(char sign, const Matches& more) {
 
 Result<const TextSearch::WordList*> TextSearch::list_of(const std::string& key, bool is_prefix) {
   const auto [at, is_new] = lists_.try_emplace({key, is_prefix});
-  if (!is_new) return &at->second;
-  const store::Value first = store::Value::of_bytes(key);
-  const std::string last = key + std::string(meta::kWordKeyBytesMax - key.size(), '\xff');
-  const store::SortOrder& order = *words_.orders().front();
-  client::ScanOptions options;
-  client::RangeOptions& range = options.range.emplace();
-  const Error e = is_prefix ? client::set_range(order, {}, {{first}}, {{store::Value::of_bytes(last)}}, &range)
-                            : client::set_range(order, {&first, 1}, {}, {}, &range);
-  auto scan = e == Error::ok ? rows_.scan(words_, options) : e;
-  for (Bytes image;; at->second.entries++) {
-    const Result<bool> more = interrupted_() ? Error::cancelled : scan ? scan->next(&image) : scan.failure();
-    if (!more) return more.failure();
-    if (!*more) return &at->second;
-    at->second.rows.emplace(words_.shape().get(image, meta::kRowKeyColumn).bytes,
-                            words_.shape().get(image, meta::kWordCountColumn).u);
-  }
+  WordList& found = at->second;
+  if (!is_new) return &found;
+  std::unordered_map<Bytes, std::string> first_words;  // of a prefix, a row counts the first in their order
+  const Failure failure = each_posting(rows_, words_, {key, is_prefix}, interrupted_, [&](const Posting& posting) {
+    found.entries++;
+    const auto [row, is_first] = found.rows.try_emplace(std::string(posting.row_key), posting.count);
+    if (!is_prefix) return;
+    std::string& first = first_words[row->first];
+    if (!is_first && first < posting.word) return;
+    first = posting.word;
+    row->second = posting.count;
+  });
+  if (failure) return failure;
+  return &found;
 }
 
 Result<TextSearch::Matches> TextSearch::match_word(const std::string& key, bool is_prefix) {

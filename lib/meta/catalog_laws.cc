@@ -42,7 +42,8 @@ bool indexes_hold(const Catalog& c, const Table& t) {
   }
   for (const FullTextIndex& i : t.fulltext) {
     const Table* hidden = c.table(i.table);
-    if (hidden == nullptr || !is_word_table(*hidden) || hidden->columns != word_table(t, i).columns) return false;
+    if (hidden == nullptr || !is_word_table(*hidden)) return false;
+    if (hidden->columns != word_table(t, i, word_layout(*hidden)).columns) return false;
   }
   for (const OrderedIndex& i : t.ordered) {
     if (!i.has_directory()) continue;

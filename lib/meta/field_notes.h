@@ -9,7 +9,7 @@ namespace ndb::schema {
 
 struct FieldNote {
   enum class Type : std::uint8_t { as_stored, uuid, inet6, inet4, geometry };
-  enum Flag : std::uint8_t { kVirtual = 1, kInvisible = 2, kComputedDefault = 4, kUnsigned = 8 };
+  enum Flag : std::uint8_t { kVirtual = 1, kInvisible = 2, kComputedDefault = 4, kUnsigned = 8, kCompressed = 64 };
   std::string name;
   Type type = Type::as_stored;
   std::uint8_t flags = 0;

@@ -29,7 +29,7 @@ std::string wrong_text_index(const Table& t, const FullTextIndex& index) {
   for (const std::string& word : index.stop_words) {
     if (word.size() > limits::kMetaTextBytesMax) return "a stop word is too long";
   }
-  const Table hidden = word_table(t, index);
+  const Table hidden = word_table(t, index, WordLayout::single_words);  // its key is the longer one
   if (same_name(hidden.name, side_table(t).name)) return "its name is reserved";
   if (auto wrong = wrong_hidden_name(t, hidden.name); !wrong.empty()) return "the name of its table " + wrong;
   return definition::check_keys(hidden) ? "the primary key is too long to be stored beside each word" : "";
@@ -47,7 +47,7 @@ std::size_t stop_word_bytes(const Table& t) {
   return bytes;
 }
 
-Table word_table(const Table& t, const FullTextIndex& index) {
+Table word_table(const Table& t, const FullTextIndex& index, WordLayout layout) {
   Table hidden;
   hidden.name = fmt::format("{}${}", t.name, index.name);
   const std::uint32_t key_bytes = key_bytes_max(t) + key_bytes_for_escapes(t);
@@ -59,7 +59,17 @@ Table word_table(const Table& t, const FullTextIndex& index) {
   hidden.ordered = {{"words", {{kWordColumn}}}};
   hidden.owner = t.id;
   hidden.purpose = Purpose::unique_index;
+  if (layout == WordLayout::single_words) return hidden;
+  hidden.columns[kWordColumn].length = kWordListBytesMax;
+  hidden.columns[kListNumberColumn] = {.name = "$part", .type = Type::uinteger, .nullable = false};
+  hidden.primary_key = {kListNumberColumn, kRowKeyColumn};
+  hidden.distribution_key = {kRowKeyColumn};
+  hidden.ordered = {{"parts", {{kListNumberColumn}}}};
   return hidden;
+}
+
+WordLayout word_layout(const Table& t) {
+  return t.primary_key.front() == kWordColumn ? WordLayout::single_words : WordLayout::lists;
 }
 
 bool is_word_table(const Table& t) {

@@ -172,11 +172,17 @@ std::unique_ptr<client::PassBatch> FragmentPasses::next_batch(const Job& job, Fr
                   [&](store::RowRef ref) { return job.placement.fragment_of(r.rows.hash_of(ref)) != fragment; });
   }
   if (r.rows.cold() != nullptr) {  // the transaction fetches the columns that are on disk
-    for (const store::RowRef ref : found_) task.pass.add(r.rows.in_memory(ref));
+    for (const store::RowRef ref : found_) {
+      task.pass.add(r.rows.row(ref)->remnant() ? r.rows.in_memory(ref) : r.rows.image(ref));
+    }
     return task.pass.begin(rules_, rows);
   }
   images_.clear();
-  for (const store::RowRef ref : found_) images_.push_back(r.rows.image(ref));
+  std::deque<std::string> unpacked;
+  for (const store::RowRef ref : found_) {
+    const Bytes image = r.rows.image(ref);
+    images_.push_back(r.rows.row(ref)->plain() ? image : Bytes(unpacked.emplace_back(image)));
+  }
   std::vector<Writer> rooms(r.table.shape.has_dropped() ? images_.size() : 0);  // their copies are read with blanks
   for (std::size_t i = 0; i < rooms.size(); i++) images_[i] = r.table.shape.blanked(images_[i], rooms[i]);
   return task.pass.begin(rules_, images_);

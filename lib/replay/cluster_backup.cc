@@ -23,6 +23,7 @@
 #include "replay/object_restorer.h"
 #include "replay/sequences.h"
 #include "replay/value_heads.h"
+#include "replay/row_meter.h"
 #include "meta/server_image.h"
 #include "view/letters.h"
 
@@ -385,15 +386,9 @@ Failure ClusterBackup::restore_definitions() {
   }
   if (!options_.data || (!options_.dry_run && surely_fits(definitions))) return create_tables(definitions);
   for (auto& [id, r] : restored_) {
-    const Failure f = reader_.each_row_once(id, [&, &table = r](Bytes image) -> Failure {
-      table.rows++;
-      table.bytes += image.size();
-      return {};
-    });
-    if (f) return f;
-    if (!reader_.tables().contains(definitions[id].side)) continue;
-    reader_.each_row(definitions[id].side,
-                     [&table = r](Bytes image) { return table.bytes += image.size(), Failure{}; });
+    const meta::Table& t = definitions[id];
+    if (Failure f = reader_.each_row_once(id, RowMeter(t, t, &r))) return f;
+    if (reader_.tables().contains(t.side)) reader_.each_row(t.side, RowMeter(meta::side_table(t), t, &r));
   }
   return create_tables(definitions);
 }

@@ -131,7 +131,7 @@ Failure Restoration::check_memory(const std::map<std::uint32_t, meta::Table>& de
   for (const std::uint32_t id : missing) {
     const meta::Table& t = definitions.at(id);
     const Restored& r = restored_[id];
-    const std::uint64_t in_memory = wants_disk(t) ? r.rows * kRemnantBytes : r.bytes;
+    const std::uint64_t in_memory = wants_disk(t) ? r.rows * kRemnantBytes : r.bytes - r.saved_bytes;
     (t.fully_replicated ? replicated : shared) += in_memory + r.rows * bytes_beside_image(t);
   }
   for (auto& [id, r] : restored_) {

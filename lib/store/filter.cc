@@ -86,6 +86,14 @@ FilterWriter& FilterWriter::like_prefix(std::uint16_t column, Bytes prefix) {
   return *this;
 }
 
+FilterWriter& FilterWriter::has_word(std::uint16_t column, const SoughtWord& word) {
+  w_.u8(kHasWord);
+  w_.u16(column);
+  w_.u8(word.is_prefix ? 1 : 0);
+  w_.bytes32(word.key);
+  return *this;
+}
+
 FilterWriter& FilterWriter::expression(Bytes encoded) {
   NDB_CHECK(encoded.size() <= Expression::kBytesMax);
   w_.u8(kExpression);
@@ -98,6 +106,13 @@ FilterWriter& FilterWriter::op_or() { return w_.u8(kOr), *this; }
 FilterWriter& FilterWriter::op_not() { return w_.u8(kNot), *this; }
 
 // ---- evaluating
+
+std::optional<Filter::WordTest> Filter::sought_word() const {
+  if (test_count_ != 1) return std::nullopt;
+  const Test& t = tests_.front();
+  if (t.kind != Kind::word || t.inverted) return std::nullopt;
+  return WordTest{static_cast<std::uint16_t>(t.lo), {Bytes(texts_).substr(t.text, t.text_bytes), t.prefix}};
+}
 
 bool Filter::is_undecided(std::span<const Bytes> images) const {
   std::array<Expression::Outcome, kRowsAtOnce> outcomes;
@@ -214,6 +229,8 @@ bool Filter::passes_value(const Test& t, const char* p, Bytes image) const {
       return passes_bytes(t, t.added != 0 ? image : bytes_of(t, image)) != t.inverted;
     case Kind::collated:
       return passes_collated(t, t.added != 0 ? image : bytes_of(t, image)) != t.inverted;
+    case Kind::word:
+      return has_word(bytes_of(t, image), {Bytes(texts_).substr(t.text, t.text_bytes), t.prefix}) != t.inverted;
     case Kind::null:
     case Kind::never:
       return false;

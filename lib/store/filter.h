@@ -7,6 +7,7 @@
 //   0x10 IS NULL           {u16 column}
 //   0x20 =  0x21 <>  0x22 <  0x23 <=  0x24 >  0x25 >=     {u16 column, constant}
 //   0x30 LIKE 'prefix%'    {u16 column, u32 length, bytes}
+//   0x31 has a word        {u16 column, u8 1 if it is a prefix, u32 length, bytes}; the column is a list (word_list.h)
 //   0x40 an expression     {u16 length, bytes} (expression.h); a row passes if it is undecided, also under NOT
 //   constant: {u8 1, i64} · {u8 2, u64} · {u8 3, f64} · {u8 4, u32 length, bytes}
 //
@@ -26,6 +27,7 @@
 #include "base/errors.h"
 #include "store/expression.h"
 #include "store/row.h"
+#include "store/word_list.h"
 
 namespace ndb::store {
 
@@ -38,6 +40,7 @@ enum FilterItem : std::uint8_t {
   kNot = 0x03,
   kIsNull = 0x10,
   kLikePrefix = 0x30,
+  kHasWord = 0x31,
   kExpression = 0x40
 };
 
@@ -46,6 +49,7 @@ class FilterWriter {
   FilterWriter& compare(std::uint16_t column, Compare op, const Value& constant);  // not null
   FilterWriter& is_null(std::uint16_t column);
   FilterWriter& like_prefix(std::uint16_t column, Bytes prefix);
+  FilterWriter& has_word(std::uint16_t column, const SoughtWord& word);
   FilterWriter& expression(Bytes encoded);
   FilterWriter& op_and();
   FilterWriter& op_or();
@@ -85,6 +89,11 @@ class Filter {
   bool tests(const RowShape& shape, std::uint16_t column) const;           // whether the outcome may depend on it
   std::size_t searched_bytes() const noexcept { return searched_bytes_; }  // by LIKE in one row, at most
   bool matches_all() const noexcept { return test_count_ == 0; }
+  struct WordTest {
+    std::uint16_t column;
+    SoughtWord word;
+  };
+  std::optional<WordTest> sought_word() const;  // if it only asks for a word
 
  private:
   friend class FilterParser;
@@ -109,6 +118,7 @@ class Filter {
     blank_bytes,  // char(n)
     var_bytes,
     collated,
+    word,        // in the column `lo`
     never,       // no value passes
     not_null,    // every value but null passes
     expression,  // the one with the number `text`

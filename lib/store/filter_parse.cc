@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/check.h"
+#include "meta/word_table.h"
 #include "store/filter.h"
 
 namespace ndb::store {
@@ -12,6 +13,7 @@ using meta::Type;
 __extension__ typedef __int128 Wide;  // every 64-bit integer and its neighbours
 
 constexpr Wide kFar = Wide{1} << 100;
+constexpr std::size_t kItemsOfWord = 8;  // a search in a list costs as much as so many items
 
 bool is_compare(std::uint8_t item) {
   return item >= static_cast<std::uint8_t>(Compare::eq) && item <= static_cast<std::uint8_t>(Compare::ge);
@@ -94,6 +96,7 @@ class FilterParser {
     Error e = Error::bad_message;
     if (item == kIsNull) e = is_null(&t);
     if (item == kLikePrefix) e = like_prefix(&t);
+    if (item == kHasWord) e = word(&t);
     if (item == kExpression) e = expression(&t);
     if (is_compare(item)) e = compare(static_cast<Compare>(item), &t);
     if (e != Error::ok) return e;
@@ -196,6 +199,20 @@ class FilterParser {
     const bool bytes = t->kind >= Kind::fixed_bytes && t->kind <= Kind::collated;
     if (!bytes || s->column.type == Type::decimal) return Error::value_out_of_range;
     return keep(text, t);
+  }
+
+  Error word(Test* t) {
+    const ColumnShape* s = nullptr;
+    t->lo = Reader(r_).u16();
+    if (Error e = column(t, &s); e != Error::ok) return e;
+    t->prefix = r_.u8() != 0;
+    const Bytes key = r_.bytes32();
+    if (r_.bad()) return Error::bad_message;
+    if (s->column.type != Type::varbinary || s->added != 0 || s->bytes > meta::kWordListBytesMax)
+      return Error::value_out_of_range;
+    t->kind = Kind::word;
+    f_.expression_items_ += kItemsOfWord;
+    return f_.expression_items_ > limits::kFilterItemsMax ? Error::bad_message : keep(key, t);
   }
 
   Error expression(Test* t) {

@@ -122,6 +122,8 @@ struct RowLeaseState {
 struct TableState {
   std::shared_ptr<const meta::Table> table;
   store::RowShape shape;
+  store::RowPacker packer;
+  bool holds_word_lists = false;
   bool guarded = false;      // only clients that obey its rules may write
   Error closed = Error::ok;  // the answer to every operation: another table takes its place
   View rules_view = 0;
@@ -132,7 +134,7 @@ struct TableState {
 
 struct Replica {
   Replica(FragmentRef r, TableState& t, store::Slab& slab, store::Memory& memory)
-      : ref(r), table(t), rows(slab, memory, t.shape) {}
+      : ref(r), table(t), rows(slab, memory, t.shape, &t.packer) {}
 
   FragmentRef ref;
   TableState& table;

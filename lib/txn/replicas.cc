@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "meta/word_table.h"
 #include "txn/owned_rows.h"
 
 namespace ndb::txn {
@@ -17,6 +18,15 @@ store::Placement placement_of(const meta::Table& table) {
     for (const meta::OrderedIndex::Part& part : index.parts) p.indexed.set(part.column);
   }
   return p;
+}
+
+store::RowPacker packer_of(const meta::Table& table, const store::RowShape& shape, const Context& context) {
+  using Packs = store::RowPacker::Packs;
+  if (context.catalog->feature_level < store::kLevelWithPackedRows) return {shape, Packs::none};
+  const bool repeats_owner = table.purpose == meta::Purpose::side || table.purpose == meta::Purpose::copy;
+  const meta::Table* owner = repeats_owner ? context.catalog->table(table.owner) : &table;
+  const Packs packs = context.slice_rows < limits::kSliceRowsMin ? Packs::half : Packs::worthwhile;
+  return {shape, packs, owner != nullptr ? store::compressed_columns(table, *owner) : store::ColumnSet()};
 }
 }  // namespace
 
@@ -114,6 +124,8 @@ TableState& Replicas::open_table(const std::shared_ptr<const meta::Table>& table
     NDB_CHECK(shape.ok());
     t.shape = std::move(*shape);
   }
+  t.packer = packer_of(*table, t.shape, context_);
+  t.holds_word_lists = holds_word_lists(*table);
   t.guarded = table->has_insert_rules() || (table->owner != 0 && table->purpose != meta::Purpose::side);
   t.rules_view = table->rules_view;
   t.closed = table->purpose == meta::Purpose::retired           ? Error::no_such_table
@@ -149,6 +161,7 @@ Replica& Replicas::add(TableState& t, FragmentId fragment) {
   t.replicas[fragment]->made = context_.catalog->view;
   size_++;
   define_ordered(*t.replicas[fragment]);
+  if (t.holds_word_lists) t.replicas[fragment]->rows.index_words(meta::kWordColumn);
   if (t.placement != nullptr) place(*t.replicas[fragment]);
   return *t.replicas[fragment];
 }

@@ -67,6 +67,7 @@ schema::FieldNote note_of(const Field& field) {
   const bool is_real = field.cmp_type() == REAL_RESULT;
   if (field.vcol_info != nullptr && !field.stored_in_db()) note.flags |= Note::kVirtual;
   if (field.invisible != VISIBLE) note.flags |= Note::kInvisible;
+  if (field.compression_method() != nullptr) note.flags |= Note::kCompressed;
   if (field.default_value != nullptr && !field.default_value->expr->basic_const_item())
     note.flags |= Note::kComputedDefault;
   if ((is_real || field.cmp_type() == DECIMAL_RESULT) && field.is_unsigned()) note.flags |= Note::kUnsigned;

@@ -52,10 +52,11 @@ application() {
   until_true gives 1 'SELECT count(*) IN (2159, 2160) FROM message' 1
 }
 
-@test "long values, full-text and global indexes, NULLs and tables without a key" {
+@test "long and COMPRESSED values, full-text and global indexes, NULLs and tables without a key" {
   for table in "(id INT KEY, b LONGBLOB) SELECT seq id, repeat('x', 1000 * seq) b FROM seq_1_to_200" \
     "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq % 999 id, group_concat(left(md5(seq), 7)) b FROM seq_1_to_50000 GROUP BY 1" \
     "(id INT KEY, b TEXT, FULLTEXT (b)) SELECT seq id, concat('the cat was with this ', seq) b FROM seq_1_to_9000" \
+    "(id INT KEY, b LONGTEXT COMPRESSED) SELECT seq id, repeat(sha2(seq, 512), if(seq % 99, 9, 600)) b FROM seq_1_to_9000" \
     "(id INT KEY, n INT, KEY (n) COMMENT 'NDB_INDEX=GLOBAL') SELECT seq id, seq % 999 n FROM seq_1_to_30000" \
     "($(printf 'n%s BIGINT, ' {1..40}) u CHAR(99) UNIQUE) SELECT seq FROM seq_1_to_20000"; do
     on 1 "CREATE TABLE t $table"

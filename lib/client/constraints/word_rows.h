@@ -1,7 +1,7 @@
 // The rows that a row has in the table of a full-text index (meta/word_table.h), as operations.
 #pragma once
 #include <functional>
-#include <optional>
+#include <map>
 
 #include "store/row.h"
 #include "store/words.h"
@@ -24,11 +24,14 @@ class WordRows {
 
  private:
   std::vector<store::CountedWord> words_of(const store::RowShape& owner, Bytes image, const WholeText& whole) const;
-  void add(const store::CountedWord& word, Bytes row_key, bool removes, Derivation& to) const;
+  using Rows = std::map<std::string, std::string>;  // of the hidden table: their keys and images
+  Rows rows_of(const store::RowShape& owner, Bytes image, const WholeText& whole) const;
+  void add(Bytes key, Bytes image, Derivation& to) const;  // without an image, it removes the row
 
   const meta::FullTextIndex& index_;
   store::WordRules rules_;
   store::RowShape shape_;
+  bool has_lists_;
 };
 
 }  // namespace ndb::client

@@ -40,7 +40,8 @@ std::vector<Conjunct> conjuncts_of(Bytes filter) {
       continue;
     }
     const std::uint16_t column = r.u16();
-    if (item == store::kLikePrefix)
+    if (item == store::kHasWord) r.u8();
+    if (item == store::kLikePrefix || item == store::kHasWord)
       r.bytes32();
     else if (item == store::kIsNull)
       all.push_back({column, Compare::eq, Value::null()});

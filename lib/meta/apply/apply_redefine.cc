@@ -73,7 +73,7 @@ void widen_hidden(const Table& t, Table* hidden) {
     if (i.directory == hidden->id) hidden->columns = directory_table(t, i).columns;
   }
   for (const FullTextIndex& i : t.fulltext) {
-    if (i.table == hidden->id) hidden->columns = word_table(t, i).columns;
+    if (i.table == hidden->id) hidden->columns = word_table(t, i, word_layout(*hidden)).columns;
   }
 }
 

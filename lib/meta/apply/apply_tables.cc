@@ -227,8 +227,9 @@ CommandResult create_table(Change& change, Table t) {
     if (!hidden) return refuse(hidden.failure());
     u.table = *hidden;
   }
+  const bool has_lists = change.c.feature_level >= kLevelWithWordLists;
   for (FullTextIndex& i : t.fulltext) {
-    const auto hidden = add_table(change, word_table(t, i));
+    const auto hidden = add_table(change, word_table(t, i, has_lists ? WordLayout::lists : WordLayout::single_words));
     if (!hidden) return refuse(hidden.failure());
     i.table = *hidden;
   }

@@ -260,8 +260,9 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
          participant_.write_straight(head, w, link, session, *r);
 }
 
-[[gnu::noinline]] Bytes ClientRequests::read_remnant(const Replica& r, store::RowRef row, std::uint64_t hash,
-                                                     ColdReads* reads) {
+[[gnu::noinline]] Bytes ClientRequests::read_whole(const Replica& r, store::RowRef row, std::uint64_t hash,
+                                                   ColdReads* reads) {
+  if (!r.rows.row(row)->remnant()) return r.rows.image(row);
   if (!std::exchange(reads->any, true)) context_.deferred->begin();
   if (reads->missing_bytes > limits::kResultBytesMax) return {};  // the next attempt will be refused
   const Bytes image = r.rows.whole(row, hash, r.rows.cold()->log().pins(), store::Demand::by_key);
@@ -321,7 +322,7 @@ Error ClientRequests::find_only(const Execute& head, Bytes operations, Replica**
       shows_open_epoch = context_.closed->note_shown(*r, key, op.hash) || shows_open_epoch;
     const store::RowRef ref = r->rows.find_committed(key, op.hash);
     const store::Row* row = ref == 0 ? nullptr : r->rows.row(ref);
-    const Bytes image = row == nullptr ? Bytes{} : row->remnant() ? read_remnant(*r, ref, op.hash, &cold) : row->view();
+    const Bytes image = row == nullptr ? Bytes{} : row->plain() ? row->view() : read_whole(*r, ref, op.hash, &cold);
     if (r->table.shape.has_dropped() && ref != 0) [[unlikely]] {
       send_blanked_result(r->table.shape, image, w);
     } else {

@@ -41,7 +41,7 @@ class ClientRequests {
     bool any = false;
     std::size_t missing_bytes = 0;
   };
-  Bytes read_remnant(const Replica& r, store::RowRef row, std::uint64_t hash, ColdReads* reads);
+  Bytes read_whole(const Replica& r, store::RowRef row, std::uint64_t hash, ColdReads* reads);
   Error find_only(const wire::Execute& head, Bytes operations, Replica** only) const;
   Error find_outcome(const TxnId& t, FragmentRef anchor, std::uint64_t hash, Time age, Outcome* outcome);
 

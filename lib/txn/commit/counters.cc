@@ -40,9 +40,9 @@ void Counters::on_call(const wire::Message& m, env::LinkId link) {
   store::CounterRow row;
   const std::uint64_t hash = r->table.shape.hash(key_);
   if (const store::RowRef ref = r->rows.find_committed(key_, hash); ref != 0) {
-    const store::Row& stored = *r->rows.row(ref);
-    const Bytes image =
-        stored.remnant() ? r->rows.whole(ref, hash, context_.deferred->begin(), store::Demand::by_key) : stored.view();
+    const Bytes image = r->rows.row(ref)->remnant()
+                            ? r->rows.whole(ref, hash, context_.deferred->begin(), store::Demand::by_key)
+                            : r->rows.image(ref);
     if (image.empty()) {
       if (const Error e = context_.deferred->defer(m, {link}); e != Error::ok) reply(link, request, e);
       return;
@@ -62,7 +62,7 @@ std::uint64_t Counters::peek(const Replica& side) const {
   const store::RowRef ref = side.rows.find_committed(key_, side.table.shape.hash(key_));
   if (ref == 0) return 0;
   if (side.rows.row(ref)->remnant()) return wire::FragmentSize::kUnknown;
-  const auto row = store::CounterRow::of(side.table.shape, side.rows.row(ref)->view());
+  const auto row = store::CounterRow::of(side.table.shape, side.rows.image(ref));
   const auto known = counters_.find(side.ref.table);
   return known == counters_.end() ? row.ceiling : known->second.next_under(row);
 }

@@ -1,5 +1,7 @@
 #include "txn/commit/operation_input.h"
 
+#include "meta/word_table.h"
+
 #include "wire/range_lock.h"
 
 namespace ndb::txn {
@@ -34,8 +36,11 @@ Error check_operation(const TableState& t, const Operation& op, Bytes key, Bytes
   const store::RowShape& shape = t.shape;
   if (key.size() > limits::kKeyBytesMax || !shape.valid_key(key)) return Error::bad_row_image;
   if (shape.hash(key) != op.hash) return Error::bad_row_image;
-  if (t.guarded && op.kind >= Op::insert && (op.flags & wire::kPlanned) == 0)
-    return client > t.rules_view ? Error::not_ready : Error::indexes_not_kept;  // the rule may have been dropped
+  if (t.guarded && op.kind >= Op::insert) {
+    if ((op.flags & wire::kPlanned) == 0)
+      return client > t.rules_view ? Error::not_ready : Error::indexes_not_kept;  // the rule may have been dropped
+    if (t.holds_word_lists && load<std::uint32_t>(key.data()) < meta::kFirstWordList) return Error::indexes_not_kept;
+  }
   if (op.kind == Op::insert || op.kind == Op::replace || op.kind == Op::write) {
     if (payload.size() > limits::kRowBytesMax) return Error::row_too_large;
     if (!shape.valid_image(payload) || !shape.key_equals(payload, key)) return Error::bad_row_image;

@@ -325,7 +325,7 @@ Progress Operations::lock(std::uint32_t id, store::RowRef row, LockMode mode, st
 
 inline Progress Operations::read_stored(std::uint32_t id, store::RowRef ref, std::uint64_t hash) {
   Branch& branch = branches_[id];
-  if (const store::Row* row = branch.replica->rows.row(ref); !row->remnant()) [[likely]]
+  if (const store::Row* row = branch.replica->rows.row(ref); row->plain()) [[likely]]
     return found(branch, row->view());
   Bytes image;
   Error error = Error::ok;
@@ -360,7 +360,7 @@ Progress Operations::load_for_change(std::uint32_t id, const Touched& t, const O
 
 inline Bytes Operations::stored_image(const Branch& branch, const Touched& t) const {
   const store::Row& row = *branch.replica->rows.row(t.row);
-  return row.remnant() ? loaded_image_ : row.view();
+  return row.remnant() ? loaded_image_ : branch.replica->rows.forms().image(row);
 }
 
 inline Bytes Operations::before_image(const Branch& branch, const Touched& t) const {
@@ -424,6 +424,20 @@ inline bool Operations::has_room(const Branch& branch, Bytes image) {
   return replicas_.room_for_row(image) || (branch.held_in != 0 && replicas_.room_for_indexes());
 }
 
+// It may take the slot of a deleted row of its size.
+[[gnu::noinline]] bool Operations::has_room_if_packed(const Branch& branch, Bytes image) {
+  const store::Fragment::Stored stored = branch.replica->rows.stored_form(image);
+  return stored.is_packed && has_room(branch, stored.bytes);
+}
+
+// What the row will hold with this image. One that was just created holds that already.
+inline Bytes Operations::stored_form(const Branch& branch, const Touched& t, Bytes image, bool is_new) {
+  const store::Fragment& rows = branch.replica->rows;
+  if (rows.stays_plain(image)) [[likely]]
+    return image;
+  return is_new ? rows.row(t.row)->view() : rows.stored_form(image).bytes;
+}
+
 // Promises the memory that a new image of the row will take. False: there is not enough.
 inline bool Operations::reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image) {
   if (branch.replica->rows.grows(t.row, stored.size())) {
@@ -463,7 +477,8 @@ inline Error Operations::create(std::uint32_t id, std::uint64_t hash, Bytes imag
   store::Fragment& rows = branch.replica->rows;
   if (context_.slice_rows < limits::kSliceRowsMin) [[unlikely]]  // only in tests: it would slow every insert down
     check_key_is_free(*branch.replica, hash, image);
-  if (!has_room(branch, image) || crowds_others(*branch.replica)) return Error::memory_full;
+  if (!has_room(branch, image) && !has_room_if_packed(branch, image)) return Error::memory_full;
+  if (crowds_others(*branch.replica)) return Error::memory_full;
   if (rows.cold() != nullptr) [[unlikely]] {
     if (const Error e = admit_cold(branch, 0, image); e != Error::ok) return e;
   }
@@ -476,17 +491,16 @@ inline Error Operations::create(std::uint32_t id, std::uint64_t hash, Bytes imag
   branch.touched[*touched].inserted = true;
   branch.touched[*touched].hash = hash;
   const std::size_t ordered = branch.replica->table.orders.size() * kEntryBytes;  // they are entered at the commit
-  promise(branch, ordered, ordered + kEntryBytes + sizeof(store::Row) + image.size());
+  promise(branch, ordered, ordered + kEntryBytes + sizeof(store::Row) + rows.row(ref)->bytes);
   return Error::ok;
 }
 
 Progress Operations::put_image(Branch& branch, Touched& t, const Operation& op, Bytes image) {
-  Bytes stored = image;
-  if (store::ColdRows* cold = branch.replica->rows.cold()) [[unlikely]] {
+  if (branch.replica->rows.cold() != nullptr) [[unlikely]] {
     if (const Error e = admit_cold(branch, t.row, image); e != Error::ok) return fail(branch, e);
-    stored = cold->stored_form(image);
   }
-  if (!reserve(branch, t, stored, image)) return fail(branch, Error::memory_full);
+  const bool is_new = t.inserted && t.change == Touched::kNone && !t.removed;
+  if (!reserve(branch, t, stored_form(branch, t, image, is_new), image)) return fail(branch, Error::memory_full);
   if (is_large_update(branch, op)) [[unlikely]] {
     const std::size_t bytes = (2 + branch.replica->remotes.size()) * image.size();  // as in charge()
     branch.held_images += bytes;
@@ -663,7 +677,7 @@ bool Operations::lock_straight(std::uint32_t id, const store::SingleWrite& w, st
   t.hash = w.hash;
   t.removed = w.removes;
   t.change = 0;
-  if (!w.inserts && !w.removes && !reserve(branch, t, w.bytes, w.bytes)) return false;
+  if (!w.inserts && !w.removes && !reserve(branch, t, stored_form(branch, t, w.bytes, false), w.bytes)) return false;
   context_.counters.writes++;
   return true;
 }

@@ -91,6 +91,8 @@ class Operations {
   Progress change(std::uint32_t id, const wire::Operation& op, Bytes key, Bytes payload);
   void promise(Branch& branch, std::size_t here, std::size_t at_backup);  // bytes
   bool has_room(const Branch& branch, Bytes image);
+  bool has_room_if_packed(const Branch& branch, Bytes image);
+  static Bytes stored_form(const Branch& branch, const Touched& t, Bytes image, bool is_new);
   bool reserve(Branch& branch, const Touched& t, Bytes stored, Bytes image);
   bool crowds_others(const Replica& r);
   Error create(std::uint32_t id, std::uint64_t hash, Bytes image, std::size_t* touched);

@@ -20,7 +20,7 @@ bool Operations::find_rows_of(std::uint32_t id, const wire::LockedRange& range, 
   std::size_t bytes = 0;
   for (const store::RowRef ref : *rows) {
     const store::Row& row = *r.rows.row(ref);
-    bytes += 2 * row.view().size();  // its key comes with it
+    bytes += 2 * store::Fragment::bytes_of(row);  // its key comes with it
     if ((range.head.flags & Lock::kOnlyRows) == 0 || locks_.owner(row.lock) != id) continue;
     if (locks_.owned(row.lock).change != Touched::kNone) return false;
   }
@@ -41,7 +41,7 @@ bool Operations::write_range_result(std::uint32_t id, const wire::LockedRange& r
   for (const store::RowRef ref : rows) {
     w.u64(r.rows.hash_of(ref));
     w.bytes16(r.rows.key_of(ref, buffer));
-    send_row(r.table.shape, std::nullopt, r.rows.in_memory(ref), w);
+    send_row(r.table.shape, std::nullopt, r.rows.image(ref), w);
   }
   work::add_bytes(w.size());
   context_.counters.reads += rows.size();

@@ -321,7 +321,7 @@ RangeLocks::Grant RangeLocks::lock_rows(std::uint32_t id, Range& range, Slice& s
       if (grant != LockTable::Grant::granted) return grant == LockTable::Grant::wait ? Grant::parked : Grant::full;
       branch.touched[touched].hash = hash;
       range.walked = range.order->sort_key(rows.in_memory(row), buffer);
-      range.sum += store::Fragment::sum_of(*rows.row(row));
+      range.sum += rows.sum_of(*rows.row(row));
     }
     if (!more && std::exchange(range.disturbed, false)) {
       NDB_PROBE("txn.range_is_walked_again");

@@ -140,7 +140,7 @@ void Cleaner::move_rows() {
     work::add(2);
     Replica* r = replicas_.find(record.name.fragment);
     const store::RowRef ref = r == nullptr ? 0 : r->rows.find_remnant(record.name.hash, segment_, record.offset);
-    if (ref != 0 && block_hash(record.image) == store::Fragment::sum_of(*r->rows.row(ref))) {
+    if (ref != 0 && block_hash(record.image) == r->rows.sum_of(*r->rows.row(ref))) {
       NDB_PROBE("disk.cleaner_moves_row");
       r->rows.rewrite(ref, record.name, record.image);
       counters_.moved_bytes += record.image.size();

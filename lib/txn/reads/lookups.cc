@@ -68,10 +68,9 @@ Error Scans::look_up(Bytes request, env::LinkId link, Writer& w) {
   Reader keys(request.substr(q.filter_bytes));
   const std::size_t rows_max = r.rows.rows_in(limits::kScanBatchBytes, wire::kLookupRowsMax);
   const std::size_t begin = w.size();
-  if (r.rows.cold() != nullptr) {
-    context_.deferred->begin();
+  if (r.rows.cold() != nullptr) context_.deferred->begin();
+  if (store::CursorRows::needs_matter(r.rows))
     part_.needs = store::CursorRows::Needs::of(r.table.shape, *filter, projection ? &bits : nullptr);
-  }
   std::size_t served = 0, ahead = 0;  // rows before the first that has to be read, and from there on
   const Bytes first_key = Reader(keys).bytes16();
   std::size_t answered = 0, returned = 0;  // keys and rows

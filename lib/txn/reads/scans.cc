@@ -88,7 +88,7 @@ struct Scans::Selection {
   }
   void put(Bytes image, Writer& w) const { send_row(*row_shape, projection, image, w); }
 
-  // For a table with columns on disk: rows whose remnants have all that is needed are not read.
+  // Values that are not needed are neither read from disk nor inflated.
   store::CursorRows::Needs needs(const store::RowShape& shape) const {
     store::CursorRows::Needs n = store::CursorRows::Needs::of(shape, filter, projection ? &column_bits : nullptr);
     if (counts_only || groups) n.columns.reset();
@@ -207,9 +207,8 @@ void Scans::keep(const ScanCursors::Name& name, std::unique_ptr<store::Cursor> c
 }
 
 void Scans::begin_reading(const Replica& r, const Selection& selection) {
-  if (r.rows.cold() == nullptr) return;
-  context_.deferred->begin();
-  part_.needs = selection.needs(r.table.shape);
+  if (r.rows.cold() != nullptr) context_.deferred->begin();
+  if (store::CursorRows::needs_matter(r.rows)) part_.needs = selection.needs(r.table.shape);
 }
 
 void Scans::on_request(const wire::Message& m, env::LinkId link) {
@@ -289,7 +288,7 @@ Error Scans::read(const ScanRequest& q, env::LinkId link, const Source& source, 
   begin_reading(r, selection);
   while (h->cursor != store::kScanEnd && h->rows < rows_max && !selection.is_full(w.size() - from_bytes) &&
          (h->cursor == q.cursor || !context_.step_full())) {
-    if (!cursor->next(selection.part_rows(r.rows, std::min(rows_max - h->rows, 512u)), part_)) {
+    if (!cursor->next(selection.part_rows(r.rows, std::min(rows_max - h->rows, 512u)), part_, &selection.filter)) {
       stalled_ = h->cursor == q.cursor;
       break;
     }

@@ -78,8 +78,18 @@ Failure RowRestorer::row(const FragmentRef& ref, Sequence sequence, Bytes image)
   return replicas_.put(*r, key, shape.hash(key), image, sequence) == Error::ok ? Failure{} : too_little_memory();
 }
 
+Failure RowRestorer::packed_row(const FragmentRef& ref, Sequence sequence, Bytes packed) {
+  const Replica* r = replicas_.find(ref);
+  if (r == nullptr) return {};
+  if (packed.size() < sizeof(std::uint16_t)) return row(ref, sequence, {});
+  unpacked_.clear();
+  return row(ref, sequence, r->table.packer.unpack(packed, unpacked_.extend(store::RowPacker::image_bytes(packed))));
+}
+
 Failure RowRestorer::cold_entry(const FragmentRef& ref, Sequence sequence, Bytes entry) {
   if (entry.starts_with(static_cast<char>(store::ColdRows::Entry::image))) return row(ref, sequence, entry.substr(1));
+  if (entry.starts_with(static_cast<char>(store::ColdRows::Entry::packed)))
+    return packed_row(ref, sequence, entry.substr(1));
   const Failure f = remnants_.entry(replicas_.find(ref), sequence, entry);
   return f.error == Error::memory_full ? too_little_memory() : f;
 }

@@ -27,12 +27,14 @@ class RowRestorer final : public store::RecoverySink {
   bool unfinished() const override { return unfinished_; }
 
  private:
+  Failure packed_row(const FragmentRef& ref, Sequence sequence, Bytes packed);
   void empty(Replica& r, bool logged);
 
   Context& context_;
   Replicas& replicas_;
   RecordEffects& effects_;
   RemnantRestorer remnants_;
+  Writer unpacked_;
   bool unfinished_ = false;
 };
 

@@ -276,7 +276,7 @@ bool FillReceiver::take_digest(Replica& r, Reader& in) {
   if (in.bad() || key.size() > limits::kKeyBytesMax || !r.table.shape.valid_key(key)) return false;
   work::add(2);
   const store::RowRef ref = note_arrival(r, key, r.table.shape.hash(key));
-  if (ref != 0 && r.rows.row(ref)->committed() && store::Fragment::sum_of(*r.rows.row(ref)) == sum) {
+  if (ref != 0 && r.rows.row(ref)->committed() && r.rows.sum_of(*r.rows.row(ref)) == sum) {
     NDB_PROBE("disk.fill_spares_row");
     return true;
   }
@@ -296,8 +296,8 @@ bool FillReceiver::take_row(Replica& r, Reader& in) {
   const std::uint64_t hash = shape.hash(key);
   if (const store::RowRef ref = note_arrival(r, key, hash); ref != 0) {
     const store::Row& row = *r.rows.row(ref);
-    if (row.remnant() ? store::Fragment::sum_of(row) == block_hash(image)
-                      : row.sequence == sequence && row.view() == image)
+    if (row.remnant() ? r.rows.sum_of(row) == block_hash(image)
+                      : row.sequence == sequence && r.rows.image(ref) == image)
       return true;
   }
   if (replicas_.put(r, key, hash, image, sequence) != Error::ok) context_.out_of_memory = true;

@@ -54,7 +54,9 @@ store::RowRef next_wanted(const Replica& r, Reader& keys) {
 
 // What the receiver of a row does for the ordered indexes. The sender counts it as its own work, so that batches and
 // frames are no larger than a step of the receiver may be.
-std::size_t index_work(const Replica& r) { return r.table.orders.size() * store::Tree::kEntryUnits; }
+std::size_t index_work(const Replica& r) {
+  return r.table.orders.size() * store::Tree::kEntryUnits + (r.rows.has_postings() ? store::Postings::kListUnits : 0);
+}
 
 std::size_t rows_of_a_batch(const Replica& r) {
   constexpr std::size_t kIndexUnits = 1024;
@@ -93,7 +95,7 @@ void put_bitmap(const std::vector<bool>& buckets, Writer& w) {
 std::uint64_t sum_of_rows(const store::Fragment& rows, const std::vector<store::RowRef>& refs) {
   std::uint64_t sum = 0, bytes = 0;
   for (const store::RowRef ref : refs) {
-    sum += store::Fragment::sum_of(*rows.row(ref));
+    sum += rows.sum_of(*rows.row(ref));
     bytes += rows.row(ref)->bytes;
   }
   work::add_bytes(bytes);
@@ -298,14 +300,15 @@ std::uint32_t FillSender::add_range(Replica& r, Fill& fill, Writer& w) {
       store::KeyBuffer buffer;
       const Bytes key = r.rows.key_of(ref, buffer);
       w.u32(kFillDigest | static_cast<std::uint32_t>(key.size()));
-      w.u64(store::Fragment::sum_of(*row));
+      w.u64(r.rows.sum_of(*row));
       w.raw(key);
       digests++;
       continue;
     }
-    w.u32(row->bytes);
+    const Bytes image = r.rows.image(ref);
+    w.u32(static_cast<std::uint32_t>(image.size()));
     w.u64(row->sequence);
-    w.raw(row->view());
+    w.raw(image);
     rows++;
   }
   work::add_bytes(w.size() - count_at);

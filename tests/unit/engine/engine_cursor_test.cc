@@ -23,8 +23,8 @@ struct HeldScan {
   }
   // False: it has ended.
   bool read(const IndexedRows& w, std::size_t rows) {
-    hashed ? hashed->next(rows, part) : ranged->next(w.tree(), rows, part);
-    for (const Cursor::Found& row : part.found) given.emplace_back(row.image);
+    hashed ? hashed->next(rows, *part) : ranged->next(w.tree(), rows, *part);
+    for (const Cursor::Found& row : part->found) given.emplace_back(row.image);
     return hashed ? hashed->position() != kScanEnd : !ranged->at_end();
   }
   bool is_right() const { return hashed ? std::multiset(given.begin(), given.end()) == all() : given == expected; }
@@ -33,7 +33,7 @@ struct HeldScan {
   std::vector<std::string> expected, given;
   std::unique_ptr<HashCursor> hashed;
   std::unique_ptr<RangeCursor> ranged;
-  CursorRows part;
+  std::unique_ptr<CursorRows> part = std::make_unique<CursorRows>();
 };
 
 HeldScan draw_scan(IndexedRows& w, Prng& prng) {
@@ -81,7 +81,7 @@ TEST_CASE("a cursor returns wide rows that have all been deleted, in bounded par
   for (std::uint64_t id = 0; id < 300; id++) w.put(id, id, 10000);
   HeldScan scan = whole_scan(w, GENERATE(false, true));
   for (std::uint64_t id = 0; id < 300; id++) w.remove(id);
-  while (scan.read(w, 256)) CHECK(scan.part.found.size() <= limits::kScanBatchBytes / 10000 + 1);
+  while (scan.read(w, 256)) CHECK(scan.part->found.size() <= limits::kScanBatchBytes / 10000 + 1);
   CHECK(scan.is_right());
 }
 
