@@ -82,8 +82,8 @@ Failure with_each(const std::vector<std::string>& files, F f) {
 Failure import_files(tool::Importer& importer, const std::vector<std::string>& files) {
   std::vector<std::string> checked = files;
   std::erase_if(checked, [](const std::string& name) {  // closing a named pipe would end its writer
-    struct stat s {};
-    return ::stat(name.c_str(), &s) == 0 && S_ISFIFO(s.st_mode);
+    std::error_code unknown;
+    return std::filesystem::is_fifo(name, unknown);
   });
   Failure f = with_each(checked, [&](int fd, const std::string& name) { return importer.check_file(fd, name); });
   if (f) return f;

@@ -34,10 +34,10 @@
 #include "disk/sqlite_log_read.h"
 #include "disk/sqlite_log_store.h"
 #include "os/step_watch.h"
-#include "text/http.h"
 #include "wire/access.h"
 #include "earlier_log.h"
 #include "issuer.h"
+#include "mgmt/http.h"
 #include "plan.h"
 
 namespace {
@@ -240,7 +240,7 @@ void warn_unused(const Options& o, os::Loop& loop) {
 }
 
 std::string access_denied_page(std::string_view sentence) {
-  return text::http_bytes({.status = 403, .body = fmt::format("{}\n", sentence)}, true);
+  return mgmt::http_bytes({.status = 403, .body = fmt::format("{}\n", sentence)}, true);
 }
 
 // Notes the ports that the system has chosen in the plan.

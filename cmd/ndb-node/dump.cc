@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <iostream>
 
 #include "cli/server_command.h"
@@ -113,9 +114,9 @@ int dump_file(const std::string& path) {
   DumpInput input(path);
   if (Failure f = input.open()) return complain(f);
   if (input.head().starts_with("SQLite format 3")) return dump_metadata(path);
-  const std::string name = path.substr(path.rfind('/') + 1);
+  const std::string name = std::filesystem::path(path).filename();
   if (name == "lock" || name.ends_with(".lock") || name.ends_with(".pid")) return dump_lock(path, input.head());
-  if (name == os::NotedEnd::kName) return dump_noted_end(path.substr(0, path.size() - name.size()) + ".");
+  if (name == os::NotedEnd::kName) return dump_noted_end(os::parent_of(path));
   const Result<std::string> text = input.dump();
   if (!text) return complain(text.failure());
   if (text->empty())

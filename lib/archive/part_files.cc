@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <set>
 
@@ -52,7 +53,7 @@ Failure find_in_tar(const std::string& path, std::vector<FilePart>* parts) {
   const auto members = feed::list_tar(*tar);
   if (!members) return members.failure();
   for (const feed::TarMember& member : *members) {
-    if (names_a_part(Bytes(member.name).substr(member.name.rfind('/') + 1)))
+    if (names_a_part(std::filesystem::path(member.name).filename().native()))
       parts->push_back(tar->slice(member.name, member.offset, member.size));
   }
   if (!parts->empty()) return {};

@@ -1,53 +1,39 @@
 #include "base/text.h"
 
+#include <openssl/evp.h>
+
 #include <algorithm>
 #include <charconv>
+#include <memory>
 
 namespace ndb {
-
-namespace {
-constexpr std::string_view kBase64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::size_t kLineCharacters = kBase64LineBytes / 3 * 4;
-}  // namespace
 
 std::string base64_encode(Bytes bytes) {
   std::string out;
   out.reserve(base64_size(bytes.size()));
-  std::size_t in_line = 0;
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const std::size_t n = std::min<std::size_t>(3, bytes.size() - i);
-    std::uint32_t v = 0;
-    for (std::size_t k = 0; k < 3; ++k) v = v << 8 | (k < n ? static_cast<std::uint8_t>(bytes[i + k]) : 0u);
-    if (in_line == kLineCharacters) {
-      out += '\n';
-      in_line = 0;
-    }
-    for (std::size_t k = 0; k < 4; ++k) out += k <= n ? kBase64[v >> (18 - 6 * k) & 63] : '=';
-    in_line += 4;
-  }
-  out += '\n';
+  do {
+    const Bytes piece = bytes.substr(0, kBase64LineBytes);
+    unsigned char line[base64_size(kBase64LineBytes)];
+    const int n =
+        EVP_EncodeBlock(line, reinterpret_cast<const unsigned char*>(piece.data()), static_cast<int>(piece.size()));
+    out.append(reinterpret_cast<const char*>(line), static_cast<std::size_t>(n)) += '\n';
+    bytes.remove_prefix(piece.size());
+  } while (!bytes.empty());
   return out;
 }
 
 bool base64_decode(Bytes text, std::string* out) {
-  std::string bytes;
-  bytes.reserve(text.size() / 4 * 3);
-  std::uint32_t bits = 0;
-  std::size_t digits = 0, pads = 0;
-  for (const char c : text) {
-    if (c == '\n' || c == '\r' || c == ' ' || c == '\t') continue;
-    if (c == '=') {
-      pads++;
-      continue;
-    }
-    const std::size_t v = kBase64.find(c);
-    if (v == std::string_view::npos || pads != 0) return false;
-    bits = bits << 6 | static_cast<std::uint32_t>(v);
-    const std::size_t in_group = digits++ % 4;  // every digit but the first one of four completes a byte
-    if (in_group != 0) bytes += static_cast<char>(bits >> (6 - 2 * in_group) & 0xff);
-  }
-  const std::size_t last = digits % 4;
-  if (last == 1 || pads > 2 || (pads != 0 && last + pads != 4)) return false;
+  if (text.contains('-')) return false;  // OpenSSL would stop there, as at the end of a PEM block
+  const std::unique_ptr<EVP_ENCODE_CTX, void (*)(EVP_ENCODE_CTX*)> context(EVP_ENCODE_CTX_new(), EVP_ENCODE_CTX_free);
+  if (!context) throw std::bad_alloc();
+  EVP_DecodeInit(context.get());
+  std::string bytes(text.size() / 4 * 3, '\0');
+  auto* to = reinterpret_cast<unsigned char*>(bytes.data());
+  const auto* from = reinterpret_cast<const unsigned char*>(text.data());
+  int most = 0, rest = 0;
+  if (EVP_DecodeUpdate(context.get(), to, &most, from, static_cast<int>(text.size())) < 0) return false;
+  if (EVP_DecodeFinal(context.get(), to + most, &rest) < 0) return false;
+  bytes.resize(static_cast<std::size_t>(most) + static_cast<std::size_t>(rest));
   *out = std::move(bytes);
   return true;
 }

@@ -5,6 +5,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 
 #include "os/waiting.h"
@@ -45,8 +46,7 @@ void begin_wait_notes(int argc, char** argv) {
     if (word == "--format" && i + 1 < argc) format = argv[i + 1];
   }
   if (format != "table" && streams_are_merged()) return;
-  const std::string_view path = argv[0];
-  waiting_tool() = path.substr(path.rfind('/') + 1);
+  waiting_tool() = std::filesystem::path(argv[0]).filename();
   os::Waiting::tell_with(print_wait_note);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/times.h"
 #include "config/intervals.h"
 #include "config/raw.h"
 #include "config/roles.h"
@@ -21,13 +22,6 @@ Values worth_keeping(Kind kind, const Values& written, const Values& defaults, V
 }
 
 std::map<std::string, std::string> plain(const Values& v) { return {v.begin(), v.end()}; }
-
-// Two digits, or four for the year.
-void put(std::string& out, std::int64_t n, std::size_t digits) {
-  std::string s = std::to_string(n);
-  if (s.size() < digits) s.insert(0, digits - s.size(), '0');
-  out += s;
-}
 
 }  // namespace
 
@@ -82,28 +76,9 @@ std::string_view value_of(const meta::ConfigNode& node, std::string_view paramet
 }
 
 std::string default_cluster_name(std::int64_t seconds) {
-  constexpr std::int64_t kDay = 86400;
-  std::int64_t days = seconds / kDay, rest = seconds % kDay;
-  if (rest < 0) {
-    rest += kDay;
-    days--;
-  }
-  // Civil date from days, by the usual shift of the year to March.
-  const std::int64_t z = days + 719468;
-  const std::int64_t era = (z >= 0 ? z : z - 146096) / 146097;
-  const std::int64_t doe = z - era * 146097;
-  const std::int64_t yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-  const std::int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-  const std::int64_t shifted = (5 * doy + 2) / 153;
-  const std::int64_t month = shifted < 10 ? shifted + 3 : shifted - 9;
-  std::string out(kDefaultNamePrefix);
-  put(out, yoe + era * 400 + (month <= 2 ? 1 : 0), 4);
-  put(out, month, 2);
-  put(out, doy - (153 * shifted + 2) / 5 + 1, 2);
-  put(out, rest / 3600, 2);
-  put(out, rest / 60 % 60, 2);
-  put(out, rest % 60, 2);
-  return out;
+  std::string digits = date_time_text(seconds);
+  std::erase_if(digits, [](char c) { return c < '0' || c > '9'; });
+  return std::string(kDefaultNamePrefix) + digits;
 }
 
 }  // namespace ndb::config

@@ -250,7 +250,7 @@ Failure BackupDirectory::Impl::finish() {
   file.reset();
   encoder.reset();
   if (::rename((path + kUnfinished).c_str(), path.c_str()) != 0) return os_failure("rename", path, errno);
-  return sync_directory(path.substr(0, path.rfind('/')));
+  return sync_directory(parent_of(path));
 }
 
 // Two tools that copy a part at once write the same bytes, so the first piece does not empty the file.

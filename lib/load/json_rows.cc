@@ -1,12 +1,12 @@
 #include "load/json_rows.h"
 
 #include <algorithm>
-#include <charconv>
+#include <boost/json/basic_parser_impl.hpp>
 
-#include "base/saved_text.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "store/text.h"
+#include "text/json.h"
 
 namespace ndb::loading {
 
@@ -15,17 +15,32 @@ namespace {
 constexpr int kDepthMax = 100;  // of values that are skipped
 constexpr Bytes kBlanks = " \t\r\n";
 
-struct Escape {
-  char letter, character;
-};
-constexpr Escape kEscapes[] = {{'"', '"'},  {'\\', '\\'}, {'n', '\n'}, {'t', '\t'},
-                               {'r', '\r'}, {'b', '\b'},  {'f', '\f'}, {'/', '/'}};
+// What Boost.JSON's parser calls. A number stays as it is written, so only strings are of interest.
+struct StringCollector {
+  static constexpr std::size_t max_array_size = SIZE_MAX, max_object_size = SIZE_MAX, max_string_size = SIZE_MAX,
+                               max_key_size = SIZE_MAX;
+  static constexpr auto pass = [](const auto&...) { return true; };
+  static constexpr auto pass_text = [](boost::json::string_view, const auto&...) { return true; };
+  static constexpr auto pass_number = [](auto, boost::json::string_view, const auto&) { return true; };
+  static constexpr auto on_document_begin = pass, on_document_end = pass, on_array_begin = pass, on_array_end = pass,
+                        on_object_begin = pass, on_object_end = pass, on_bool = pass, on_null = pass;
+  static constexpr auto on_key_part = pass_text, on_key = pass_text, on_number_part = pass_text,
+                        on_comment_part = pass_text, on_comment = pass_text;
+  static constexpr auto on_int64 = pass_number, on_uint64 = pass_number, on_double = pass_number;
+  bool on_string_part(boost::json::string_view part, const auto&...) const {
+    if (out != nullptr) out->append(part.data(), part.size());
+    return true;
+  }
+  bool on_string(boost::json::string_view part, const auto&...) const { return on_string_part(part); }
 
-bool is_number(Bytes t) {
-  const Bytes digits = t.substr(t.starts_with('-') ? 1 : 0, 1);
-  double number = 0;
-  return !digits.empty() && digits[0] >= '0' && digits[0] <= '9' &&
-         std::from_chars(t.data(), t.data() + t.size(), number).ptr == t.data() + t.size();
+  std::string* out = nullptr;
+};
+
+boost::json::parse_options options_of_parser() {
+  boost::json::parse_options options;
+  options.max_depth = kDepthMax;
+  options.allow_invalid_utf8 = true;  // the column decides, and its message names --encoding
+  return options;
 }
 
 std::uint64_t lines_in(Bytes text) { return static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n')); }
@@ -58,84 +73,31 @@ bool JsonScanner::take(char c) {
   return false;
 }
 
+bool JsonScanner::parse_value(std::string* strings) {
+  thread_local boost::json::basic_parser<StringCollector> parser(options_of_parser());
+  parser.reset();
+  parser.handler().out = strings;
+  boost::system::error_code error;
+  at_ += parser.write_some(true, input_.data() + at_, input_.size() - at_, error);
+  if (error) why_ = "this is not JSON: " + error.message();
+  if (error || !parser.done()) return false;
+  at_ = input_.find_last_not_of(kBlanks, at_ - 1) + 1;
+  return true;
+}
+
 bool JsonScanner::text(Bytes* t) {
   if (!take('"')) return false;
-  const std::size_t start = at_;
-  while (at_ < input_.size() && input_[at_] != '"' && input_[at_] != '\\' && input_[at_] != '\n') at_++;
-  *t = input_.substr(start, at_ - start);
-  if (at_ < input_.size() && input_[at_] == '\\') {
-    const std::size_t begin = unescaped_.size();
-    unescaped_ += *t;
-    while (at_ < input_.size() && input_[at_] != '"' && input_[at_] != '\n') {
-      if (input_[at_] != '\\')
-        unescaped_ += input_[at_++];
-      else if (!escape())
-        return false;
-    }
-    *t = Bytes(unescaped_).substr(begin);
-  }
-  if (at_ == input_.size()) return false;
-  if (input_[at_] == '\n') return fail("this is not JSON: a line ends within a string");
-  at_++;
+  const std::size_t start = --at_, held = unescaped_.size();
+  if (!parse_value(nullptr)) return false;
+  *t = input_.substr(start + 1, at_ - start - 2);
+  if (!t->contains('\\')) return true;
+  at_ = start;
+  parse_value(&unescaped_);
+  *t = Bytes(unescaped_).substr(held);
   return true;
 }
 
-bool JsonScanner::escape() {
-  if (input_.size() - at_ < 2) return false;
-  const char letter = input_[at_ + 1];
-  if (letter != 'u') {
-    const auto* e =
-        std::find_if(std::begin(kEscapes), std::end(kEscapes), [&](Escape x) { return x.letter == letter; });
-    if (e == std::end(kEscapes)) return fail("this is not JSON: an unknown escape sequence");
-    unescaped_ += e->character;
-    at_ += 2;
-    return true;
-  }
-  std::uint32_t unit[2] = {0, 0};
-  for (std::uint32_t& u : unit) {
-    const Bytes digits = input_.substr(at_, 6);
-    if (digits.size() < 6) return false;
-    const bool right = digits.starts_with("\\u") &&
-                       std::from_chars(digits.data() + 2, digits.data() + 6, u, 16).ptr == digits.data() + 6;
-    if (!right || (&u == unit + 1 && (u < 0xdc00 || u > 0xdfff)))
-      return fail("half of a surrogate pair is no character");
-    at_ += 6;
-    if (u < 0xd800 || u > 0xdfff) {
-      append_code_point(u, &unescaped_);
-      return true;
-    }
-    if (u >= 0xdc00 && &u == unit) return fail("half of a surrogate pair is no character");
-  }
-  append_code_point(0x10000 + ((unit[0] - 0xd800) << 10) + (unit[1] - 0xdc00), &unescaped_);
-  return true;
-}
-
-bool JsonScanner::word(Bytes* t) {
-  if (peek() == 0) return false;
-  const std::size_t end = input_.find_first_of(",}] \t\r\n", at_);
-  if (end == Bytes::npos) return false;
-  *t = input_.substr(at_, end - at_);
-  if (*t != "true" && *t != "false" && *t != "null" && !is_number(*t)) return fail("this is not JSON: no value");
-  at_ = end;
-  return true;
-}
-
-bool JsonScanner::skip(int depth) {
-  const char open = peek();
-  Bytes ignored;
-  if (open == '"') return text(&ignored);
-  if (open != '{' && open != '[') return word(&ignored);
-  if (depth == kDepthMax) return fail("values are nested too deeply");
-  const char close = open == '{' ? '}' : ']';
-  at_++;
-  for (bool first = true; peek() != close; first = false) {
-    if (!first && !take(',')) return false;
-    if (open == '{' && (!text(&ignored) || !take(':'))) return false;
-    if (!skip(depth + 1)) return false;
-  }
-  at_++;
-  return true;
-}
+bool JsonScanner::skip() { return peek() != 0 && parse_value(nullptr); }
 
 RecordReader::State JsonReader::next(Bytes input, bool last, Record* r, std::size_t* consumed) {
   *consumed = 0;
@@ -234,15 +196,15 @@ bool JsonReader::row(Record* r) {
 bool JsonReader::value(Bytes name, TextField* f) {
   const char c = scan_.peek();
   if (c == '"') return scan_.text(&f->text);
-  if (c != '{' && c != '[') {
-    if (!scan_.word(&f->text)) return false;
-    if (f->text == "null") f->kind = TextField::Kind::null;
-    if (f->text == "true" || f->text == "false") f->text = f->text == "true" ? "1" : "0";
-    return true;
-  }
   const std::size_t start = scan_.at();
   if (!scan_.skip()) return false;
   const Bytes all = scan_.since(start);
+  if (c != '{' && c != '[') {
+    f->text = all;
+    if (all == "null") f->kind = TextField::Kind::null;
+    if (all == "true" || all == "false") f->text = all == "true" ? "1" : "0";
+    return true;
+  }
   Bytes member;
   inner_.begin(all, 0);
   if (all.find('\\') == Bytes::npos && inner_.take('{') && inner_.text(&member) &&
@@ -255,28 +217,10 @@ bool JsonReader::value(Bytes name, TextField* f) {
 }
 
 void put_json(std::string* out, Bytes text) {
-  if (!is_utf8(text)) {
-    *out += "{\"bytes\":\"";
-    store::put_hex(text, out);
-    *out += "\"}";
-    return;
-  }
-  *out += '"';
-  for (const char c : text) {
-    const auto u = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      *out += '\\';
-      *out += c;
-    } else if (c == '\n') {
-      *out += "\\n";
-    } else if (u < 0x20 || u == 0x7f) {
-      *out += "\\u00";
-      put_hex_digits({&c, 1}, out);
-    } else {
-      *out += c;
-    }
-  }
-  *out += '"';
+  if (is_utf8(text)) return text::quote_json(out, text);
+  *out += "{\"bytes\":\"";
+  store::put_hex(text, out);
+  *out += "\"}";
 }
 
 }  // namespace ndb::loading

@@ -6,25 +6,24 @@
 
 namespace ndb::loading {
 
-// Reads JSON from a text that may not be there yet to its end. Each function skips blanks first, and says false when
-// the text has ended (why() is empty) or is not JSON.
+// Walks through JSON that may not be there yet to its end; Boost.JSON reads the values. Each function skips blanks
+// first, and says false when the text has ended (why() is empty) or is not JSON.
 class JsonScanner {
  public:
   void begin(Bytes input, std::size_t at);
   std::size_t at() const { return at_; }
-  void go_back(std::size_t at) { at_ = at; }
+  void go_back(std::size_t at) { begin(input_, at); }  // the texts so far become invalid
   Bytes since(std::size_t at) const { return input_.substr(at, at_ - at); }
   const std::string& why() const { return why_; }
 
   char peek();  // the next character; 0: the text has ended
   bool take(char c);
   bool text(Bytes* t);  // the view is valid until begin()
-  bool word(Bytes* t);  // a number, true, false or null
-  bool skip(int depth = 0);
+  bool skip();
   bool fail(const char* why);
 
  private:
-  bool escape();
+  bool parse_value(std::string* strings);  // appends its strings, unless that is null
   Bytes input_;
   std::size_t at_ = 0;
   std::string why_;

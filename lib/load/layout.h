@@ -37,9 +37,7 @@ struct FileOptions {  // what is not set is detected
   FieldOptions fields{};
   SpellingOptions spelling{};
 };
-inline TextEncoding encoding_of(const FileOptions& o) {
-  return {o.encoding, is_mysql(o.dialect), o.escape.value_or('\\')};
-}
+inline TextEncoding encoding_of(const FileOptions& o) { return {o.encoding, is_mysql(o.dialect)}; }
 
 struct Layout {
   InputFormat format = InputFormat::csv;  // tsv: any text with escapes

@@ -5,7 +5,7 @@
 namespace ndb::loading {
 
 OriginalBytes::OriginalBytes(const TextEncoding& encoding) {
-  const int codes = Charset(encoding.name, encoding.written_by_mysql).has_single_bytes() ? 0x100 : 0x80;
+  const int codes = charset_named(encoding.name).has_single_bytes ? 0x100 : 0x80;
   for (int code = 0; code < codes; code++) {
     std::string character(1, static_cast<char>(code));
     Assumptions unused;

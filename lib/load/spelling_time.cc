@@ -1,4 +1,5 @@
 #include "base/text.h"
+#include "base/times.h"
 #include "load/spelling.h"
 #include "store/text.h"
 #include "store/time_fraction.h"

@@ -1,10 +1,11 @@
 #include "load/text_decoder.h"
 
-#include <iconv.h>
-
-#include <cerrno>
+#include <algorithm>
+#include <utility>
 
 #include "base/text.h"
+#include "base/utf8.h"
+#include "store/charset.h"
 
 namespace ndb::loading {
 
@@ -16,87 +17,75 @@ bool needs_no_converter(const std::string& name) {
       [&](Bytes known) { return same_name(name, known); });
 }
 
-void* open_converter(const Charset& charset) {
-  const std::string& name = charset.iconv_name();
-  if (name.find('/') != std::string::npos) return nullptr;  // //IGNORE would drop characters
-  iconv_t converter = ::iconv_open("UTF-8", name.c_str());
-  return reinterpret_cast<std::intptr_t>(converter) == -1 ? nullptr : converter;
-}
-
 }  // namespace
 
 bool TextDecoder::knows(const std::string& encoding) {
-  if (needs_no_converter(encoding)) return true;
-  void* converter = open_converter(Charset(encoding, false));
-  if (converter != nullptr) ::iconv_close(converter);
-  return converter != nullptr;
+  return needs_no_converter(encoding) || Converter::open(charset_named(encoding).iconv_name);
 }
 
-TextDecoder::~TextDecoder() {
-  if (converter_ != nullptr) ::iconv_close(converter_);
+TextDecoder::TextDecoder(const TextEncoding& encoding)
+    : name_(encoding.name), charset_(charset_named(name_)), misread_(charset_.misread) {
+  if (encoding.written_by_mysql) misread_ += charset_.misread_from_mysql;
 }
 
-void TextDecoder::choose(Assumptions* assumed) {
-  FoundEncoding found = find_encoding(waiting_);
-  if (name_ == kBinaryEncoding || (found.mark_bytes == 0 && !name_.empty())) found = {};
-  unicode_ = found.encoding;
-  waiting_.erase(0, found.mark_bytes);
-  if (found.mark_bytes == 0 && !needs_no_converter(name_)) {
-    converter_ = open_converter(charset_);
-  } else if (found.mark_bytes > 0 || wide()) {
-    name_ = name_of(found.encoding);
-    assumed->add(name_ + (found.mark_bytes > 0 ? " with a byte order mark" : ""));
+Failure TextDecoder::choose(Assumptions* assumed) {
+  chosen_ = true;
+  if (name_.empty() && lacks_mark(waiting_)) {
+    return {Error::bad_message,
+            "it begins with zero bytes; name its encoding, such as --encoding=UTF-16LE, or give --encoding=binary"};
   }
+  if (const auto mark = find_mark(waiting_); mark && name_ != kBinaryEncoding) {
+    waiting_.erase(0, mark->bytes.size());
+    name_ = mark->encoding;
+    charset_ = {name_};
+    misread_.clear();
+    wide_ = mark->bytes != kByteOrderMark;
+    assumed->add(name_ + " with a byte order mark");
+  }
+  if (needs_no_converter(name_)) return {};
+  converter_ = Converter::open(charset_.iconv_name);
+  return converter_ ? Failure{} : Failure{Error::os_failed, "this system's iconv lacks the encoding " + name_};
 }
 
-bool TextDecoder::convert(Bytes* in, std::string* out) {
-  if (converter_ == nullptr) return append_as_utf8(*unicode_, in, out);
-  while (const auto exception = charset_.find_exception(*in)) {
-    Bytes before = in->substr(0, exception->at);
-    if (!convert_with_iconv(&before, out) || !before.empty()) return false;
-    if (exception->bytes > 1 && exception->character == static_cast<unsigned char>(escape_)) *out += escape_;
-    append_code_point(exception->character, out);
-    in->remove_prefix(exception->at + exception->bytes);
+// Where MySQL and iconv differ at all, they also differ about the characters for private use.
+std::size_t TextDecoder::find_misread(Bytes converted) const {
+  if (misread_.empty()) return Bytes::npos;
+  for (Bytes rest = converted; !rest.empty();) {
+    const std::size_t at = converted.size() - rest.size();
+    const char32_t c = store::next_character(rest);
+    if (c >= 0x80 && (misread_.contains(c) || (c >= 0xe000 && c <= 0xf8ff))) return at;
   }
-  return convert_with_iconv(in, out);
-}
-
-bool TextDecoder::convert_with_iconv(Bytes* in, std::string* out) {
-  while (!in->empty()) {
-    char piece[16384];
-    char* from = const_cast<char*>(in->data());
-    char* to = piece;
-    std::size_t left = in->size(), room = sizeof piece;
-    const int error = ::iconv(converter_, &from, &left, &to, &room) == SIZE_MAX ? errno : 0;
-    out->append(piece, to);
-    in->remove_prefix(in->size() - left);
-    if (error != 0 && error != E2BIG) return error == EINVAL;
-  }
-  return true;
+  return Bytes::npos;
 }
 
 Failure TextDecoder::decode(std::string* text, std::size_t from, bool last, Assumptions* assumed) {
-  if (unicode_ == Encoding::utf8 && converter_ == nullptr) return {};
+  if (chosen_ && !converter_) return {};
   waiting_.append(*text, from);
   text->resize(from);
-  if (!unicode_) {
-    const bool short_line = waiting_.size() > 1 && waiting_.ends_with('\n') &&
-                            waiting_.find('\0') == std::string::npos &&
+  if (!chosen_) {
+    const bool short_line = waiting_.size() > 1 && waiting_.ends_with('\n') && !waiting_.contains('\0') &&
                             static_cast<unsigned char>(waiting_[0]) < 0x80;  // its writer may wait for the result
     if (waiting_.size() < kEncodingBytes && !last && !short_line) return {};
-    choose(assumed);
+    if (Failure f = choose(assumed)) return f;
+  }
+  if (!converter_) {
+    *text += std::exchange(waiting_, {});
+    return {};
   }
   Bytes rest = waiting_;
-  const bool valid = convert(&rest, text) && (!last || rest.empty());
+  const bool valid = converter_->append(&rest, text) && (!last || rest.empty());
   waiting_.erase(0, waiting_.size() - rest.size());
-  if (last && converter_ != nullptr) {  // some converters hold a letter back, in case an accent follows
-    char piece[16];
-    char* to = piece;
-    std::size_t room = sizeof piece;
-    ::iconv(converter_, nullptr, nullptr, &to, &room);
-    text->append(piece, to);
+  if (last) converter_->finish(text);
+  const Bytes converted = Bytes(*text).substr(from);
+  const std::size_t misread = find_misread(converted);
+  lines_ += static_cast<std::uint64_t>(std::ranges::count(converted.substr(0, misread), '\n'));
+  if (misread != Bytes::npos) {
+    return {Error::bad_message,
+            fmt::format("line {} has a code that means '{}' in {}, but another character in MySQL's {}; export the "
+                        "table in utf8mb4, or accept that with --encoding={}",
+                        lines_ + 1, converted.substr(misread, code_point_bytes(converted.substr(misread))),
+                        charset_.iconv_name, name_, charset_.iconv_name)};
   }
-  lines_ += static_cast<std::uint64_t>(std::ranges::count(Bytes(*text).substr(from), '\n'));
   if (valid) return {};
   return {Error::bad_message, fmt::format("line {} is not valid {} (see --encoding)", lines_ + 1, name_)};
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "base/times.h"
 #include "mgmt/commands.h"
 
 namespace ndb::mgmt {
@@ -22,20 +23,6 @@ constexpr Category kCategories[] = {{250, "STARTUP"},     {251, "SHUTDOWN"},   {
                                     {258, "ERROR"},       {259, "CONGESTION"}, {260, "DEBUG"},      {261, "BACKUP"},
                                     {262, "SCHEMA"}};
 constexpr std::string_view kSeverities[] = {"enabled", "debug", "info", "warning", "error", "critical", "alert"};
-
-// "2026-11-20 19:20:39" of seconds since 1970, UTC (days to civil date: Howard Hinnant's algorithm).
-std::string time_text(std::int64_t s) {
-  const std::int64_t day = s / 86400 + 719468;
-  const std::int64_t era = day / 146097;
-  const std::int64_t doe = day - era * 146097;
-  const std::int64_t yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-  const std::int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-  const std::int64_t mp = (5 * doy + 2) / 153;
-  const std::int64_t month = mp < 10 ? mp + 3 : mp - 9;
-  auto two = [](std::int64_t v) { return fmt::format("{}{}", v < 10 ? "0" : "", v); };
-  return fmt::format("{}-{}-{} {}:{}:{}", yoe + era * 400 + (month <= 2 ? 1 : 0), two(month),
-                     two(doy - (153 * mp + 2) / 5 + 1), two(s / 3600 % 24), two(s / 60 % 60), two(s % 60));
-}
 
 int category_of(std::string_view word) {
   std::int64_t n = 0;
@@ -374,8 +361,8 @@ void ClusterLog::add(env::Severity severity, int category, NodeId node, std::str
 }
 
 std::string ClusterLog::line(const EventRecord& e) const {
-  return time_text(e.when_s) + " [" + context_.options.log_name + "] " + std::string(env::severity_name(e.severity)) +
-         " -- " + e.text;
+  return date_time_text(e.when_s) + " [" + context_.options.log_name + "] " +
+         std::string(env::severity_name(e.severity)) + " -- " + e.text;
 }
 
 void ClusterLog::write(Session& s, const EventRecord& e) {

@@ -47,26 +47,26 @@ void Web::close(env::LinkId id, Link& link) {
 // Answers the next request, unless the answer before it is still on its way.
 void Web::serve(env::LinkId id, Link& link) {
   if (link.closing || link.ends || context_.out->backlog(id) > 0) return;
-  text::HttpRequest request;
+  HttpRequest request;
   int status = 0;
   switch (link.reader.next(&request, &status)) {
-    case text::HttpReader::Got::nothing:
+    case HttpReader::Got::nothing:
       return;
-    case text::HttpReader::Got::broken:
-      context_.out->link(id).raw(text::http_bytes({status, kPlain, "this is no request for a page\n"}, true));
+    case HttpReader::Got::broken:
+      context_.out->link(id).raw(http_bytes({status, kPlain, "this is no request for a page\n"}, true));
       return close(id, link);
-    case text::HttpReader::Got::request:
+    case HttpReader::Got::request:
       break;
   }
   link.since = context_.now;
   // Without certificates, a visitor may be somebody who cannot reach the data nodes.
   const auto visitor = context_.out->identity(id);
   const bool shows_keys = visitor && visitor->has(env::Right::read, "");
-  context_.out->link(id).raw(text::http_bytes(answer(request, shows_keys), request.close, request.method == "HEAD"));
+  context_.out->link(id).raw(http_bytes(answer(request, shows_keys), request.close, request.method == "HEAD"));
   link.ends = request.close;
 }
 
-text::HttpAnswer Web::answer(const text::HttpRequest& r, bool shows_keys) {
+HttpAnswer Web::answer(const HttpRequest& r, bool shows_keys) {
   if (r.method != "GET" && r.method != "HEAD") return {405, kPlain, "pages can only be read\n"};
   if (!context_.core.is_current()) return {503, kPlain, "this server has just started\n"};
   const bool openmetrics = r.accept.find("application/openmetrics-text") != std::string::npos;

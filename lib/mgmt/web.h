@@ -10,7 +10,7 @@
 #include <string>
 
 #include "env/machine.h"
-#include "text/http.h"
+#include "mgmt/http.h"
 
 namespace ndb::mgmt {
 
@@ -28,7 +28,7 @@ class Web {
 
  private:
   struct Link {
-    text::HttpReader reader;
+    HttpReader reader;
     Time since = 0;        // of its last request
     bool ends = false;     // when its last answer has left
     bool closing = false;  // it is closed
@@ -39,7 +39,7 @@ class Web {
   };
   void open(env::LinkId link);
   void serve(env::LinkId id, Link& link);
-  text::HttpAnswer answer(const text::HttpRequest& request, bool shows_keys);
+  HttpAnswer answer(const HttpRequest& request, bool shows_keys);
   const Page& page(const std::string& path, bool openmetrics, bool shows_keys);
   void close(env::LinkId id, Link& link);
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
-#include <ctime>
 
+#include "base/converter.h"
+#include "base/times.h"
+#include "store/ascii.h"
 #include "store/collator.h"
 
 namespace ndb::native {
@@ -164,35 +166,15 @@ bool datetime_text(const Column& c, Bytes stored, std::string* out) {
 bool timestamp_text(const Column& c, Bytes stored, std::string* out) {
   const std::size_t fraction = fraction_bytes(c.digits());
   if (stored.size() < 4 + fraction) return false;
-  const auto seconds = static_cast<std::time_t>(big(stored.substr(0, 4)));
-  std::tm t{};
-  char text[60] = "0000-00-00 00:00:00";
-  if (seconds != 0 && ::gmtime_r(&seconds, &t) != nullptr) std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &t);
-  out->append(text);
+  const auto seconds = static_cast<std::int64_t>(big(stored.substr(0, 4)));
+  out->append(seconds == 0 ? "0000-00-00 00:00:00" : date_time_text(seconds));
   put_fraction(big(stored.substr(4, fraction)), fraction, c.digits(), out);
   return true;
 }
 
-// MySQL's latin1 is Windows-1252; bytes that it leaves free are the control characters of the same number.
-void put_latin1(Bytes text, std::string* out) {
-  constexpr std::uint16_t kMiddle[32] = {0x20ac, 0x81,   0x201a, 0x192,  0x201e, 0x2026, 0x2020, 0x2021,
-                                         0x2c6,  0x2030, 0x160,  0x2039, 0x152,  0x8d,   0x17d,  0x8f,
-                                         0x90,   0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014,
-                                         0x2dc,  0x2122, 0x161,  0x203a, 0x153,  0x9d,   0x17e,  0x178};
-  for (char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const std::uint32_t u = byte >= 0x80 && byte < 0xa0 ? kMiddle[byte - 0x80] : byte;
-    if (u < 0x80) {
-      *out += c;
-    } else if (u < 0x800) {
-      *out += static_cast<char>(0xc0 | u >> 6);
-      *out += static_cast<char>(0x80 | (u & 63));
-    } else {
-      *out += static_cast<char>(0xe0 | u >> 12);
-      *out += static_cast<char>(0x80 | (u >> 6 & 63));
-      *out += static_cast<char>(0x80 | (u & 63));
-    }
-  }
+bool latin1_text(Bytes stored, std::string* out) {
+  thread_local std::optional<Converter> converter = Converter::open(kMysqlLatin1);
+  return converter && converter->append(&stored, out);
 }
 
 template <class T>
@@ -351,10 +333,8 @@ bool text_of(const Column& c, Bytes stored, std::string* out) {
     case Type::varchar:
     case Type::long_varchar:
     case Type::text:
-      if (charset_of(c) == Charset::latin1)
-        put_latin1(stored, out);
-      else
-        out->append(stored);
+      if (charset_of(c) == Charset::latin1 && !store::has_seven_bits(stored)) return latin1_text(stored, out);
+      out->append(stored);
       return true;
     case Type::binary:
     case Type::varbinary:

@@ -2,22 +2,23 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <chrono>
 #include <climits>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <ctime>
-#include <dirent.h>
 #include <fcntl.h>
+#include <filesystem>
 #include <netinet/in.h>
 #include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/times.h"
 #include "os/resolver.h"
 #include "os/sandbox.h"
 
@@ -81,7 +82,7 @@ Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
 
 Failure write_file_atomically(const std::string& path, Bytes content, unsigned mode) {
   std::string temporary = fmt::format("{}.new.{}", path, ::getpid());
-  if (temporary.size() - (temporary.rfind('/') + 1) > NAME_MAX)
+  if (std::filesystem::path(temporary).filename().native().size() > NAME_MAX)
     temporary = fmt::format("{}/{:x}.new.{}", parent_of(path), std::hash<std::string>()(path), ::getpid());
   Fd fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   if (!fd) return os_failure("create", temporary, errno);
@@ -113,16 +114,17 @@ Failure write_all(int fd, Bytes content, const std::string& path) {
 }
 
 Failure make_directories(const std::string& path) {
-  for (std::size_t at = 1; at <= path.size(); ++at) {
-    if (at != path.size() && path[at] != '/') continue;
-    std::string part = path.substr(0, at);
+  std::filesystem::path part;
+  // create_directories() would neither sync the parents nor limit the permissions.
+  for (const std::filesystem::path& name : std::filesystem::path(path)) {
+    part /= name;
     if (::mkdir(part.c_str(), 0755) == 0) {
       (void)sync_directory(parent_of(part));  // fails in a parent that may be written but not read
       continue;
     }
     int e = errno;
     if (is_directory(part)) continue;
-    return os_failure("create the directory", part, e == EEXIST ? ENOTDIR : e);
+    return os_failure("create the directory", part.native(), e == EEXIST ? ENOTDIR : e);
   }
   return {};
 }
@@ -140,42 +142,36 @@ Failure remove_file(const std::string& path) {
 }
 
 std::string parent_of(const std::string& path) {
-  auto slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
+  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
+  return parent.empty() ? "." : parent;
 }
 
 bool exists(const std::string& path) {
-  struct stat s {};
-  return ::stat(path.c_str(), &s) == 0;
+  std::error_code unknown;
+  return std::filesystem::exists(path, unknown);
 }
 
 bool is_directory(const std::string& path) {
-  struct stat s {};
-  return ::stat(path.c_str(), &s) == 0 && S_ISDIR(s.st_mode);
+  std::error_code unknown;
+  return std::filesystem::is_directory(path, unknown);
 }
 
 Result<std::vector<std::string>> list_directory(const std::string& path) {
-  DIR* d = ::opendir(path.c_str());
-  if (d == nullptr) return os_failure("open the directory", path, errno);
+  std::error_code error;
+  std::filesystem::directory_iterator entry(path, error);
+  if (error) return os_failure("open the directory", path, error.value());
   std::vector<std::string> names;
-  errno = 0;
-  while (dirent* e = ::readdir(d)) {
-    std::string name = e->d_name;
-    if (name != "." && name != "..") names.push_back(std::move(name));
-    errno = 0;
-  }
-  int error = errno;
-  ::closedir(d);
-  if (error != 0) return os_failure("read the directory", path, error);
-  std::sort(names.begin(), names.end());
+  for (; entry != std::default_sentinel; entry.increment(error)) names.push_back(entry->path().filename());
+  if (error) return os_failure("read the directory", path, error.value());
+  std::ranges::sort(names);
   return names;
 }
 
 Result<std::uint64_t> free_bytes(const std::string& path) {
-  struct statvfs s {};
-  if (::statvfs(path.c_str(), &s) != 0) return os_failure("ask for the free space of", path, errno);
-  return std::uint64_t{::geteuid() == 0 ? s.f_bfree : s.f_bavail} * s.f_frsize;
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(path, error);
+  if (error) return os_failure("ask for the free space of", path, error.value());
+  return ::geteuid() == 0 ? space.free : space.available;
 }
 
 bool is_full(int error) { return error == ENOSPC || error == EDQUOT; }
@@ -270,32 +266,20 @@ Time monotonic_now() { return clock_ns(CLOCK_BOOTTIME); }
 std::int64_t unix_now_ns() { return clock_ns(CLOCK_REALTIME); }
 
 std::string utc_text(std::int64_t unix_ns) {
-  std::int64_t seconds = unix_ns / 1000000000;
-  std::int64_t rest = unix_ns % 1000000000;
-  if (rest < 0) {
-    rest += 1000000000;
-    --seconds;
-  }
-  time_t t = static_cast<time_t>(seconds);
-  tm parts{};
-  ::gmtime_r(&t, &parts);
-  char day[32];
-  std::strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &parts);
-  char whole[48];
-  std::snprintf(whole, sizeof whole, "%s.%06d", day, static_cast<int>(rest / 1000));
-  return whole;
+  const std::chrono::nanoseconds time(unix_ns);
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
+  return fmt::format("{}.{:06}", date_time_text(seconds.count()), (time - seconds) / std::chrono::microseconds(1));
 }
 
+// std::chrono::current_zone() ignores TZ.
 std::string local_text(std::int64_t unix_ns, bool exact) {
-  const time_t t = static_cast<time_t>(unix_ns / 1000000000);
+  const time_t t = unix_ns / kSecond;
   tm parts{};
   ::localtime_r(&t, &parts);
-  char day[32];
-  std::strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &parts);
-  if (!exact) return day;
-  char zone[16];
-  std::strftime(zone, sizeof zone, "%z", &parts);
-  return day + utc_text(unix_ns).substr(19) + " " + zone;
+  if (!exact) return date_time_text(t + parts.tm_gmtoff);
+  const std::chrono::hh_mm_ss offset{std::chrono::seconds(parts.tm_gmtoff)};
+  return fmt::format("{} {}{:02}{:02}", utc_text(unix_ns + parts.tm_gmtoff * kSecond), offset.is_negative() ? '-' : '+',
+                     offset.hours().count(), offset.minutes().count());
 }
 
 std::uint64_t random_seed() {

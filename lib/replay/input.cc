@@ -99,7 +99,8 @@ bool Input::parse(Bytes text, Line* line) {
 bool Input::member(Bytes name, Line* line) {
   if (Bytes* text = member_named(name, kTexts, line)) return scanner_.text(text);
   if (auto* texts = member_named(name, kLists, line); texts != nullptr && scanner_.take('[')) {
-    for (Bytes text; scanner_.text(&text);) {
+    for (Bytes text; scanner_.peek() == '"';) {
+      if (!scanner_.text(&text)) return false;
       texts->emplace_back(text);
       if (!scanner_.take(',')) break;
     }

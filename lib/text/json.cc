@@ -43,12 +43,15 @@ void Json::quote(std::string_view s) { quote_json(&text_, s); }
 
 void quote_json(std::string* out, std::string_view s) {
   const auto plain = [](char c) { return c >= 0x20 && c < 0x7f && c != '"' && c != '\\'; };
-  auto i = static_cast<std::size_t>(std::ranges::find_if_not(s, plain) - s.begin());
-  (*out += '"').append(s.data(), i);
-  while (i < s.size()) {
-    const char c = s[i];
+  *out += '"';
+  while (true) {
+    const auto run = static_cast<std::size_t>(std::ranges::find_if_not(s, plain) - s.begin());
+    out->append(s.data(), run);
+    s.remove_prefix(run);
+    if (s.empty()) break;
+    const char c = s[0];
     const auto u = static_cast<unsigned char>(c);
-    const std::size_t bytes = code_point_bytes(s.substr(i));
+    const std::size_t bytes = code_point_bytes(s);
     if (bytes == 0) {
       *out += "\\ufffd";
     } else if (c == '"' || c == '\\') {
@@ -60,9 +63,9 @@ void quote_json(std::string* out, std::string_view s) {
       *out += "\\u00";
       put_hex_digits({&c, 1}, out);
     } else {
-      out->append(s.substr(i, bytes));
+      out->append(s.data(), bytes);
     }
-    i += bytes == 0 ? 1 : bytes;
+    s.remove_prefix(bytes == 0 ? 1 : bytes);
   }
   *out += '"';
 }

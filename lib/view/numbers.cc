@@ -1,12 +1,11 @@
 #include "view/numbers.h"
 
-#include <fmt/chrono.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdio>
 
 #include "base/text.h"
+#include "base/times.h"
 
 namespace ndb::view {
 
@@ -42,7 +41,7 @@ std::string show_seconds(double s) {
 
 std::string show_when(std::int64_t seconds) {
   constexpr std::int64_t kLast = 253'402'300'799;  // of the year 9999
-  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(std::clamp<std::int64_t>(seconds, 0, kLast)));
+  return date_time_text(std::clamp<std::int64_t>(seconds, 0, kLast));
 }
 
 std::string show_us(std::uint64_t us) {

@@ -1,9 +1,12 @@
-// std::chrono::parse would do the scanning, but the cross compiler lacks it (docs/decisions/0005-packages.md).
 #include "view/times.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <sstream>
 
 #include "base/text.h"
+#include "base/times.h"
 
 namespace ndb::view {
 
@@ -11,105 +14,54 @@ namespace {
 
 namespace chrono = std::chrono;
 
-// The text of a time, from left to right. A missing or wrong number spoils it.
-class TimeText {
- public:
-  explicit TimeText(std::string_view text) : rest_(text) {}
-  bool is_done() const { return !is_spoilt_ && rest_.empty(); }
-  void require(bool condition) { is_spoilt_ = is_spoilt_ || !condition; }
+constexpr chrono::sys_seconds kEndOfTimes = chrono::sys_days(chrono::year(2106) / 1 / 1);
 
-  bool take(std::string_view word) {
-    if (!same_name(rest_.substr(0, word.size()), word)) return false;
-    rest_.remove_prefix(word.size());
-    return true;
-  }
-  bool take_blanks() {
-    const std::size_t blanks = std::min(rest_.find_first_not_of(" \t"), rest_.size());
-    rest_.remove_prefix(blanks);
-    return blanks != 0;
-  }
-  std::size_t digits_ahead() const { return std::min(rest_.find_first_not_of("0123456789"), rest_.size()); }
-
-  std::int64_t number(std::size_t digits_max, std::int64_t highest) {
-    const std::size_t digits = std::min(digits_ahead(), digits_max);
-    std::int64_t n = 0;
-    require(parse_number(rest_.substr(0, digits), &n) && n <= highest);
-    rest_.remove_prefix(digits);
-    return is_spoilt_ ? 0 : n;
-  }
-  chrono::milliseconds fraction() {
-    if (!take(".") && !take(",")) return {};
-    const std::size_t digits = digits_ahead();
-    std::string thousandths(rest_.substr(0, digits));
-    thousandths.resize(3, '0');
-    require(digits != 0);
-    rest_.remove_prefix(digits);
-    return chrono::milliseconds(std::stoi(thousandths));
-  }
-
- private:
-  std::string_view rest_;
-  bool is_spoilt_ = false;
-};
-
-chrono::sys_days read_date(TimeText& text) {
-  const chrono::year year(static_cast<int>(text.number(4, 9999)));
-  text.require(text.take("-"));
-  const chrono::month month(static_cast<unsigned>(text.number(2, 12)));
-  text.require(text.take("-"));
-  const chrono::day day(static_cast<unsigned>(text.number(2, 31)));
-  const chrono::year_month_day date(year, month, day);
-  text.require(date.ok());
-  return date.ok() ? chrono::sys_days(date) : chrono::sys_days();
+template <class T>
+bool parse_whole(std::string_view text, const char* format, T* value) {
+  std::istringstream in{std::string(text)};
+  return in >> chrono::parse(format, *value) && in.peek() == EOF;
 }
 
-chrono::milliseconds read_time_of_day(TimeText& text) {
-  chrono::milliseconds time = chrono::hours(text.number(2, 23));
-  if (!text.take(":")) return time;
-  time += chrono::minutes(text.number(2, 59));
-  if (!text.take(":")) return time;
-  time += chrono::seconds(text.number(2, 60));  // a leap second counts as the next one
-  return time + text.fraction();
+std::optional<Moment> parse_since_1970(std::string_view text, double per_second) {
+  double number = 0;
+  if (std::from_chars(text.begin(), text.end(), number, std::chars_format::fixed).ptr != text.end()) return {};
+  const chrono::duration<double> since(number / per_second);
+  const bool in_range = number > 0 && since < kEndOfTimes.time_since_epoch();
+  if (!in_range) return {};
+  return Moment(chrono::floor<chrono::milliseconds>(chrono::round<chrono::microseconds>(since)));
 }
 
-// How far the zone is ahead of UTC.
-chrono::minutes read_zone(TimeText& text) {
-  text.take_blanks();
-  if (text.take("Z") || text.take("UTC") || text.take("GMT")) return {};
-  const bool is_behind = text.take("-");
-  if (!is_behind && !text.take("+")) return {};
-  text.require(text.digits_ahead() == 2 || text.digits_ahead() == 4);
-  chrono::minutes offset = chrono::hours(text.number(2, 23));
-  if (text.take(":") || text.digits_ahead() != 0) {
-    text.require(text.digits_ahead() == 2);
-    offset += chrono::minutes(text.number(2, 59));
-  }
-  return is_behind ? -offset : offset;
+std::optional<Moment> parse_date_and_time(std::string_view text) {
+  const std::size_t end_of_date = text.find_first_of("t \t");
+  chrono::year_month_day date{};
+  if (end_of_date == text.npos || !parse_whole(text.substr(0, end_of_date), "%F", &date)) return {};
+  text.remove_prefix(end_of_date + 1);
+  // The zone is cut off first, because %z would take any number for an offset, even without a sign.
+  const std::size_t zone = std::min(text.find_first_of("+-zug"), text.size());
+  const auto offset = zone == text.size() ? 0 : parse_utc_offset(text.substr(zone));
+  chrono::nanoseconds time{};
+  const auto fits = [&](const char* format) { return parse_whole(trim(text.substr(0, zone)), format, &time); };
+  if (!offset || !std::ranges::any_of(std::array{"%T", "%R", "%H"}, fits)) return {};
+  return chrono::sys_days(date) + chrono::floor<chrono::milliseconds>(time) - chrono::seconds(*offset);
 }
 
-Moment read_moment(TimeText& text) {
+std::optional<Moment> parse_moment(std::string_view text) {
   constexpr std::size_t kDigitsOfSeconds = 10, kDigitsOfMilliseconds = 13;
-  if (text.digits_ahead() == kDigitsOfMilliseconds)
-    return Moment(chrono::milliseconds(text.number(kDigitsOfMilliseconds, INT64_MAX)));
-  if (text.take("@") || text.digits_ahead() == kDigitsOfSeconds) {
-    const Moment second(chrono::seconds(text.number(kDigitsOfSeconds, INT64_MAX)));
-    return second + text.fraction();
-  }
-  const chrono::sys_days date = read_date(text);
-  text.require(text.take("T") || text.take_blanks());
-  const chrono::milliseconds time = read_time_of_day(text);
-  return date + time - read_zone(text);
+  if (text.starts_with('@')) return parse_since_1970(text.substr(1), 1);
+  const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  if (digits == kDigitsOfSeconds) return parse_since_1970(text, 1);
+  if (digits == kDigitsOfMilliseconds) return parse_since_1970(text, 1000);
+  return parse_date_and_time(text);
 }
 
 }  // namespace
 
 std::optional<Moment> parse_time(std::string_view text) {
-  constexpr chrono::sys_days kEnd(chrono::year(2106) / 1 / 1);
   if (text.size() > kTimeBytesMax) return {};
-  TimeText reader(trim(text));
-  const Moment moment = read_moment(reader);
-  if (!reader.is_done() || moment <= Moment() || moment >= kEnd) return {};
-  return moment;
+  std::string plain = lowered(std::string(trim(text)));
+  std::ranges::replace(plain, ',', '.');
+  const std::optional<Moment> moment = parse_moment(plain);
+  return moment > Moment() && moment < kEndOfTimes ? moment : std::nullopt;
 }
 
 }  // namespace ndb::view

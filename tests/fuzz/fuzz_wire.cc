@@ -1,5 +1,5 @@
 // What arrives before a peer is known, and the messages of the control plane. The first byte selects the parser.
-#include "text/http.h"
+#include "mgmt/http.h"
 #include "wire/client_lease.h"
 #include "wire/client_rights.h"
 #include "wire/frame.h"
@@ -28,10 +28,10 @@ void frame(Bytes input) {
 }
 
 void http(Bytes input) {
-  text::HttpReader reader;
+  mgmt::HttpReader reader;
   reader.feed(input);
   int status = 0;
-  for (text::HttpRequest r; reader.next(&r, &status) == text::HttpReader::Got::request;) {
+  for (mgmt::HttpRequest r; reader.next(&r, &status) == mgmt::HttpReader::Got::request;) {
   }
 }
 

@@ -2,7 +2,7 @@
 // with that release's sources in $S, its random commands, and its libraries in $B:
 //
 //   g++ -std=c++20 -I$S/lib -I$S/tests -Itests tests/release/record_log.cc tests/sim/rare_command.cc
-//       $S/tests/sim/random_command.cc -L$B -lndb_meta -lndb_wire -lndb_base -lxxhash -lfmt -o record_log
+//       $S/tests/sim/random_command.cc -L$B -lndb_meta -lndb_wire -lndb_base -lxxhash -lfmt -lcrypto -o record_log
 //   ./record_log | xz >tests/fixtures/releases/VERSION.logs.xz
 //
 // The output is a sequence of records:

@@ -286,6 +286,23 @@ TEST_CASE("a text is decoded alike in pieces of any size") {
   CHECK_THAT(outcome_of(Bytes("\xff\xfe\n\0\0\xd8", 6)).said, Catch::Contains("line 2 is not valid UTF-16LE"));
 }
 
+TEST_CASE("UTF-16 without a mark needs its name") {
+  const std::string bytes("1\0,\0x\0,\0\n\0", 10);
+  CHECK_THAT(outcome_of(bytes).said, Catch::Contains("--encoding=UTF-16LE"));
+  CHECK(outcome_of(bytes, "f", {.encoding = "UTF-16LE"}).rows == "1|x|- ");
+}
+
+TEST_CASE("a time zone knows when its clocks skip or repeat an hour") {
+  constexpr std::int64_t kHour = 3600, kSpring = 1'774'742'400, kAutumn = 1'792'886'400;  // 2026-03-29, 2026-10-25
+  const auto zone = loading::TimeZone::select("Europe/Berlin");
+  REQUIRE(zone);
+  CHECK(zone->to_local(kSpring + kHour) == kSpring + 3 * kHour);
+  CHECK(zone->to_utc(kSpring + kHour) == kSpring);
+  CHECK_FALSE(zone->to_utc(kSpring + 2 * kHour));
+  CHECK_FALSE(zone->to_utc(kAutumn + 2 * kHour));
+  CHECK_FALSE(loading::TimeZone::select("Europe/Berlim"));
+}
+
 TEST_CASE("options about the fields leave the detection of the layout on") {
   const std::string separator = GENERATE(",", ";", "\t", "|"), line_end = GENERATE("\n", "\r\n", "\r");
   const auto [header, fields] = GENERATE(table<std::string, loading::FieldOptions>({

@@ -275,7 +275,7 @@ TEST_CASE("JSON that is no row, and text that is no JSON") {
              "! 2 table 't' has no column 'wort'", "! 2 column 'id' has no default and no field",
              "! 2 column 'id' is named twice", "! 2 the object is empty", "5|-|-"});
   CHECK(shown(Format::json, "{\"id\":1}\n{\"id\":2,\"word\":\"a\n\"}\n{\"id\":3}") ==
-        Rows{"1|-|-", "! 2 this is not JSON: a line ends within a string"});
+        Rows{"1|-|-", "! 2 this is not JSON: syntax error"});
   CHECK(shown(Format::json, "[{\"id\":1},{\"id\":2}") == Rows{"1|-|-", "2|-|-", "! 1 the input ends too early"});
   CHECK(shown(Format::json, "[{\"id\":1},{\"id\":2") == Rows{"1|-|-", "! 1 the input ends too early"});
   for (const char* text :

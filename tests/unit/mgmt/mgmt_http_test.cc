@@ -1,15 +1,15 @@
 #include <catch2/catch.hpp>
 
 #include "env/limits.h"
-#include "text/http.h"
+#include "mgmt/http.h"
 
 using namespace ndb;
-using namespace ndb::text;
+using namespace ndb::mgmt;
 
 namespace {
 
 // "GET /a", "GET /a close", "!400", in order; fed in pieces.
-std::vector<std::string> read_all(std::string_view input, std::size_t piece) {
+std::vector<std::string> requests_in(std::string_view input, std::size_t piece) {
   HttpReader reader;
   std::vector<std::string> seen;
   for (std::size_t at = 0; at < input.size(); at += piece) {
@@ -24,24 +24,24 @@ std::vector<std::string> read_all(std::string_view input, std::size_t piece) {
   return seen;
 }
 
-using Lines = std::vector<std::string>;
+using SeenRequests = std::vector<std::string>;
 
 }  // namespace
 
 TEST_CASE("requests for pages, cut anywhere") {
   const struct {
     std::string input;
-    Lines seen;
+    SeenRequests seen;
   } cases[] = {
       {"GET / HTTP/1.1\r\nHost: a\r\n\r\n", {"GET /"}},
-      {"GET / HTTP/1.1\n\n", {"GET /"}},
+      {"GET / HTTP/1.1\n\n", {"!400"}},
       {"\r\n\r\nHEAD /metrics?all=1#x HTTP/1.1\r\nAccept: */*\r\n\r\nGET /b HTTP/1.0\r\n\r\n",
        {"HEAD /metrics", "GET /b close"}},
       {"GET http://host:1/metrics HTTP/1.1\r\nconnection: Close\r\n\r\n", {"GET /metrics close"}},
       {"POST / HTTP/1.1\r\nContent-Length: 3\r\n\r\nabcGET / HTTP/1.1\r\n\r\n", {"!413"}},
       {"POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n", {"!413"}},
       {"GET / HTTP/1.1\r\nContent-Length: 0\r\n\r\n", {"GET /"}},
-      {"GET / HTTP/2\r\n\r\n", {"!505"}},
+      {"GET / HTTP/2\r\n\r\n", {"!400"}},
       {"get status\n\n", {"!400"}},
       {"GET  metrics HTTP/1.1\r\n\r\n", {"!400"}},
       {"GET / HTTP/1.1\r\nno colon\r\n\r\n", {"!400"}},
@@ -52,7 +52,7 @@ TEST_CASE("requests for pages, cut anywhere") {
   for (const auto& c : cases) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{7}, c.input.size()}) {
       INFO(c.input.substr(0, 80) << " in pieces of " << piece);
-      CHECK(read_all(c.input, piece) == c.seen);
+      CHECK(requests_in(c.input, piece) == c.seen);
     }
   }
 }

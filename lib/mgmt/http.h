@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-namespace ndb::text {
+namespace ndb::mgmt {
 
 struct HttpRequest {
   std::string method, path;  // the path without what follows a '?'
@@ -41,4 +41,4 @@ struct HttpAnswer {
 // `head_only`: the request's method was HEAD.
 std::string http_bytes(const HttpAnswer& answer, bool close, bool head_only = false);
 
-}  // namespace ndb::text
+}  // namespace ndb::mgmt
