@@ -67,7 +67,7 @@ Failure hold_record(const std::string& path, ImportRecords* records) {
 // True: it has succeeded.
 bool import_one(std::size_t number, const std::string& database, const std::string& file, ImportRecords* records) {
   compat::Arguments a = ndb_arguments();
-  const std::string stem = std::filesystem::path(file).stem();
+  const std::string base = std::filesystem::path(file).filename(), stem = std::filesystem::path(file).stem();
   const std::string table = a.text("table", stem.substr(0, stem.find('.'))), directory = a.text("state-dir", ".");
   const std::string rejects = (directory == "." ? "" : directory + "/") + stem + ".rej";
   a.remove_operands();
