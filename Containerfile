@@ -1,11 +1,20 @@
 # The programs and MariaDB with its engine; docs/CONTAINERS.md says how to use the image.
 ARG BASE=debian:bookworm-slim
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
 
-# It takes the packages of scripts/package, because Debian's image lacks the compiler for them.
+FROM $MICROMAMBA AS micromamba
+
+# Debian lacks GCC 16 and CMake 4.4, so they come from conda-forge. The libraries are Debian's.
 FROM $BASE AS packages
-COPY . /source
-RUN cd /source && { ls build/packages/mariadb-plugin-ndb_*.deb || { echo 'run scripts/package first' >&2 && false; }; } && \
-    mkdir /packages && \
+WORKDIR /source
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY debian/control debian/
+COPY scripts/toolchain scripts/
+RUN export DEBIAN_FRONTEND=noninteractive && apt-get update && apt-get install --yes --no-install-recommends ca-certificates && \
+    apt-get build-dep --yes --no-install-recommends --build-profiles=pkg.ndb-tools.toolchain ./ && scripts/toolchain
+COPY . .
+RUN scripts/mariadb && CMAKE_BUILD_PARALLEL_LEVEL=$(nproc) debian/rules build-arch
+RUN mkdir build/packages /packages && DEB_RULES_REQUIRES_ROOT=no debian/rules binary-arch && \
     cp build/packages/ndb-server_*.deb build/packages/ndb-tools_*.deb build/packages/mariadb-plugin-ndb_*.deb /packages
 
 FROM $BASE

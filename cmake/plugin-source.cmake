@@ -13,9 +13,9 @@ install(DIRECTORY mariadb DESTINATION ${tree} USE_SOURCE_PERMISSIONS ${component
 install(FILES mariadb/package/CMakeLists.txt CMakePresets.json DESTINATION ${tree} ${component})
 install(FILES cmake/compiler.cmake cmake/mariadb.cmake DESTINATION ${tree}/cmake ${component})
 install(FILES scripts/lib.sh scripts/install.sh DESTINATION ${tree}/scripts ${component})
-install(PROGRAMS scripts/mariadb DESTINATION ${tree}/scripts ${component})
+install(PROGRAMS scripts/mariadb scripts/toolchain DESTINATION ${tree}/scripts ${component})
 install(FILES debian/changelog debian/control debian/copyright debian/mariadb-plugin-ndb.install
-        DESTINATION ${tree}/debian ${component})
+        debian/mariadb-plugin-ndb.dirs debian/mariadb-plugin-ndb.links DESTINATION ${tree}/debian ${component})
 install(PROGRAMS debian/rules debian/mariadb-plugin-ndb.postrm debian/mariadb-plugin-ndb.preinst
         DESTINATION ${tree}/debian ${component})
 install(PROGRAMS mariadb/package/ndb-mariadb-build DESTINATION bin ${component})

@@ -47,6 +47,8 @@ docker_process_sql() {
   MYSQL_PWD=${root_password_so_far:-} mariadb --no-defaults --socket=/run/mysqld/mysqld.sock --user=root \
     --default-character-set=utf8mb4 --comments --max-allowed-packet=1G ${database_so_far:+"--database=$database_so_far"} "$@"
 }
+# shellcheck disable=SC2034 # older scripts send their statements to "${mysql[@]}"
+mysql=(docker_process_sql)
 own_sql() { { echo "SET sql_mode = '', ndb_share_accounts = OFF;" && cat; } | docker_process_sql --binary-mode --skip-column-names; }
 
 create_accounts() {
@@ -110,7 +112,8 @@ initialise() {
   touch "$unfinished.sql"
   mariadb-install-db --no-defaults --datadir="$home/sql" --auth-root-authentication-method=normal --skip-test-db \
     --skip-name-resolve --force --innodb-log-file-size=16M >/dev/null
-  "${server[@]}" --skip-networking --event-scheduler=OFF --ndb-durable=ON &
+  # It does not know the names of time zones yet.
+  "${server[@]}" --skip-networking --event-scheduler=OFF --ndb-durable=ON --default-time-zone=SYSTEM &
   temporary=$!
   until [[ $(own_sql <<<"SHOW GLOBAL STATUS LIKE 'Ndb_connected'" 2>/dev/null) == *1 ]]; do
     kill -0 "$temporary" 2>/dev/null || refuse "the SQL server does not start; its last lines say why"

@@ -61,7 +61,7 @@ Failure OptionFiles::read_file(const std::string& path, bool must_exist, std::si
     const std::string_view line = trim(std::string_view(*text).substr(at, end - at));
     at = end + 1;
     number++;
-    if (line.starts_with('!')) {
+    if (line.starts_with('!') || line.starts_with('?')) {
       if (Failure f = include(line, fmt::format("'{}': line {}", path, number), depth + 1)) return f;
     } else if (Failure f = read_line(line, &place)) {
       return refuse(fmt::format("line {}: {}", number, f.text));
@@ -98,12 +98,14 @@ Failure OptionFiles::include(std::string_view directive, const std::string& wher
   const std::size_t blank = std::min(directive.find_first_of(" \t"), directive.size());
   const std::string_view verb = directive.substr(0, blank);
   const std::string path(trim(directive.substr(blank)));
-  if ((verb != "!include" && verb != "!includedir") || path.empty())
-    return refuse("write '!include FILE' or '!includedir DIRECTORY'");
+  const bool is_optional = verb == "?includedir";
+  const bool is_known = verb == "!include" || verb == "!includedir" || is_optional;
+  if (!is_known || path.empty())
+    return refuse("write '!include FILE', '!includedir DIRECTORY' or '?includedir DIRECTORY'");
   if (depth > kIncludeDepthMax) return refuse(fmt::format("includes are nested more than {} deep", kIncludeDepthMax));
   if (verb == "!include") return read_file(path, false, depth);
   const auto names = source_.list(path);
-  if (!names) return refuse(names.failure().sentence());
+  if (!names) return is_optional ? Failure{} : refuse(names.failure().sentence());
   for (const std::string& name : *names) {
     if (Failure f = name.ends_with(".cnf") ? read_file(fmt::format("{}/{}", path, name), false, depth) : Failure{})
       return f;

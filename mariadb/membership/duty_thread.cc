@@ -3,6 +3,7 @@
 #include "background_session.h"
 #include "dictionary.h"
 #include "discovery.h"
+#include "held_update.h"
 #include "index_flushes.h"
 #include "local_census.h"
 #include "object_thread.h"
@@ -52,6 +53,7 @@ void DutyThread::run() {
     session.run(0, [&] { rest = carry_out(session.thd(), proxies); });
     if (rest == kDutyBeat) session.run(0, [&] { persistent_statistics().follow_catalog(session.thd()); });
     if (rest == kDutyBeat) contain([] { local_census().tend(); });
+    if (rest == kDutyBeat) contain([] { held_update().tend(); });
     membership().wait(rest, [this] { return agent_ != nullptr && agent_->duty().number != duty_.number; });
   }
 }

@@ -5,6 +5,7 @@
 #include "connections.h"
 #include "dictionary.h"
 #include "guard.h"
+#include "held_update.h"
 #include "identity.h"
 #include "lock_wait.h"
 #include "local_census.h"
@@ -114,6 +115,7 @@ void Membership::serve() {
     const std::lock_guard lock(mutex_);
     if (const NodeId node = agent->overdue_node(); node != 0 && clause.empty())
       clause = fmt::format("gets no answer from data node {}", node);
+    if (clause.empty()) clause = held_update().clause();
     agent->report_binlog_lag(log_thread().lag_ms());
     agent->complain(clause.empty() ? "" : name_of(agent->self()) + " " + clause);
     learn_management_servers(cluster, agent->management_servers());

@@ -127,6 +127,15 @@ TEST_CASE("option files: groups, quotes, comments and includes") {
         Words{"--a=x y", "--included", "--b=#\t\"", "--first", "--second", "--initial", "--c=C:\\dir ", "--d="});
 }
 
+TEST_CASE("option files: ?includedir reads a directory if it can, even before the first group") {
+  const auto words = options_in({{"my.cnf", "?includedir none\n?includedir d\n[mysqld]\n?includedir e\n"},
+                                 {"d/1.cnf", "[ndbd]\nfirst"},
+                                 {"e/1.cnf", "[ndbd]\nsecond"}});
+  REQUIRE(words.ok());
+  CHECK(*words == Words{"--first", "--second"});
+  CHECK_THAT(options_in({{"my.cnf", "?include x"}}).failure().text, Contains("or '?includedir DIRECTORY'"));
+}
+
 TEST_CASE("option files: a failure names the place or the limit") {
   const auto failure = [](const std::string& text) { return options_in({{"my.cnf", text}}).failure().text; };
   CHECK_THAT(options_in({}).failure().text, Contains("'my.cnf': this option file cannot be read"));
