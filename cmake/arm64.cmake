@@ -1,15 +1,18 @@
-# Cross-compiles for ARM64 with Debian's g++-aarch64-linux-gnu. scripts/try-arm64 unpacks the libraries into build/arm64-root.
+# Cross-compiles for ARM64 with conda-forge's compiler and Debian's libraries. scripts/try-arm64 puts both under build/.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
-get_filename_component(arm64_root ${CMAKE_CURRENT_LIST_DIR}/../build/arm64-root ABSOLUTE)
-set(arm64_libraries ${arm64_root}/usr/lib/aarch64-linux-gnu)
-set(CMAKE_FIND_ROOT_PATH ${arm64_root})
+cmake_path(SET arm64_build NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../build)
+set(CMAKE_CXX_COMPILER ${arm64_build}/arm64-compiler/bin/aarch64-conda-linux-gnu-g++)
+set(CMAKE_SYSROOT ${arm64_build}/arm64-root)
+set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
+set(arm64_libraries ${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE})
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
+set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
-set(Boost_ROOT /usr/lib/${CMAKE_HOST_SYSTEM_PROCESSOR}-linux-gnu/cmake)  # only its headers are used
+set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(CMAKE_SKIP_RPATH ON)
-set(CMAKE_CXX_STANDARD_INCLUDE_DIRECTORIES ${arm64_root}/usr/include ${arm64_root}/usr/include/aarch64-linux-gnu)
-set(CMAKE_EXE_LINKER_FLAGS_INIT "-L${arm64_libraries} -Wl,-rpath-link,${arm64_libraries}")
+# The compiler does not know Debian's folders for each architecture.
+set(CMAKE_CXX_FLAGS_INIT "-B${arm64_libraries} -idirafter ${CMAKE_SYSROOT}/usr/include/${CMAKE_LIBRARY_ARCHITECTURE}")
+set(CMAKE_EXE_LINKER_FLAGS_INIT -Wl,-rpath-link,${arm64_libraries})
 set(CMAKE_MODULE_LINKER_FLAGS_INIT ${CMAKE_EXE_LINKER_FLAGS_INIT})
 set(CMAKE_CROSSCOMPILING_EMULATOR ${CMAKE_CURRENT_LIST_DIR}/emulate-arm64)

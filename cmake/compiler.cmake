@@ -1,7 +1,10 @@
 # The options of the compiler and the linker, for this tree and for mariadb-plugin-ndb-source.
-# scripts/try-arm64 has only Debian's cross compiler.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
-  message(FATAL_ERROR "The build needs GCC 16, but ${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
+set(oldest_gcc 16)
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_gcc 15.2)  # conda-forge's newest cross compiler
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS oldest_gcc)
+  message(FATAL_ERROR "The build needs GCC ${oldest_gcc}, but ${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
                       "Remove ${CMAKE_BINARY_DIR}, and name another compiler in CXX.")
 endif()
 set(CMAKE_CXX_STANDARD 23)

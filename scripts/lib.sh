@@ -35,7 +35,7 @@ build_revision() {
     mkdir -p "$tree/build"
     [ ! -e build/mariadb ] || ln -sfn "$PWD/build/mariadb" "$tree/build/mariadb"
     git archive "$1" | tar -x -C "$tree" || return
-    (cd "$tree" && { grep -qs 'needs GCC 16' cmake/compiler.cmake || export CXX=/usr/bin/g++; } && build release "${@:2}" && touch "built-${*:2}") || return
+    (cd "$tree" && { grep -qs 'The build needs GCC' cmake/compiler.cmake || export CXX=/usr/bin/g++; } && build release "${@:2}" && touch "built-${*:2}") || return
   fi
   echo "$PWD/$tree/build/release"
 }

@@ -10,7 +10,7 @@ namespace ndb {
 // A program that has to outlive a failed check defines it, and throws.
 [[gnu::weak, gnu::visibility("hidden")]] void on_failed_check(const char* file, int line, const char* condition);
 
-// std::stacktrace would need a library that neither the cross compiler nor the users of libndb.a link.
+// std::stacktrace would need a library that the users of libndb.a do not link.
 static void print_stack_trace() {
   std::array<void*, 64> frames{};
   const int count = ::backtrace(frames.data(), static_cast<int>(frames.size()));

@@ -34,6 +34,14 @@ compile() {
   done
 }
 
+@test "every installed header is strict C++20" {
+  cd "$PREFIX/include/ndb" || return 1
+  find . -name '*.h' -printf '#include <%P>\n' >"$BATS_TEST_TMPDIR/all.cc"
+  for compiler in g++ "$(sed -n 's/^CMAKE_CXX_COMPILER:[A-Z]*=//p' "$BIN/CMakeCache.txt")"; do # the system's, and the build's
+    "$compiler" -std=c++20 -pedantic-errors -fsyntax-only -I. "$BATS_TEST_TMPDIR/all.cc"
+  done
+}
+
 @test "the examples and the names of the manual compile and link" {
   cd "$BATS_TEST_TMPDIR" || return 1
   awk -f "$ROOT/tests/fixtures/api/examples.awk" "$ROOT/docs/CPP.md" >examples.cc

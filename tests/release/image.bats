@@ -1,21 +1,30 @@
 #!/usr/bin/env bats
-# The image of the Containerfile, and examples/compose.yaml, without a container engine. It needs root and the packages of
-# scripts/package. $MIRROR chooses the source of Debian's packages.
+# The image of the Containerfile, and examples/compose.yaml, without a container engine. It needs root and micromamba,
+# and compiles the last commit. $MIRROR chooses the source of Debian's packages.
 load ../cli/cluster
 load ../cli/pages
 
 images() { buildah --root="$STATE/storage" --runroot="$STATE/run" --storage-driver=vfs "$@"; }
 
-build_image() {
+# new_image NAME SOURCE DESTINATION
+new_image() {
   local container
+  container=$(images from scratch)
+  images add "$container" "$2" "$3"
+  images commit --rm "$container" "$1"
+}
+
+build_image() {
   # shellcheck disable=SC1091
   debootstrap --variant=minbase "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$STATE/base" ${MIRROR:+"$MIRROR"}
   cp /etc/apt/sources.list.d/* "$STATE/base/etc/apt/sources.list.d" || true # security updates have other versions of MariaDB
   apt-config dump | grep -E '^Acquire::(https?::Proxy|Check-)' >"$STATE/base/etc/apt/apt.conf.d/90host" || true
-  container=$(images from scratch)
-  images add "$container" "$STATE/base" /
-  images commit --rm "$container" base
-  images build --isolation=chroot --format=docker --build-arg=BASE=localhost/base --tag=ndb "$TREE"
+  cp -r /usr/local/share/ca-certificates "$STATE/base/usr/local/share" || true # for a proxy
+  new_image base "$STATE/base" /
+  new_image micromamba "$(realpath "$(command -v micromamba)")" /bin/micromamba
+  git clone --quiet "$TREE" "$STATE/clone"
+  images build --isolation=chroot --format=docker --build-arg={BASE=localhost/base,MICROMAMBA=localhost/micromamba} \
+    --tag=ndb "$STATE/clone"
   images inspect --type=image ndb >"$STATE/image.json"
   cp -a "$(images mount "$(images from ndb)")" "$STATE/root"
   mkdir "$STATE/root/to"
@@ -25,7 +34,7 @@ build_image() {
 setup_file() {
   TREE=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
   (cd "$TREE" && . scripts/lib.sh && install_missing 'bubblewrap buildah debootstrap docker-compose iproute2 python3-yaml')
-  ls "$TREE"/build/packages/mariadb-plugin-ndb_*.deb
+  command -v micromamba
   STATE=$(mktemp -d --tmpdir ndb-image.XXXXXX)
   export TREE STATE
   chmod 755 "$STATE"
@@ -97,6 +106,21 @@ sandbox() { box start box -v data:/var/lib/ndb -v "$PWD/first:/docker-entrypoint
   box exec box -- ndb-mgm shutdown
   is_unhealthy() { ! is_healthy box; }
   until_true is_unhealthy
+}
+
+@test "it takes the variables of applications, a named time zone, and scripts that use the array mysql" {
+  # shellcheck disable=SC2016
+  echo '"${mysql[@]}" <<<"CREATE TABLE made SELECT 7 n"' >first/1.sh
+  sandbox -e MARIADB_ROOT_PASSWORD=secret -e MARIADB_DATABASE=shop -e MYSQL_HOST=box -e MYSQL_TCP_PORT=3306 -e MYSQL_PWD=secret \
+    -- --default-time-zone=Asia/Tokyo
+  await_health box
+  [ "$(sql box root secret 'SELECT n, from_unixtime(0) FROM shop.made')" = $'7\t1970-01-01 09:00:00' ]
+}
+
+@test "the image has no Python and no compiler, and its programs look for no library outside Debian's" {
+  [ -z "$(find "$STATE"/root/usr/{,local/}bin -name 'python*' -o -name 'g++*')" ]
+  readelf --dynamic "$STATE"/root/usr/{bin/ndb-*,lib/mysql/plugin/ha_ndb.so} >dynamic
+  [ "$(grep -cE 'RPATH|RUNPATH' dynamic)" = 0 ]
 }
 
 @test "it refuses to start without a decision about the password, and begins anew after a script has failed" {

@@ -8,6 +8,14 @@ old=$1 new=$2
 
 apt_get() { DEBIAN_FRONTEND=noninteractive apt-get --yes --no-install-recommends "$@" >/tmp/apt.log 2>&1; }
 refused() { ! "$@"; }
+# warns COUNT: so many lines of the health check come to name a held update.
+warns() {
+  for _ in {1..600}; do
+    [ "$(ndb-mgm check | grep -c "^SQL server .* holds back the update to MariaDB $new")" != "$1" ] || return 0
+    sleep 0.1
+  done
+  false
+}
 serves_with() {
   [ "$(dpkg-query -W -f='${Version}' mariadb-server-core)" = "$1" ] &&
     [[ $(mariadb -NBe 'SELECT count(*), version() FROM main.t') == 3?"$(sed 's/.*://; s/-.*//' <<<"$1")"-* ]]
@@ -15,7 +23,12 @@ serves_with() {
 
 echo "== an ordinary user builds the engine for MariaDB $old"
 apt_get install /packages/mariadb-plugin-ndb-source_*.deb
-[ "$(systemctl is-enabled ndb-mariadb-build.timer || true)" = disabled ]
+systemctl is-enabled --quiet ndb-mariadb-build.timer
+systemctl is-active --quiet ndb-mariadb-build.timer
+systemctl stop ndb-mariadb-build.timer # its hour may come during this test
+apt_get update
+refused env PATH=/usr/bin:/bin CXX=none ndb-mariadb-build --output=/tmp/built "$old" 2>/tmp/refusal
+grep -q '^ndb-mariadb-build: the build lacks GCC 16' /tmp/refusal
 begin=$SECONDS
 package=$(runuser -u nobody -- ndb-mariadb-build --output=/tmp/built "$old")
 echo "that took $((SECONDS - begin)) s"
@@ -31,17 +44,17 @@ refused runuser -u nobody -- env LANGUAGE=de ndb-mariadb-build --output=/usr/non
 grep -q 'cannot write' /tmp/refusal
 [ "$old" != "$new" ] || { echo "skipped the update: apt has the source of only one version" && exit; }
 
-echo "== apt keeps the engine, and holds the server back"
+echo "== apt keeps the engine and holds the server back, and the health check warns"
 apt_get dist-upgrade
 refused apt_get install mariadb-server-core
 refused apt_get remove mariadb-plugin-ndb
 serves_with "$old"
 refused ndb-mariadb-build --check
+warns 1
 
 echo "== with the timer's repository, an ordinary upgrade takes the server and the engine"
 systemctl start ndb-mariadb-build
-grep -m 1 -o "deb \[trusted[^']*" /usr/share/doc/ndb-tools/docs/UPGRADING.md >/etc/apt/sources.list.d/ndb.list
-apt_get update
+warns 0
 [[ $(apt-cache policy) == *o=ndb-mariadb-build* ]]
 ndb-mariadb-build --check
 apt_get upgrade
