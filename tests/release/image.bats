@@ -118,9 +118,10 @@ sandbox() { box start box -v data:/var/lib/ndb -v "$PWD/first:/docker-entrypoint
 }
 
 @test "the image has no Python and no compiler, and its programs look for no library outside Debian's" {
-  [ -z "$(find "$STATE"/root/usr/{,local/}bin -name 'python*' -o -name 'g++*')" ]
-  readelf --dynamic "$STATE"/root/usr/{bin/ndb-*,lib/mysql/plugin/ha_ndb.so} >dynamic
-  [ "$(grep -cE 'RPATH|RUNPATH' dynamic)" = 0 ]
+  cd "$STATE/root"
+  [ -z "$(find usr/{,local/}bin -name 'python*' -o -name 'g++*')" ]
+  readelf --dynamic usr/{bin/ndb-*,lib/mysql/plugin/ha_ndb.so} >"$BATS_TEST_TMPDIR/dynamic"
+  [ "$(grep -cE 'RPATH|RUNPATH' "$BATS_TEST_TMPDIR/dynamic")" = 0 ]
 }
 
 @test "it refuses to start without a decision about the password, and begins anew after a script has failed" {
