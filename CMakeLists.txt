@@ -128,6 +128,7 @@ set(ndb-changes_needs ndb_binlog ndb_replay)
 set(ndb-compare_needs ndb_connector)
 set(ndb-import_needs ndb_load)
 set(ndb-mgmd_needs ndb_mgmt)
+set(ndb-migrate_needs ndb_connector)
 set(ndb-node_needs ndb_node)
 set(ndb-restore_needs ndb_replay)
 set(ndb-sandbox_needs ndb_sandbox)
@@ -151,6 +152,7 @@ foreach(tool IN LISTS tools)
 endforeach()
 
 ndb_optimise_lightly(ndb-cert ndb-config ndb-converge ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox ndb-size)
+ndb_optimise_lightly(ndb-migrate)
 ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its client
 
 # ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the

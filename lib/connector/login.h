@@ -17,6 +17,7 @@ class Login {
 
   // By the full name of an option, such as "ssl-ca". Null: it is not given. A switch is "0" or "1".
   const char* find(const std::string& option) const;
+  const std::map<std::string, std::string>& values() const { return values_; }  // of all that are given
   const std::vector<std::string>& init_commands() const { return init_commands_; }
 
  private:

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The procedure of docs/MIGRATION.md, from the manual's own blocks.
+# ndb-migrate, between plain servers and the cluster.
 load ../cli/cluster
 load ../cli/pages
 load engine
@@ -19,39 +19,46 @@ setup() { cd "$BATS_TEST_TMPDIR" || return 1; }
 teardown() {
   stop_writers || true
   for server in old new sql1; do
-    at $server --column-names -e 'SHOW SLAVE STATUS\G' | grep 'Error: .' || true
-    at $server -e 'STOP SLAVE; RESET SLAVE ALL'
+    at $server --column-names -e 'SHOW ALL SLAVES STATUS\G' | grep 'Error: .' || true
+    at $server -e 'STOP ALL SLAVES' || true
+    for name in $(at $server -e 'SHOW ALL SLAVES STATUS' | cut -f 1); do at $server -e "RESET SLAVE '$name' ALL"; done
   done
 }
 
-# move FROM TO DATABASE WORK: copies, verifies and switches under writers, and verifies the way back under writers, too.
+# move FROM TO WORK: copies, verifies and switches under writers, and verifies the way back under writers, too.
 move() {
-  write_to "$1" "$3" "$4"
-  manual "$1" "$2" copy
-  manual "$1" "$2" verify
+  write_to "$1" "$DB" "$3"
+  migrate start "$1" "$2"
+  verify "$1" "$2"
   stop_writers
-  at "$1" "$3" -e 'INSERT INTO orders (customer) SELECT seq FROM seq_1_to_20' # InnoDB logs none of these numbers
+  at "$1" "$DB" -e 'INSERT INTO orders (customer) SELECT seq FROM seq_1_to_20' # InnoDB logs none of these numbers
   switch "$@"
 }
 switch() {
-  at "$1" -e "CHANGE MASTER TO $(login_to "$2"), master_user = 'nobody'; START SLAVE IO_THREAD" # so that it fails once
-  run manual "$1" "$2" switch
-  [[ $status != 0 && $output == *'running slave'* ]] || { echo "$output" && false; }
-  stay "$1"
-  manual "$1" "$2" switch
-  write_to "${2/sql1/sql2}" "$3" "$4"
-  until_true is_replicating "$1"
-  manual "$2" "$1" verify
+  migrate switch "$1" "$2"
+  write_to "${2/sql1/sql2}" "$DB" "$3"
+  verify "$2" "$1"
   stop_writers
 }
-stay() { at "$1" -e 'STOP SLAVE; RESET SLAVE ALL'; }
+# refuses TEXT COMMAND..
+refuses() {
+  run "${@:2}"
+  [[ $status == 1 && $output == *"$1"* ]] || { echo "$status: $output" && false; }
+}
+has_database() { [ -n "$(at "$1" -e "SHOW DATABASES LIKE '$DB'")" ]; }
+is_untouched() { ! has_database "$2" && phase_is none "$1" "$2"; }
+small_database() {
+  DB=small$BATS_TEST_NUMBER
+  at "$1" -e "CREATE DATABASE $DB; CREATE TABLE $DB.t (n INT AUTO_INCREMENT PRIMARY KEY) SELECT 1 n"
+}
+small_work() { echo 'INSERT INTO t VALUES ();'; }
 
 shop_work() {
   echo "CALL sell($((RANDOM % 50 + 1))); INSERT INTO visits VALUES ($1 % 3); DELETE FROM visits WHERE n = 1 LIMIT 1;"
   (($1 % 9)) || echo "REPLACE INTO customers VALUES ($((RANDOM % 50 + 1)), uuid(), 0);"
 }
 blog_work() { echo "INSERT INTO posts VALUES ($1); CREATE OR REPLACE PROCEDURE p() DO $1; CREATE OR REPLACE TABLE scratch (n INT);"; }
-event_is() { [ "$(at "$1" -e "SELECT status FROM information_schema.events WHERE event_schema = 'my_shop'")" = "$2" ]; }
+event_is() { [ "$(at "$1" -e "SELECT status FROM information_schema.events WHERE event_schema = '$DB' AND event_name = 'tick'")" = "$2" ]; }
 has_ticked() { [ "$(at "$1" -e 'SELECT max(n) FROM my_shop.ticks')" -gt "$2" ]; }
 
 @test "one database among others moves in, back, in again and out, with its accounts, definers, sequence and event" {
@@ -77,34 +84,270 @@ GRANT ALL ON my_shop.* TO owner@localhost; GRANT SELECT ON my_shop.best TO clerk
 GRANT SELECT ON blog.* TO app@'%'; GRANT clerk TO app@'%'; SET DEFAULT ROLE clerk FOR app@'%';
 END
   at old --binary-mode my_shop <<<$'CREATE PROCEDURE from_windows() SELECT \'a\r\nb\''
-  MOVES=$(block_of MIGRATION sh | head -n 1 | sed s/shop/my_shop/)
-  ndb-size my_shop -- --defaults-file="$DIR/old.cnf" >report
-  grep "^stays behind: the role 'clerk'" report
-  grep "^stays behind: the account 'owner'@'localhost', which is the definer" report
+  DB=my_shop
+  migrate start old sql1 --dry-run >report
+  grep -x "moves: the role 'clerk'" report
+  grep -x "moves: the account 'owner'@'localhost'" report
+  is_untouched old sql1
   as_app() { at "$1" --user=app --password="it's" my_shop -e 'CALL sell(1); SELECT count(*) >= 0 FROM best'; }
 
   write_to old blog blog_work
-  move old sql1 my_shop shop_work
+  move old sql1 shop_work
   [ "$(at sql2 -e "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema IN ('my_shop', 'blog')
                    AND engine IS NOT NULL")" = ndbcluster ]
   [ "$(as_app sql2)" = 1 ]
   event_is old SLAVESIDE_DISABLED
   until_true has_ticked sql2 "$(at sql2 -e 'SELECT max(n) FROM my_shop.ticks')"
 
-  switch sql1 old my_shop shop_work
+  switch sql1 old shop_work
   event_is sql2 SLAVESIDE_DISABLED
   event_is old ENABLED
-  switch old sql1 my_shop shop_work
-  stay old
+  switch old sql1 shop_work
+  migrate finish old sql1
 
   at sql2 -e 'CREATE DATABASE wiki; CREATE TABLE wiki.posts (n INT)'
   write_to sql2 wiki blog_work
-  move sql1 new my_shop shop_work
+  move sql1 new shop_work
   [ "$(at new -e "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema IN ('my_shop', 'wiki')
                   AND engine IS NOT NULL")" = InnoDB ]
   [ "$(as_app new)" = 1 ]
   until_true has_ticked new "$(at new -e 'SELECT max(n) FROM my_shop.ticks')"
   at new -e 'DROP EVENT my_shop.tick'
+}
+
+@test "each subcommand is killed after each of its steps, and goes on when it is repeated" {
+  small_database old
+  at old "$DB" -e "CREATE EVENT tick ON SCHEDULE EVERY 1 DAY DO DO 1; CREATE EVENT idle ON SCHEDULE EVERY 1 DAY DISABLE DO DO 1"
+  dies() { # AFTER-STEP PHASE SUBCOMMAND
+    NDB_FAULT="after $1" run migrate "$3" old sql1
+    [ "$status" = 137 ] || { echo "$1: $status: $output" && false; }
+    phase_is "$2" old sql1
+  }
+  write_to old "$DB" small_work
+  for step in claim_target reserve_source release_source copy; do dies $step copying start; done
+  refuses 'other direction' migrate start sql1 old
+  refuses "run 'start' first" migrate switch old sql1
+  dies drop_copy copying start
+  dies follow following start
+  migrate start old sql1
+  stop_writers
+  refuses 'add --abandon' migrate finish old sql1
+
+  dies stop_events switching switch
+  run migrate status old sql1
+  [ "$status" = 3 ]
+  migrate start old sql1 # the application returns to the source
+  event_is old ENABLED
+  at old "$DB" -e "$(small_work)"
+  for step in reserve_source drain; do dies $step switching switch; done
+  for step in hand_over start_events; do dies $step handed-over switch; done
+  refuses "repeat 'switch'" migrate finish old sql1
+  at sql2 "$DB" -e "$(small_work)"
+  dies follow_back switched switch
+  migrate switch old sql1
+  migrate status old sql1
+  refuses 'has been switched' migrate start old sql1
+  verify sql1 old
+  event_is old SLAVESIDE_DISABLED
+  [ "$(at sql2 "$DB" -e 'SHOW EVENTS' | cut -f 2,11 | sort | xargs)" = 'idle DISABLED tick ENABLED' ]
+
+  migrate finish old sql1 --dry-run
+  phase_is switched old sql1
+  dies release_source none finish
+  migrate finish old sql1
+}
+
+@test "what would give a wrong copy is refused, and the target stays as it was" {
+  small_database old
+  is_refused() { # TEXT CAUSE REMEDY
+    at old "$DB" -e "$2"
+    refuses "$1" migrate start old sql1
+    is_untouched old sql1
+    at old "$DB" -e "$3"
+  }
+  is_refused 'needs binlog_format = ROW' 'SET GLOBAL binlog_format = MIXED' 'SET GLOBAL binlog_format = ROW'
+  is_refused 'a replica already' "CHANGE MASTER 'other' TO $(login_to new)" "RESET SLAVE 'other' ALL"
+  is_refused 'has the engine MEMORY' 'CREATE TABLE x (n INT) ENGINE=MEMORY' 'DROP TABLE x'
+  is_refused 'a dump rounds 1 values' 'CREATE TABLE x (f FLOAT) SELECT 1.2345678 f' 'DROP TABLE x'
+  is_refused "a dump puts '?'" "CREATE TABLE x (s CHAR(1) DEFAULT '😀')" 'DROP TABLE x'
+  is_refused 'WITH SYSTEM VERSIONING' 'CREATE TABLE x (n INT) WITH SYSTEM VERSIONING' 'DROP TABLE x'
+  is_refused 'which stops a dump' 'CREATE TABLE x (n INT); CREATE VIEW v AS SELECT n FROM x; DROP TABLE x' 'DROP VIEW v'
+  is_refused 'to which a foreign key' 'CREATE DATABASE far; CREATE TABLE far.p (n INT KEY); CREATE TABLE x (n INT REFERENCES far.p (n))' \
+    'DROP TABLE x; DROP DATABASE far'
+  is_refused 'ENABLE or DISABLE' 'CREATE EVENT e ON SCHEDULE EVERY 1 DAY DISABLE ON SLAVE DO DO 1' 'DROP EVENT e'
+  refuses 'without the plugin' migrate start old new
+  DB=absent refuses 'has no database' migrate start old sql1
+
+  for mistake in 'master_password=wrong:Access denied' "master_port=$(cat "$DIR/new.port"):server_id 101" 'master_usr=x:not known'; do
+    printf '%s\n' "!include $DIR/old.cnf" '[ndb-migrate]' "${mistake%:*}" >"$DIR/mistaken.cnf"
+    refuses "${mistake#*:}" migrate start mistaken sql1
+    is_untouched old sql1
+  done
+
+  at sql2 -e "CREATE DATABASE $DB; CREATE TABLE $DB.precious (n INT)"
+  refuses 'drop it first' migrate start old sql1
+  at sql1 "$DB" -e 'SELECT * FROM precious'
+}
+
+@test "a MyISAM table moves only if nobody writes to it, before or during the copy" {
+  small_database old
+  at old "$DB" -e 'ALTER TABLE t ENGINE=MyISAM'
+  # A program in front of the real one writes at a known moment.
+  writes_before() {
+    mkdir "$1"
+    printf '#!/bin/sh\nmariadb --defaults-file="%s" %s -e "%s"\nexec "%s" "$@"\n' "$DIR/old.cnf" "$DB" "$(small_work)" \
+      "$(command -v "$1")" >"$1/$1"
+    chmod +x "$1/$1"
+    cp "$BIN/ndb-migrate" "$1"
+  }
+  writes_before ndb-size
+  PATH=$PWD/ndb-size:$PATH refuses 'the table t is being written' migrate start old sql1 --dry-run
+  writes_before mariadb-dump
+  PATH=$PWD/mariadb-dump:$PATH refuses 'the table t is being written' migrate start old sql1
+  [[ $output == *'undo: drop'* ]]
+  is_untouched old sql1
+
+  migrate start old sql1
+  at old "$DB" -e "$(small_work)"
+  verify old sql1
+  migrate finish old sql1 --abandon
+  phase_is none old sql1
+  has_database sql1
+}
+
+@test "a switch is refused while the application runs, also on another SQL server, and its events go on" {
+  small_database sql1
+  at sql1 "$DB" -e "CREATE EVENT tick ON SCHEDULE EVERY 1 DAY DO DO 1"
+  migrate start sql1 new
+  has_session() { [ -n "$(at sql1 -e "SELECT id FROM information_schema.processlist WHERE db = '$DB' AND command <> 'Connect'")" ]; }
+  write_to sql1 "$DB" small_work
+  until_true has_session
+  refuses 'still uses the database' migrate switch sql1 new
+  stop_writers
+
+  # The switch waits for the replica, which waits for a lock until sql2 has written.
+  at new "$DB" -e "LOCK TABLES t WRITE; DO sleep(600)" 3>&- &
+  locker_id() { at new -e "SELECT id FROM information_schema.processlist WHERE info = 'DO sleep(600)'" | grep .; }
+  until_true locker_id
+  at sql2 "$DB" -e "$(small_work)"
+  migrate switch sql1 new >said 2>&1 3>&- &
+  switcher=$!
+  waits() { at new -e 'SHOW FULL PROCESSLIST' | grep -q 'master_gtid_wait('; }
+  until_true waits
+  at sql2 "$DB" -e "$(small_work)"
+  at new -e "KILL $(locker_id)"
+  wait $switcher || status=$?
+  grep 'the table t is still being written' said
+  [ "$status" = 1 ]
+  phase_is following sql1 new
+  event_is sql1 ENABLED
+
+  at new -e 'SET GLOBAL event_scheduler = OFF'
+  refuses 'needs event_scheduler' migrate switch sql1 new --dry-run
+  at new -e 'SET GLOBAL event_scheduler = ON'
+  at sql2 "$DB" -e "ALTER EVENT tick DO DO 2; CREATE EVENT later ON SCHEDULE EVERY 1 DAY DO DO 'é'" # the log has neither
+  switch sql1 new small_work
+  event_is new ENABLED
+}
+
+@test "status reports a replica that has stopped or lost its filters, start repairs it, and the printed lines outlast a restart" {
+  DB=with_underscore
+  at sql1 -e "CREATE DATABASE $DB; CREATE TABLE $DB.t (n INT AUTO_INCREMENT PRIMARY KEY)"
+  reports() {
+    run migrate status sql1 new
+    [[ $status == 3 && $output == *"trouble: "*"$1"* ]]
+  }
+  restart() {
+    at new -e SHUTDOWN
+    until_true gone "$(cat "$DIR/new.started")"
+    run_plain new 101 --event-scheduler=ON
+  }
+  migrate start sql1 new >said
+  at new "$DB" -e 'INSERT INTO t VALUES (1)'
+  at sql2 "$DB" -e 'INSERT INTO t VALUES (1)'
+  until_true reports Duplicate
+  run migrate switch sql1 new
+  [[ $status != 0 && $output == *Duplicate* ]]
+  at new "$DB" -e 'DELETE FROM t'
+  migrate start sql1 new
+  migrate status sql1 new
+
+  restart
+  until_true reports 'lost its filters'
+  grep '^  ' said >>"$DIR/new.server"
+  restart
+  until_true migrate status sql1 new
+  verify sql1 new
+}
+
+@test "texts that look like a dump's own lines, and accounts that the target has, stay as they are" {
+  small_database old
+  at old --comments "$DB" <<'END'
+CREATE TABLE odd (s VARCHAR(99) DEFAULT ' ROW_FORMAT=FIXED;', b BLOB) COMMENT ' ENGINE=ndbcluster';
+INSERT INTO odd VALUES ('a;\n-- b\r\nDELIMITER ;;', 0x00ff0a3b0a), ('😀', '');
+CREATE PROCEDURE lines_of_a_dump() SELECT 'x;
+
+-- y
+CREATE TABLE z (
+) ROW_FORMAT=FIXED;;
+DELIMITER ;;
+';
+SET NAMES latin1, sql_mode = ANSI_QUOTES, time_zone = '+02:00';
+CREATE EVENT tick ON SCHEDULE EVERY 1 DAY DO SELECT 'é ON COMPLETION PRESERVE ENABLE' FROM "t";
+END
+  at old -e "GRANT SELECT ON $DB.* TO known IDENTIFIED BY 'old'; GRANT RELOAD ON *.* TO known; GRANT ALL ON *.* TO boss"
+  at sql1 -e "CREATE USER known IDENTIFIED BY 'new'"
+  printf '%s\n' "!include $DIR/old.cnf" '[mariadb-dump]' no-data >"$DIR/meddling.cnf"
+  migrate start meddling sql1
+  switch old sql1 small_work
+  [ "$(at sql2 --user=known --password=new "$DB" -e 'SELECT count(*) FROM odd')" = 2 ]
+  [ "$(at sql2 -e "SELECT user, reload_priv FROM mysql.user WHERE user IN ('known', 'boss')" | xargs)" = 'known N' ]
+}
+
+# galera_moves NAME [OPTION..]: a database leaves a Galera cluster of two nodes, whose second node takes the writes, and returns.
+galera_moves() {
+  unpack galera-4
+  local first=${1}1 second=${1}2 ports
+  mapfile -t ports < <(free_ports 4)
+  node() { # NAME SERVER-ID PORT IST-PORT [OPTION..]
+    start_plain "$1" "$2" --wsrep-on --wsrep-provider="$PWD/usr/lib/libgalera_smm.so" --wsrep-sst-method=skip \
+      --wsrep-node-address="127.0.0.1:$3" --innodb-autoinc-lock-mode=2 --event-scheduler=ON --slave-parallel-threads=0 \
+      --wsrep-provider-options="gmcast.listen_addr=tcp://127.0.0.1:$3;ist.recv_addr=127.0.0.1:$4;gcache.size=8M" "${@:5}"
+  }
+  node "$first" 110 "${ports[@]:0:2}" --wsrep-cluster-address=gcomm:// --log-slave-updates "${@:2}"
+  node "$second" 110 "${ports[@]:2:2}" --wsrep-cluster-address="gcomm://127.0.0.1:${ports[0]}" "${@:2}"
+  [ "$(at "$first" -e "SHOW STATUS LIKE 'wsrep_cluster_size'" | cut -f 2)" = 2 ]
+  small_database "$first"
+  at "$first" "$DB" -e 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO t VALUES ()'
+  refuses 'needs log_slave_updates = ON' migrate start "$second" sql1
+
+  write_to "$second" "$DB" small_work
+  migrate start "$first" sql1
+  verify "$first" sql1
+  refuses 'the table t is still being written' migrate switch "$first" sql1
+  stop_writers
+  switch "$first" sql1 small_work
+  event_is sql2 ENABLED
+  event_is "$second" SLAVESIDE_DISABLED
+
+  migrate switch sql1 "$first"
+  write_to "$second" "$DB" small_work
+  verify "$first" sql1
+  stop_writers
+  at "$first" "$DB" -e 'ALTER EVENT tick DISABLE'
+  until_true verify "$second" sql1
+  migrate finish sql1 "$first"
+  end_ours KILL "$DIR/$first.started" "$DIR/$second.started"
+}
+
+# bats test_tags=long
+@test "a database moves from a Galera cluster, and back" {
+  galera_moves galera
+}
+
+# bats test_tags=long
+@test "so it does with wsrep_gtid_mode" {
+  galera_moves numbered --wsrep-gtid-mode --wsrep-gtid-domain-id=7
 }
 
 # Changes one row of each table in turn: it deletes the row, and inserts it again with its children.
@@ -115,7 +358,7 @@ generic_work() {
 # finds TEXT CHANGE UNDO: a change that only the replica gets.
 finds() {
   at "$REPLICA" "$DB" -e "SET sql_log_bin = 0; $2"
-  run manual "$PRIMARY" "$REPLICA" verify
+  run verify "$PRIMARY" "$REPLICA"
   [[ $status == 1 && $output == *"$1"* && $output == *": 1 differ" ]] || { echo "$output" && false; }
   at "$REPLICA" "$DB" -e "SET sql_log_bin = 0; $3"
 }
@@ -131,7 +374,7 @@ finds_planted_differences() {
 }
 # application DATABASE FILE..
 application() {
-  export DB=$1 MOVES="db=$1 roles=() users=()"
+  DB=$1
   at old -e "CREATE DATABASE IF NOT EXISTS $DB"
   zcat -f "${@:2}" | at old --init-command="SET sql_mode = ''" "$DB"
   at old "$DB" -e "SET @rows = 200; $(cat "$BATS_TEST_DIRNAME/fill_tables.sql")" >inserts
@@ -151,19 +394,19 @@ application() {
     CREATE TRIGGER planted BEFORE INSERT ON planted FOR EACH ROW SET NEW.f = 0.5"
 
   write_to old "$DB" generic_work
-  manual old sql1 copy
-  manual old sql1 verify
+  migrate start old sql1
+  verify old sql1
   finds_planted_differences old sql1
   stop_writers
-  switch old sql1 "$DB" generic_work
-  stay old
+  switch old sql1 generic_work
+  migrate finish old sql1
 
   write_to sql2 "$DB" generic_work
-  manual sql1 new copy
-  manual sql1 new verify
+  migrate start sql1 new
+  verify sql1 new
   finds_planted_differences sql1 new
   stop_writers
-  switch sql1 new "$DB" generic_work
+  switch sql1 new generic_work
 }
 
 # bats test_tags=long

@@ -1,0 +1,12 @@
+// The two programs that read the source for a move.
+#pragma once
+#include "server.h"
+
+namespace ndb::migrate {
+
+// Runs ndb-size, which scans every table.
+Survey survey_database(Server& source, const std::string& database);
+// Loads the output of mariadb-dump, without events, and returns the GTID position of its snapshot.
+std::string copy_by_dump(Server& source, Server& target, const std::string& database);
+
+}  // namespace ndb::migrate
