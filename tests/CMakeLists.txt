@@ -149,7 +149,7 @@ if(NDB_FUZZ)
     add_executable(${n} ${s})
     target_compile_options(${n} PRIVATE -fsanitize=fuzzer)
     target_link_options(${n} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(${n} PRIVATE ndb_binlog ndb_cli ndb_objects ndb_replay ndb_sql ndb_node ndb_mgmt)
+    target_link_libraries(${n} PRIVATE ndb_binlog ndb_connector ndb_objects ndb_replay ndb_sql ndb_node ndb_mgmt)
   endforeach()
 endif()
 

@@ -99,7 +99,7 @@ commands_of() {
   grep -x 'ndb-mgm backup prune' wanted
   while read -r command; do
     [ "$command" = ndb-compat ] && continue # it has only NDB's names, for commands that are here
-    [[ $command == ndb-size || $command == ndb-compare ]] && continue # they read MariaDB, and no cluster
+    [[ $command =~ ^ndb-(size|compare|migrate) ]] && continue # they talk to MariaDB, and to no cluster
     grep -Eq "(^| )$command( |\$)" listed || complain "'$command' is missing in commands.bash"
   done <wanted
 }

@@ -162,8 +162,8 @@ END
   is_refused() { # TEXT CAUSE REMEDY
     at old "$DB" -e "$2"
     refuses "$1" migrate start old sql1
-    is_untouched old sql1
     at old "$DB" -e "$3"
+    is_untouched old sql1
   }
   is_refused 'needs binlog_format = ROW' 'SET GLOBAL binlog_format = MIXED' 'SET GLOBAL binlog_format = ROW'
   is_refused 'a replica already' "CHANGE MASTER 'other' TO $(login_to new)" "RESET SLAVE 'other' ALL"
@@ -215,6 +215,28 @@ END
   has_database sql1
 }
 
+# notices_late_write FROM TO WRITER: the switch waits for the replica, which waits for a lock until a third server has written.
+notices_late_write() {
+  local switcher ended=0
+  locker_id() { at "$1" -e "SELECT id FROM information_schema.processlist WHERE info = 'DO sleep(600)'" | grep .; }
+  waits() { at "$1" -e 'SHOW FULL PROCESSLIST' | grep 'master_gtid_wait('; }
+  has_rows() { [ "$(at "$1" "$DB" -e 'SELECT count(*) FROM t')" -ge "$2" ]; }
+  write() { until_true has_rows "$1" "$(at "$2" "$DB" -e "$(small_work) SELECT count(*) FROM t")"; }
+  at "$2" "$DB" -e 'LOCK TABLES t WRITE; DO sleep(600)' 3>&- &
+  until_true locker_id "$2"
+  write "$1" "$3"
+  migrate switch "$1" "$2" >said 2>&1 3>&- &
+  switcher=$!
+  until_true waits "$2"
+  write "$1" "$3"
+  at "$2" -e "KILL $(locker_id "$2")"
+  wait "$switcher" || ended=$?
+  grep 'the table t is still being written' said
+  [ "$ended" = 1 ]
+  phase_is following "$1" "$2"
+  event_is "$1" ENABLED
+}
+
 @test "a switch is refused while the application runs, also on another SQL server, and its events go on" {
   small_database sql1
   at sql1 "$DB" -e "CREATE EVENT tick ON SCHEDULE EVERY 1 DAY DO DO 1"
@@ -225,22 +247,7 @@ END
   refuses 'still uses the database' migrate switch sql1 new
   stop_writers
 
-  # The switch waits for the replica, which waits for a lock until sql2 has written.
-  at new "$DB" -e "LOCK TABLES t WRITE; DO sleep(600)" 3>&- &
-  locker_id() { at new -e "SELECT id FROM information_schema.processlist WHERE info = 'DO sleep(600)'" | grep .; }
-  until_true locker_id
-  at sql2 "$DB" -e "$(small_work)"
-  migrate switch sql1 new >said 2>&1 3>&- &
-  switcher=$!
-  waits() { at new -e 'SHOW FULL PROCESSLIST' | grep -q 'master_gtid_wait('; }
-  until_true waits
-  at sql2 "$DB" -e "$(small_work)"
-  at new -e "KILL $(locker_id)"
-  wait $switcher || status=$?
-  grep 'the table t is still being written' said
-  [ "$status" = 1 ]
-  phase_is following sql1 new
-  event_is sql1 ENABLED
+  notices_late_write sql1 new sql2
 
   at new -e 'SET GLOBAL event_scheduler = OFF'
   refuses 'needs event_scheduler' migrate switch sql1 new --dry-run
@@ -295,7 +302,7 @@ DELIMITER ;;
 SET NAMES latin1, sql_mode = ANSI_QUOTES, time_zone = '+02:00';
 CREATE EVENT tick ON SCHEDULE EVERY 1 DAY DO SELECT 'é ON COMPLETION PRESERVE ENABLE' FROM "t";
 END
-  at old -e "GRANT SELECT ON $DB.* TO known IDENTIFIED BY 'old'; GRANT RELOAD ON *.* TO known; GRANT ALL ON *.* TO boss"
+  at old -e "GRANT SELECT ON $DB.* TO known IDENTIFIED BY 'old'; GRANT RELOAD ON *.* TO known; GRANT ALL ON *.* TO boss IDENTIFIED BY 'x'"
   at sql1 -e "CREATE USER known IDENTIFIED BY 'new'"
   printf '%s\n' "!include $DIR/old.cnf" '[mariadb-dump]' no-data >"$DIR/meddling.cnf"
   migrate start meddling sql1
@@ -324,8 +331,8 @@ galera_moves() {
   write_to "$second" "$DB" small_work
   migrate start "$first" sql1
   verify "$first" sql1
-  refuses 'the table t is still being written' migrate switch "$first" sql1
   stop_writers
+  notices_late_write "$first" sql1 "$second"
   switch "$first" sql1 small_work
   event_is sql2 ENABLED
   event_is "$second" SLAVESIDE_DISABLED
