@@ -29,8 +29,9 @@ run_plain() {
     --character-set-server=utf8mb4 --slave-parallel-threads=4 "${@:3}" >>"$DIR/$1.log" 2>&1 3>&- &
   echo $! >"$DIR/$1.started"
   note_login "$1" "$DIR/$1.sock"
-  PATIENCE=120 until_true answers "$1"
+  PATIENCE=120 until_true answers "$1" || { tail -n 30 "$DIR/$1.log" && false; }
 }
+shut_down() { at "$1" -e SHUTDOWN && PATIENCE=120 until_true gone "$(cat "$DIR/$1.started")"; }
 stop_plain() { end_ours KILL "$DIR"/*.started; }
 
 # The sandbox's servers get the lines of the manual.
@@ -50,7 +51,7 @@ start_cluster_for_moves() {
 
 # migrate SUBCOMMAND FROM TO [OPTION..] and verify FROM TO: for the database $DB.
 migrate() { ndb-migrate "$1" --source="$DIR/$2.cnf" --target="$DIR/$3.cnf" "${@:4}" "$DB"; }
-verify() { ndb-compare --source="$DIR/$1.cnf" --target="$DIR/$2.cnf" "$DB"; }
+verify() { ndb-compare --source="$DIR/$1.cnf" --target="$DIR/$2.cnf" --timeout=600 "$DB"; }
 phase_is() { [ "$(migrate status "$2" "$3" --format=json | jq -r .phase)" = "$1" ]; }
 
 # write_to SERVER DATABASE FUNCTION: the function gets a number, and prints statements. They must not fail.

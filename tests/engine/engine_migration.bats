@@ -18,6 +18,7 @@ teardown_file() {
 setup() { cd "$BATS_TEST_TMPDIR" || return 1; }
 teardown() {
   stop_writers || true
+  end_ours KILL "$DIR"/galera*.started
   for server in old new sql1; do
     at $server --column-names -e 'SHOW ALL SLAVES STATUS\G' | grep 'Error: .' || true
     at $server -e 'STOP ALL SLAVES' || true
@@ -48,7 +49,7 @@ refuses() {
 has_database() { [ -n "$(at "$1" -e "SHOW DATABASES LIKE '$DB'")" ]; }
 is_untouched() { ! has_database "$2" && phase_is none "$1" "$2"; }
 small_database() {
-  DB=small$BATS_TEST_NUMBER
+  DB=Small$BATS_TEST_NUMBER
   at "$1" -e "CREATE DATABASE $DB; CREATE TABLE $DB.t (n INT AUTO_INCREMENT PRIMARY KEY) SELECT 1 n"
 }
 small_work() { echo 'INSERT INTO t VALUES ();'; }
@@ -265,8 +266,7 @@ notices_late_write() {
     [[ $status == 3 && $output == *"trouble: "*"$1"* ]]
   }
   restart() {
-    at new -e SHUTDOWN
-    until_true gone "$(cat "$DIR/new.started")"
+    shut_down new
     run_plain new 101 --event-scheduler=ON
   }
   migrate start sql1 new >said
@@ -316,17 +316,34 @@ galera_moves() {
   unpack galera-4
   local first=${1}1 second=${1}2 ports
   mapfile -t ports < <(free_ports 4)
-  node() { # NAME SERVER-ID PORT IST-PORT [OPTION..]
-    start_plain "$1" "$2" --wsrep-on --wsrep-provider="$PWD/usr/lib/libgalera_smm.so" --wsrep-sst-method=skip \
-      --wsrep-node-address="127.0.0.1:$3" --innodb-autoinc-lock-mode=2 --event-scheduler=ON --slave-parallel-threads=0 \
-      --wsrep-provider-options="gmcast.listen_addr=tcp://127.0.0.1:$3;ist.recv_addr=127.0.0.1:$4;gcache.size=8M" "${@:5}"
+  # The second node begins with the files of the first, so a state transfer only has to tell the position.
+  cat >wsrep_sst_position <<'END'
+#!/bin/bash
+[[ $* =~ --datadir\ ([^ ]*) ]] && file=${BASH_REMATCH[1]}../position
+if [[ $* =~ --gtid\ ([^ ]*)\ --gtid-domain-id\ ([0-9]*) ]]; then
+  echo "${BASH_REMATCH[*]:1}" >"$file" && echo "done ${BASH_REMATCH[1]}"
+else
+  mkfifo "$file" && echo 'ready 127.0.0.1' && timeout 120 cat "$file" && rm "$file"
+fi
+END
+  chmod +x wsrep_sst_position
+  PATH=$PWD:$PATH
+  node() { # FUNCTION NAME PORT IST-PORT PEER [OPTION..]
+    "$1" "$2" 110 --wsrep-on --wsrep-provider="$PWD/usr/lib/libgalera_smm.so" --wsrep-sst-method=position --log-slave-updates \
+      --wsrep-node-address="127.0.0.1:$3" --wsrep-cluster-address="gcomm://$5" --innodb-autoinc-lock-mode=2 --event-scheduler=ON \
+      --wsrep-provider-options="gmcast.listen_addr=tcp://127.0.0.1:$3;ist.recv_addr=127.0.0.1:$4;gcache.size=8M" \
+      --slave-parallel-threads=0 "${@:6}"
   }
-  node "$first" 110 "${ports[@]:0:2}" --wsrep-cluster-address=gcomm:// --log-slave-updates "${@:2}"
-  node "$second" 110 "${ports[@]:2:2}" --wsrep-cluster-address="gcomm://127.0.0.1:${ports[0]}" "${@:2}"
+  node start_plain "$first" "${ports[@]:0:2}" '' "${@:2}"
+  shut_down "$first"
+  cp -a "$DIR/$first" "$DIR/$second"
+  cp "$DIR/$first.server" "$DIR/$second.server"
+  free_port >"$DIR/$second.port"
+  node run_plain "$first" "${ports[@]:0:2}" '' "${@:2}"
+  node run_plain "$second" "${ports[@]:2:2}" "127.0.0.1:${ports[0]}" "${@:2}"
   [ "$(at "$first" -e "SHOW STATUS LIKE 'wsrep_cluster_size'" | cut -f 2)" = 2 ]
   small_database "$first"
   at "$first" "$DB" -e 'CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO t VALUES ()'
-  refuses 'needs log_slave_updates = ON' migrate start "$second" sql1
 
   write_to "$second" "$DB" small_work
   migrate start "$first" sql1
@@ -344,7 +361,11 @@ galera_moves() {
   at "$first" "$DB" -e 'ALTER EVENT tick DISABLE'
   until_true verify "$second" sql1
   migrate finish sql1 "$first"
-  end_ours KILL "$DIR/$first.started" "$DIR/$second.started"
+  shut_down "$second"
+  shut_down "$first"
+  node run_plain "$first" "${ports[@]:0:2}" '' --skip-log-slave-updates
+  refuses 'needs log_slave_updates = ON' migrate start "$first" sql1
+  shut_down "$first"
 }
 
 # bats test_tags=long
@@ -354,7 +375,7 @@ galera_moves() {
 
 # bats test_tags=long
 @test "so it does with wsrep_gtid_mode" {
-  galera_moves numbered --wsrep-gtid-mode --wsrep-gtid-domain-id=7
+  galera_moves galera_gtid --wsrep-gtid-mode --wsrep-gtid-domain-id=7
 }
 
 # Changes one row of each table in turn: it deletes the row, and inserts it again with its children.
