@@ -33,6 +33,8 @@ add_link_options(-Wl,--as-needed)  # a tool loads only the libraries that it use
 add_link_options(-Wl,--build-id=sha1)  # it leads a debugger to the packages of symbols
 if(NOT NDB_SANITIZE)
   add_link_options(-static-libstdc++)  # Debian's is older than the compiler's, and its MariaDB has loaded it before the engine
+  # libfmt.so then throws bad_alloc in our runtime, whose handler words it (cli/out_of_memory.h), and not in the system's.
+  add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:LINKER:--export-dynamic-symbol=_Znwm>)
 endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror -fno-strict-aliasing)
