@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "connector/quoting.h"
+#include "engine/postings.h"
 #include "joined.h"
 #include "meta/word_table.h"
 #include "store/charset.h"
@@ -42,9 +43,11 @@ void count_bytes(const SourceColumn& source, ColumnContents* contents, Aggregate
   std::string value = connector::quote_name(source.name);
   if (!source.collation.empty()) value = fmt::format("convert({} USING utf8mb4)", value);
   scan->add(fmt::format("sum(length({}))", value), &contents->bytes);
-  if (source.is_compressed()) {  // zlib stands in for Zstandard
-    scan->add(fmt::format("sum(if(length({0}) < {1}, 0, greatest(0, length({0}) - length(compress({0})))))", value,
-                          store::RowPacker::kCompressedMin),
+  if (source.is_compressed()) {  // zlib stands in for Zstandard, and the first part of a value for all
+    const std::string part = fmt::format("left(CAST({} AS BINARY), {})", value, limits::kValuePartBytes);
+    scan->add(fmt::format("CAST(sum(if(length({0}) < {2}, 0, "
+                          "length({0}) * greatest(0, 1 - length(compress({1})) / (length({1}) + 0e0)))) AS SIGNED)",
+                          value, part, store::RowPacker::kCompressedMin),
               &contents->saved_bytes);
   }
   const bool is_short = source.bytes != 0 && source.bytes <= limits::kValuePartBytes;  // a geometry has no limit
@@ -108,7 +111,8 @@ WordSample sample_words(connector::Session& session, const ClusterTable& table, 
   // A word that only one sampled row has stands for others as rare.
   const double scale = static_cast<double>(rows) / static_cast<double>(std::max<std::int64_t>(sample.rows, 1));
   for (const auto& [key, count] : rows_of_words)
-    sample.run_bytes += std::llround(static_cast<double>(key.size() + 2) * (count == 1 ? scale : 1));
+    sample.run_bytes += std::llround(static_cast<double>(std::min(key.size(), store::Postings::kWordBytesMax) + 2) *
+                                     (count == 1 ? scale : 1));
   return sample;
 }
 

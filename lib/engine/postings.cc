@@ -1,9 +1,11 @@
 #include "engine/postings.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <ranges>
 
+#include "base/hash.h"
 #include "base/work.h"
 
 namespace ndb::store {
@@ -12,6 +14,25 @@ namespace {
 constexpr std::size_t kBlockRoom = Postings::kBlockBytes - sizeof(Row), kHashBytes = sizeof(std::uint32_t);
 constexpr std::uint64_t kPostingUnits = 4, kBehindHashes = std::uint64_t{1} << 32;
 static_assert(kBlockRoom / kHashBytes <= UINT8_MAX);
+
+// A word as runs have it.
+class ShortWord {
+ public:
+  static constexpr std::size_t kKeptBytes = Postings::kWordBytesMax - sizeof(std::uint32_t);
+  explicit ShortWord(Bytes word) : view_(word) {
+    if (word.size() < bytes_.size()) return;
+    word.copy(bytes_.data(), kKeptBytes);
+    save(&bytes_[kKeptBytes], static_cast<std::uint32_t>(block_hash(word)));
+    view_ = {bytes_.data(), bytes_.size()};
+  }
+  ShortWord(const ShortWord&) = delete;
+  ShortWord& operator=(const ShortWord&) = delete;
+  Bytes view() const { return view_; }
+
+ private:
+  std::array<char, Postings::kWordBytesMax> bytes_{};
+  Bytes view_;
+};
 
 struct PostingRun {
   Bytes word, hashes;
@@ -172,7 +193,7 @@ bool Postings::insert(const Posting& posting) {
   const std::size_t head = PostingRun::head_bytes(posting.word);
   if (row.bytes + kHashBytes + (place.run_size == 0 ? head : 0) > kBlockRoom) return split(block) && insert(posting);
   if (place.run_size == 0) {
-    std::array<char, UINT8_MAX + 2> bytes;
+    std::array<char, kWordBytesMax + 2> bytes{};
     bytes[0] = static_cast<char>(posting.word.size());
     posting.word.copy(&bytes[1], posting.word.size());
     splice(row, place.run, 0, {bytes.data(), head});
@@ -199,18 +220,22 @@ void Postings::erase(const Posting& posting) {
 
 void Postings::add(Bytes list, std::uint32_t hash) {
   Reader words(list);
-  for (ListedWord word; is_complete_ && next_word(words, &word);) is_complete_ = insert({word.key, hash});
+  for (ListedWord word; is_complete_ && next_word(words, &word);)
+    is_complete_ = insert({ShortWord(word.key).view(), hash});
 }
 
 void Postings::remove(Bytes list, std::uint32_t hash) {
   Reader words(list);
-  for (ListedWord word; next_word(words, &word);) erase({word.key, hash});
+  for (ListedWord word; next_word(words, &word);) erase({ShortWord(word.key).view(), hash});
 }
 
 // ---- finding
 
-std::optional<std::uint64_t> Postings::find(const SoughtWord& word, std::uint32_t from, std::size_t hashes_max,
+std::optional<std::uint64_t> Postings::find(const SoughtWord& sought, std::uint32_t from, std::size_t hashes_max,
                                             std::vector<std::uint32_t>* hashes) const {
+  const ShortWord whole(sought.key);
+  const SoughtWord word{sought.is_prefix ? sought.key.substr(0, ShortWord::kKeptBytes) : whole.view(),
+                        sought.is_prefix};
   const std::uint64_t until_units = work::meter.units + limits::kStepWorkMax / 3;
   SmallestHashes smallest(hashes_max, hashes);
   if (!is_complete_) return std::nullopt;

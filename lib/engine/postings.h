@@ -6,6 +6,8 @@
 //
 //   u8 length · the word · u8 count · so many u32 hashes
 //
+// Of a long word, a run has only the beginning and a hash. So a search may find rows that lack its word.
+//
 // Memory: about 6 bytes a posting, and the word once in each block. Adding or removing one takes about 0.4 us.
 #pragma once
 #include <map>
@@ -21,7 +23,11 @@ namespace ndb::store {
 class Postings {
  public:
   static constexpr std::uint32_t kBlockBytes = 1024;
+  static constexpr std::size_t kWordBytesMax = 24;  // in a run
   static constexpr std::uint64_t kListUnits = 128;  // of work (base/work.h), to add a full list
+
+  // That the postings of a list take, if no other list has its words and the blocks are half full.
+  static constexpr std::size_t bytes_max(std::size_t list_bytes) { return 3 * list_bytes; }
 
   explicit Postings(Slab& slab) : slab_(slab) {}
   ~Postings();
@@ -34,7 +40,7 @@ class Postings {
 
   // Gives the smallest hashes of the word from `from` on, ascending and at most so many. Returns the hash up to which
   // that covers all. Nothing: too many words have the prefix, or a block has found no memory. REQUIRES: hashes_max > 0
-  std::optional<std::uint64_t> find(const SoughtWord& word, std::uint32_t from, std::size_t hashes_max,
+  std::optional<std::uint64_t> find(const SoughtWord& sought, std::uint32_t from, std::size_t hashes_max,
                                     std::vector<std::uint32_t>* hashes) const;
 
   // *place: empty at first. False: the last block is reached.

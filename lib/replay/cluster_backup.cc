@@ -4,6 +4,7 @@
 #include <forward_list>
 
 #include "base/text.h"
+#include "meta/compressed_columns.h"
 #include "meta/declared.h"
 #include "store/spilled_row.h"
 #include "store/text.h"
@@ -387,8 +388,11 @@ Failure ClusterBackup::restore_definitions() {
   if (!options_.data || (!options_.dry_run && surely_fits(definitions))) return create_tables(definitions);
   for (auto& [id, r] : restored_) {
     const meta::Table& t = definitions[id];
-    if (Failure f = reader_.each_row_once(id, RowMeter(t, t, &r))) return f;
-    if (reader_.tables().contains(t.side)) reader_.each_row(t.side, RowMeter(meta::side_table(t), t, &r));
+    meta::Table side = meta::side_table(t);
+    mark_compressed_parts(t, &side);
+    RowMeter rows(t, &r), parts(side, &r);
+    if (Failure f = reader_.each_row_once(id, std::bind_front(&RowMeter::add, &rows))) return f;
+    if (reader_.tables().contains(t.side)) reader_.each_row(t.side, std::bind_front(&RowMeter::add, &parts));
   }
   return create_tables(definitions);
 }

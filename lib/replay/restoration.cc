@@ -133,6 +133,7 @@ Failure Restoration::check_memory(const std::map<std::uint32_t, meta::Table>& de
     const Restored& r = restored_[id];
     const std::uint64_t in_memory = wants_disk(t) ? r.rows * kRemnantBytes : r.bytes - r.saved_bytes;
     (t.fully_replicated ? replicated : shared) += in_memory + r.rows * bytes_beside_image(t);
+    shared += r.word_bytes;
   }
   for (auto& [id, r] : restored_) {
     images += r.bytes;

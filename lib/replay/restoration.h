@@ -71,6 +71,7 @@ struct Restored {  // a table
   std::uint64_t rows = 0, written = 0, there = 0, rejected = 0;
   std::uint64_t bytes = 0;        // of its rows; known if they were measured beforehand
   std::uint64_t saved_bytes = 0;  // of those, by packing them (store/row_packer.h)
+  std::uint64_t word_bytes = 0;   // of its full-text indexes, at least
   bool created = false, verified = false;
   meta::Provenance provenance;
   std::vector<std::uint64_t> checksums;  // of each row that was sent

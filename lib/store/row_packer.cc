@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "base/work.h"
-#include "meta/field_notes.h"
-#include "meta/server_image.h"
+#include "meta/compressed_columns.h"
+#include "store/long_value.h"
 
 namespace ndb::store {
 namespace {
@@ -36,7 +36,8 @@ bool append_frame(Bytes value, Writer& to) {
 }
 
 void append_value(Bytes value, bool compresses, Writer& to) {
-  if (compresses && value.size() >= RowPacker::kCompressedMin && append_frame(value, to)) return;
+  const bool is_long_enough = compresses && value.size() >= RowPacker::kCompressedMin;
+  if (is_long_enough && !value.starts_with(kReferenceMark) && append_frame(value, to)) return;
   to.bytes16(value);
 }
 
@@ -57,14 +58,9 @@ std::optional<std::size_t> take_value(Reader& in, bool is_left_out, std::span<ch
 
 }  // namespace
 
-ColumnSet compressed_columns(const meta::Table& t, const meta::Table& owner) {
-  const bool holds_parts = t.purpose == meta::Purpose::side;
+ColumnSet columns_to_compress(const meta::Table& t, const meta::Table& owner) {
   ColumnSet columns;
-  for (const schema::FieldNote& note : schema::decode_notes(schema::stored_field_notes(owner))) {
-    if (!note.has(schema::FieldNote::kCompressed)) continue;
-    const int number = holds_parts ? static_cast<int>(t.columns.size()) - 1 : t.column(note.name);
-    if (number >= 0) columns.set(static_cast<std::size_t>(number));
-  }
+  for (const std::uint16_t column : meta::compressed_columns(t, owner)) columns.set(column);
   for (const std::uint16_t column : t.primary_key) columns.reset(column);
   for (const meta::OrderedIndex& index : t.ordered) {
     for (const meta::OrderedIndex::Part& part : index.parts) columns.reset(part.column);

@@ -18,9 +18,8 @@ namespace ndb::store {
 
 using ColumnSet = std::bitset<limits::kColumnsMax>;
 
-// The columns of `t` that MariaDB has defined as COMPRESSED, unless a key or an index needs them. `owner` is `t`, or the
-// table whose copy or side table it is.
-ColumnSet compressed_columns(const meta::Table& t, const meta::Table& owner);
+// Those of meta::compressed_columns() that no key and no index needs.
+ColumnSet columns_to_compress(const meta::Table& t, const meta::Table& owner);
 
 class RowPacker {
  public:

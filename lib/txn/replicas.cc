@@ -23,10 +23,9 @@ store::Placement placement_of(const meta::Table& table) {
 store::RowPacker packer_of(const meta::Table& table, const store::RowShape& shape, const Context& context) {
   using Packs = store::RowPacker::Packs;
   if (context.catalog->feature_level < store::kLevelWithPackedRows) return {shape, Packs::none};
-  const bool repeats_owner = table.purpose == meta::Purpose::side || table.purpose == meta::Purpose::copy;
-  const meta::Table* owner = repeats_owner ? context.catalog->table(table.owner) : &table;
+  const meta::Table* owner = table.purpose == meta::Purpose::copy ? context.catalog->table(table.owner) : nullptr;
   const Packs packs = context.slice_rows < limits::kSliceRowsMin ? Packs::half : Packs::worthwhile;
-  return {shape, packs, owner != nullptr ? store::compressed_columns(table, *owner) : store::ColumnSet()};
+  return {shape, packs, store::columns_to_compress(table, owner != nullptr ? *owner : table)};
 }
 }  // namespace
 

@@ -4,6 +4,7 @@
 
 #include "definition.h"
 #include "field_codec.h"
+#include "meta/compressed_columns.h"
 #include "meta/declared.h"
 #include "os/files.h"
 #include "meta/field_notes.h"
@@ -133,7 +134,10 @@ Result<std::string> stored_image(const meta::Table& definition, TABLE& form, con
   if (w.size() > limits::kMetaTextBytesMax) return unsupported("a definition of this size");
   Writer notes;
   schema::append_field_notes(notes, notes_of_fields(form));
-  if (w.size() + notes.size() <= limits::kMetaTextBytesMax / 2) w.raw(notes.view());  // later entries need room, too
+  const bool has_room = w.size() + notes.size() <= limits::kMetaTextBytesMax / 2;  // later entries need some, too
+  if (!has_room && before != nullptr && has_compressed_columns(*before))
+    return unsupported("a definition of this size with COMPRESSED columns");
+  if (has_room) w.raw(notes.view());
   const std::size_t own_bytes = w.size();
   if (const auto old = before != nullptr ? schema::current_image_entry(*before) : std::nullopt) schema::append(w, *old);
   meta::Table holder;

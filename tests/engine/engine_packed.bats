@@ -72,3 +72,16 @@ END
   ndb-restore "$DIR/backups" --include-databases="$DB"
   holds
 }
+
+@test "rows stay compressed when their column is dropped, and their definition cannot be dropped" {
+  on 1 "CREATE TABLE t (id INT PRIMARY KEY, k INT, doc TEXT COMPRESSED, other LONGTEXT);
+        INSERT INTO t SELECT seq, seq, repeat(md5(seq), 800), if(seq < 9, repeat(md5(seq), 3000), NULL) FROM seq_1_to_200"
+  run ndb-sql -e "ALTER TABLE $DB.t DROP SERVER DEFINITION"
+  [[ $status -ne 0 && $output == *'first remove COMPRESSED'* ]]
+  on 1 'ALTER TABLE t DROP doc, ALGORITHM = INSTANT; UPDATE t SET k = k + 1'
+  (($(bytes_of t) < 300000))
+  on 1 'OPTIMIZE TABLE t'
+  ndb-mgm rolling-restart
+  (($(bytes_of t) < 300000))
+  gives 1 'SELECT sum(k - id), sum(length(other)) FROM t' '200 768000'
+}

@@ -6,6 +6,7 @@
 #include "meta/apply/apply_lots.h"
 #include "meta/apply/apply_rules.h"
 #include "meta/automatic_directories.h"
+#include "meta/compressed_columns.h"
 #include "meta/directory_table.h"
 #include "meta/keys.h"
 #include "meta/old_levels.h"
@@ -178,6 +179,7 @@ Failure add_side(Change& change, Table* t) {
       std::ranges::any_of(t->columns, [](const Column& c) { return is_long(c.type) || c.auto_increment; });
   if (t->side != 0 || !needed || change.c.feature_level < kLevelWithRules) return {};
   Table side = side_table(*t);
+  if (change.c.feature_level >= kLevelWithCompressedParts) mark_compressed_parts(*t, &side);
   const Table* namesake = change.c.feature_level >= kLevelWithIndexNamedSide ? change.c.table(side.name) : nullptr;
   if (namesake != nullptr && namesake->purpose == Purpose::unique_index) {
     Table index = *namesake;

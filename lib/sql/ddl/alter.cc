@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "meta/compressed_columns.h"
 #include "meta/declared.h"
 #include "meta/origin.h"
 #include "schema/instant.h"
@@ -245,6 +246,9 @@ Failure AlterParser::add_columns(TokenReader& w) {
 
 Failure AlterParser::drop(TokenReader& w) {
   if (w.take({"SERVER", "DEFINITION"})) {
+    if (has_compressed_columns(t_))
+      return cannot("the rows of table '" + t_.name +
+                    "' would grow; first remove COMPRESSED from its columns in MariaDB");
     const schema::IndexComments comments = schema::index_comments(t_);
     t_.server_image.clear();
     schema::store_index_comments(comments, &t_.server_image);

@@ -444,6 +444,10 @@ inline bool Operations::reserve(Branch& branch, const Touched& t, Bytes stored, 
     if (!has_room(branch, stored)) return false;
     promise(branch, sizeof(store::Row) + stored.size(), sizeof(store::Row) + stored.size());
   }
+  if (branch.replica->table.holds_word_lists) [[unlikely]] {
+    if (!has_room(branch, image)) return false;
+    promise(branch, store::Postings::bytes_max(image.size()), store::Postings::bytes_max(image.size()));
+  }
   if (const std::size_t entries = moving_entries(*branch.replica, t, image); entries != 0) {
     if (!replicas_.room_for_indexes()) return false;
     const std::size_t bytes = entries * bytes_of_moving_entry(branch);
