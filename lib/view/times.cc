@@ -31,6 +31,21 @@ std::optional<Moment> parse_since_1970(std::string_view text, double per_second)
   return Moment(chrono::floor<chrono::milliseconds>(chrono::round<chrono::microseconds>(since)));
 }
 
+// libstdc++ checks the ranges of minutes and seconds only for %M, and for %S without a fraction.
+std::optional<chrono::milliseconds> parse_time_of_day(std::string_view text) {
+  chrono::seconds whole{};
+  const std::size_t point = text.find('.');
+  if (point == text.npos) {
+    const auto fits = [&](const char* format) { return parse_whole(text, format, &whole); };
+    return std::ranges::any_of(std::array{"%H:%M:%S", "%H:%M", "%H"}, fits) ? std::optional(whole) : std::nullopt;
+  }
+  std::string fraction(text.substr(point + 1));
+  if (fraction.empty() || fraction.find_first_not_of("0123456789") != text.npos) return {};
+  if (!parse_whole(text.substr(0, point), "%H:%M:%S", &whole)) return {};
+  fraction.resize(3, '0');
+  return whole + chrono::milliseconds(std::stoi(fraction));
+}
+
 std::optional<Moment> parse_date_and_time(std::string_view text) {
   const std::size_t end_of_date = text.find_first_of("t \t");
   chrono::year_month_day date{};
@@ -39,10 +54,9 @@ std::optional<Moment> parse_date_and_time(std::string_view text) {
   // The zone is cut off first, because %z would take any number for an offset, even without a sign.
   const std::size_t zone = std::min(text.find_first_of("+-zug"), text.size());
   const auto offset = zone == text.size() ? 0 : parse_utc_offset(text.substr(zone));
-  chrono::nanoseconds time{};
-  const auto fits = [&](const char* format) { return parse_whole(trim(text.substr(0, zone)), format, &time); };
-  if (!offset || !std::ranges::any_of(std::array{"%T", "%R", "%H"}, fits)) return {};
-  return chrono::sys_days(date) + chrono::floor<chrono::milliseconds>(time) - chrono::seconds(*offset);
+  const auto time = parse_time_of_day(trim(text.substr(0, zone)));
+  if (!offset || !time) return {};
+  return chrono::sys_days(date) + *time - chrono::seconds(*offset);
 }
 
 std::optional<Moment> parse_moment(std::string_view text) {
