@@ -34,7 +34,7 @@ Channel::Channel(Server& replica, Server& primary, const std::string& database)
     : replica_(replica),
       primary_(primary),
       database_(database),
-      name_("migrate_" + lowered(database)),
+      name_("migrate_" + database),
       tables_(pattern_of_tables(database)) {}
 
 // All connections of a server share one GTID position, so there may be no other.

@@ -17,10 +17,13 @@ using connector::quote_name;
 constexpr std::chrono::seconds kWatch{1};  // how long the log must show no write
 constexpr int kLockSeconds = 5;            // a killed run keeps its lock until the server notices
 
-bool has_database(Server& server, const std::string& database) {
-  return !server.session()
-              .rows("SELECT 1 FROM information_schema.schemata WHERE schema_name = " + literal(database))
-              .empty();
+// In any case of letters, which the cluster ignores.
+std::vector<std::string> databases_named(Server& server, const std::string& database) {
+  const std::string query = fmt::format(
+      "SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower({})", literal(database));
+  std::vector<std::string> names;
+  for (const connector::Row& row : server.session().rows(query)) names.push_back(row[0]);
+  return names;
 }
 
 bool runs_events(const Server& server) { return server.settings().at("event_scheduler") == "ON"; }
@@ -57,9 +60,10 @@ Sentences Move::obstacles_to(const std::vector<Step>& steps, Phase phase) {
 }
 
 Sentences Move::obstacles_to_copy(Phase phase) {
-  if (!has_database(source_, database_)) return {"the source has no database " + database_};
-  if (phase == Phase::none && has_database(target_, database_))
-    return {fmt::format("the target has a database {} already; drop it first", database_)};
+  if (!std::ranges::contains(databases_named(source_, database_), database_))
+    return {"the source has no database " + database_};
+  if (const auto taken = databases_named(target_, database_); phase == Phase::none && !taken.empty())
+    return {fmt::format("the target has a database {} already; drop it first", taken.front())};
 
   const LogPlace before = source_.log_end();
   const auto watch_end = std::chrono::steady_clock::now() + kWatch;

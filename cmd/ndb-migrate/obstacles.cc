@@ -19,13 +19,14 @@ bool lists(const std::string& list, std::string_view database) {
 // Each server is the primary at some time, and the replica at another.
 void check_server(const Settings& settings, std::string_view side, const std::string& database, Sentences* found) {
   const auto need = [&](const std::string& name, std::string_view value) {
-    if (has_value(settings, name, value)) return;
+    if (!settings.contains(name) || has_value(settings, name, value)) return;
     found->push_back(fmt::format("the {} needs {} = {}", side, name, value.empty() ? "''" : value));
   };
   need("log_bin", "ON");
   need("log_bin_trust_function_creators", "ON");
   need("slave_skip_errors", "OFF");
-  for (const char* filter : {"do_table", "ignore_db", "ignore_table", "wild_ignore_table"})
+  need("slave_run_triggers_for_rbr", "NO");
+  for (const char* filter : {"do_table", "ignore_db", "ignore_table", "rewrite_db", "wild_ignore_table"})
     need(std::string("replicate_") + filter, "");
   if (is_cluster(settings)) {
     need("ndb_log_bin", "ON");

@@ -133,6 +133,7 @@ END
   migrate start old sql1
   stop_writers
   refuses 'add --abandon' migrate finish old sql1
+  DB=${DB^^} refuses 'a replica already' migrate switch old sql1
 
   dies stop_events switching switch
   run migrate status old sql1
@@ -185,9 +186,10 @@ END
     is_untouched old sql1
   done
 
-  at sql2 -e "CREATE DATABASE $DB; CREATE TABLE $DB.precious (n INT)"
+  at sql2 -e "CREATE DATABASE ${DB^^}; CREATE TABLE ${DB^^}.precious (n INT)"
   refuses 'drop it first' migrate start old sql1
-  at sql1 "$DB" -e 'SELECT * FROM precious'
+  DB=${DB,,} refuses 'has no database' migrate start sql1 new
+  at sql1 "${DB^^}" -e 'SELECT * FROM precious'
 }
 
 @test "a MyISAM table moves only if nobody writes to it, before or during the copy" {
@@ -259,7 +261,7 @@ notices_late_write() {
 }
 
 @test "status reports a replica that has stopped or lost its filters, start repairs it, and the printed lines outlast a restart" {
-  DB=with_underscore
+  DB=With_underscore
   at sql1 -e "CREATE DATABASE $DB; CREATE TABLE $DB.t (n INT AUTO_INCREMENT PRIMARY KEY)"
   reports() {
     run migrate status sql1 new
