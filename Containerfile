@@ -1,6 +1,6 @@
 # The programs and MariaDB with its engine; docs/CONTAINERS.md says how to use the image.
 ARG BASE=debian:bookworm-slim
-ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
+ARG MICROMAMBA=mambaorg/micromamba:2
 
 FROM $MICROMAMBA AS micromamba
 
