@@ -40,7 +40,7 @@ logs_are_equal() { cmp <(changes_in 1) <(changes_in 2); }
 seed() {
   on 3 "STOP SLAVE; DROP DATABASE IF EXISTS $DB" --database=mysql
   mariadb-dump --no-defaults --socket="$(socket_of "$1")" --master-data --gtid "${@:2}" --databases "$DB" >"$DIR/dump.sql" || return
-  eval "$(sed -n '/^without_engine() {/,/^}/p' "$BATS_TEST_DIRNAME/../../docs/BINLOG.md")"
+  eval "$(sed -n '/^without_engine() {/,/^}/p' "$BATS_TEST_DIRNAME/../../docs/MIGRATION.md")"
   without_engine <"$DIR/dump.sql" >"$DIR/plain.sql"
   mv "$DIR/plain.sql" "$DIR/dump.sql"
   DB='' on 3 "source $DIR/dump.sql"
