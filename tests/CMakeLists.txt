@@ -151,6 +151,8 @@ if(NDB_FUZZ)
     target_link_options(${n} PRIVATE -fsanitize=fuzzer)
     target_link_libraries(${n} PRIVATE ndb_binlog ndb_connector ndb_objects ndb_replay ndb_sql ndb_node ndb_mgmt)
   endforeach()
+  target_sources(fuzz_dump_text PRIVATE ../cmd/ndb-migrate/dump_text.cc ../cmd/ndb-migrate/obstacles.cc)
+  target_include_directories(fuzz_dump_text PRIVATE ../cmd)
 endif()
 
 # For LD_PRELOAD in tests/process: a system whose disk and clock fail.

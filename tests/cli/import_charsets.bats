@@ -20,8 +20,9 @@ declare -gA DIFFERENT=([armscii8]='a1-a2 ad fe-ff' [cp866]=fc-fd [dec8]=a0 [euck
 
 # refuses CHARSET CODE
 refuses() {
-  through_mariadb --raw -e "SELECT CONCAT('refused\t1\t', x'$2')" >"$DIR/refused.txt"
+  { printf 'refused\t1\t' && basenc --base16 --decode <<<"${2^^}" && echo; } >"$DIR/refused.txt"
   run ndb-import --table=d.t --columns=name,id,s --dialect=mysql --encoding="$1" "$DIR/refused.txt"
+  echo "$1 $2: $status $output"
   [[ $status -ne 0 && $output == *'line 1 '*--encoding* ]]
 }
 

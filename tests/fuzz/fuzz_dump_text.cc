@@ -2,11 +2,9 @@
 #include <cstdint>
 #include <ranges>
 
-// NOLINTBEGIN(bugprone-suspicious-include): a tool is no library
-#include "../../cmd/ndb-migrate/dump_text.cc"
-#include "../../cmd/ndb-migrate/obstacles.cc"
-// NOLINTEND(bugprone-suspicious-include)
 #include "base/check.h"
+#include "ndb-migrate/dump_text.h"
+#include "ndb-migrate/obstacles.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace ndb::migrate;

@@ -26,7 +26,8 @@ TEST_CASE("running out of memory inside fmt gives the usual message") {
       const rlimit limit{.rlim_cur = 1U << 30, .rlim_max = 1U << 30};
       ::setrlimit(RLIMIT_AS, &limit);
       (void)fmt::format("{:2000000000}", "");
-    }).join();
+    })
+        .join();
     ::_exit(0);
   }
   ::close(ends[1]);
