@@ -6,7 +6,7 @@
 //   chunk   u32 bytes in all · u32 crc32c of all that follows · u32 number, from 0 · u8 kind · u8[3] 0, then its body
 //   records the rest of a large state, as records (record.h)
 //   rows    for each row: u64 sequence · u16 bytes · image
-//   cold    in place of `rows`, for a fragment with remnants or packed rows: the same, with a ColdRows::Entry for the image
+//   cold    for a fragment with remnants or packed rows: as `rows`, with a ColdRows::Entry for the image
 //   copies  u32 table · u16 fragment · u16 0, then as `rows`: rows that have come to a fragment since its `fragment`
 //           chunk, and that the redo log lacks. It may stand anywhere behind that chunk
 //

@@ -14,7 +14,7 @@ bool has_compressed_columns(const Table& t);  // that MariaDB has defined as COM
 // A side table that is made for such a table compresses its parts for as long as it exists.
 void mark_compressed_parts(const Table& owner, Table* side);
 
-// Those that MariaDB has defined so, and the dropped ones, which it may have. `owner` is `t`, or the table whose copy it is.
+// The COMPRESSED ones, and the dropped ones, which may have been. `owner` is `t`, or the table whose copy it is.
 std::vector<std::uint16_t> compressed_columns(const Table& t, const Table& owner);
 
 }  // namespace ndb::meta

@@ -133,7 +133,7 @@ END
 }
 
 @test "run passes arguments, input and output, exits like its command, and leaves nothing" {
-  run ndb-sandbox run --nodes=1 -- sh -c 'ndb-sandbox add >/dev/null && ndb-sql "$@"; exit 42' sh --format=csv <<<'SELECT 6 * 7 AS answer'
+  run --separate-stderr ndb-sandbox run --nodes=1 -- sh -c 'ndb-sandbox add >/dev/null && ndb-sql "$@"; exit 42' sh --format=csv <<<'SELECT 6 * 7 AS answer'
   [ "$status" -eq 42 ]
   [ "$(tr -d '\r' <<<"$output")" = $'answer\n42' ]
   nothing_left

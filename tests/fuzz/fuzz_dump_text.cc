@@ -1,4 +1,4 @@
-// Any text as a dump, and as a report of ndb-size, for ndb-migrate: no crash, no invented bytes, and rows stay as they are.
+// Any text as a dump, and as a report of ndb-size: ndb-migrate invents no bytes, and leaves rows as they are.
 #include <cstdint>
 #include <ranges>
 
