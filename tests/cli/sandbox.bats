@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # ndb-sandbox, with the real servers.
+bats_require_minimum_version 1.5.0
 load cluster
 
 setup() {
