@@ -54,11 +54,12 @@ migrate() { ndb-migrate "$1" --source="$DIR/$2.cnf" --target="$DIR/$3.cnf" "${@:
 verify() { ndb-compare --source="$DIR/$1.cnf" --target="$DIR/$2.cnf" --timeout=600 "$DB"; }
 phase_is() { [ "$(migrate status "$2" "$3" --format=json | jq -r .phase)" = "$1" ]; }
 
-# write_to SERVER DATABASE FUNCTION: the function gets a number, and prints statements. They must not fail.
+# write_to SERVER DATABASE FUNCTION [ROUNDS]: the function gets a number, and prints statements. They must not fail. Limit the
+# rounds where a replica has to catch up, because on a slow machine it would fall ever further behind.
 write_to() {
   rm -f "$DIR/stop-writing"
   {
-    for ((n = 0; n < 200000; n++)); do
+    for ((n = 0; n < ${4:-200000}; n++)); do
       [ ! -e "$DIR/stop-writing" ] || break
       "$3" "$n"
       sleep 0.01

@@ -28,7 +28,7 @@ teardown() {
 
 # move FROM TO WORK: copies, verifies and switches under writers, and verifies the way back under writers, too.
 move() {
-  write_to "$1" "$DB" "$3"
+  write_to "$1" "$DB" "$3" 400
   migrate start "$1" "$2"
   verify "$1" "$2"
   stop_writers
@@ -37,7 +37,7 @@ move() {
 }
 switch() {
   migrate switch "$1" "$2"
-  write_to "${2/sql1/sql2}" "$DB" "$3"
+  write_to "${2/sql1/sql2}" "$DB" "$3" 400
   verify "$2" "$1"
   stop_writers
 }
@@ -92,7 +92,7 @@ END
   is_untouched old sql1
   as_app() { at "$1" --user=app --password="it's" my_shop -e 'CALL sell(1); SELECT count(*) >= 0 FROM best'; }
 
-  write_to old blog blog_work
+  write_to old blog blog_work 300
   move old sql1 shop_work
   [ "$(at sql2 -e "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema IN ('my_shop', 'blog')
                    AND engine IS NOT NULL")" = ndbcluster ]
@@ -107,7 +107,7 @@ END
   migrate finish old sql1
 
   at sql2 -e 'CREATE DATABASE wiki; CREATE TABLE wiki.posts (n INT)'
-  write_to sql2 wiki blog_work
+  write_to sql2 wiki blog_work 300
   move sql1 new shop_work
   [ "$(at new -e "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema IN ('my_shop', 'wiki')
                   AND engine IS NOT NULL")" = InnoDB ]
@@ -124,7 +124,7 @@ END
     [ "$status" = 137 ] || { echo "$1: $status: $output" && false; }
     phase_is "$2" old sql1
   }
-  write_to old "$DB" small_work
+  write_to old "$DB" small_work 1000
   for step in claim_target reserve_source release_source copy; do dies $step copying start; done
   refuses 'other direction' migrate start sql1 old
   refuses "run 'start' first" migrate switch old sql1

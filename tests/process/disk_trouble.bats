@@ -349,6 +349,7 @@ freeze_both() { kill -STOP "$(cat "$DIR/node1.started")" "$(cat "$DIR/node2.star
     checkpoint=$(ls "$DIR"/ndb_1_fs/w0/checkpoint.???? 2>/dev/null | tail -1)
     [ -z "$checkpoint" ] || break
   done
+  ndb-sql --durable -e "UPDATE t SET n = n + 1 WHERE id <= 100" # the epochs of the checkpoint are now durable, too
   kill_all node1
   flip "$checkpoint" $(($(stat -c %s "$checkpoint") / 2))
   start_node 1
