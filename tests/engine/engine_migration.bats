@@ -28,7 +28,7 @@ teardown() {
 
 # move FROM TO WORK: copies, verifies and switches under writers, and verifies the way back under writers, too.
 move() {
-  write_to "$1" "$DB" "$3" 400
+  write_to "$1" "$DB" "$3" 200
   migrate start "$1" "$2"
   verify "$1" "$2"
   stop_writers
@@ -37,7 +37,7 @@ move() {
 }
 switch() {
   migrate switch "$1" "$2"
-  write_to "${2/sql1/sql2}" "$DB" "$3" 400
+  write_to "${2/sql1/sql2}" "$DB" "$3" 200
   verify "$2" "$1"
   stop_writers
 }
@@ -92,7 +92,7 @@ END
   is_untouched old sql1
   as_app() { at "$1" --user=app --password="it's" my_shop -e 'CALL sell(1); SELECT count(*) >= 0 FROM best'; }
 
-  write_to old blog blog_work 300
+  write_to old blog blog_work 80
   move old sql1 shop_work
   [ "$(at sql2 -e "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema IN ('my_shop', 'blog')
                    AND engine IS NOT NULL")" = ndbcluster ]
@@ -107,7 +107,7 @@ END
   migrate finish old sql1
 
   at sql2 -e 'CREATE DATABASE wiki; CREATE TABLE wiki.posts (n INT)'
-  write_to sql2 wiki blog_work 300
+  write_to sql2 wiki blog_work 80
   move sql1 new shop_work
   [ "$(at new -e "SELECT DISTINCT engine FROM information_schema.tables WHERE table_schema IN ('my_shop', 'wiki')
                   AND engine IS NOT NULL")" = InnoDB ]

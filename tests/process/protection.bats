@@ -317,7 +317,9 @@ END
   printf '[store]\ntype = alias\nremote = %s\n' "$REMOTE" >"$RCLONE_CONFIG"
   REMOTE=store:ndb
   NDB_BACKUP_PASSPHRASE=secret archive start --lag=1 --encrypt
-  ends_with 1 'cannot verify the archive' backup run
+  ndb-mgm backup start --wait
+  uploaded_second # only then is there a segment to verify behind that backup
+  ends_with 1 'cannot verify the archive' backup run 1
   NDB_BACKUP_PASSPHRASE=secret backup run
   ndb-sql -e 'DELETE FROM t WHERE id > 900'
   archive stop
