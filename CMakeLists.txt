@@ -19,14 +19,12 @@ find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
 # libraries (-fPIC), so that both can use the result.
 set(CMAKE_CXX_COMPILE_OPTIONS_PIE ${CMAKE_CXX_COMPILE_OPTIONS_PIC})
 file(CONFIGURE OUTPUT empty.cc CONTENT "")
-foreach(level full light none)
+foreach(level full light)
   add_library(headers_${level} OBJECT ${CMAKE_BINARY_DIR}/empty.cc)
   target_precompile_headers(headers_${level} PRIVATE <algorithm> <array> <charconv> <chrono> <cmath> <deque> <functional> <map> <memory>
                             <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
 endforeach()
 target_compile_options(headers_light PRIVATE $<$<CONFIG:Release>:-Og>)
-target_compile_options(headers_none PRIVATE -O0 -U_FORTIFY_SOURCE)
-target_precompile_headers(headers_none PRIVATE <CLI/CLI.hpp>)
 
 # Sources that are compiled together may not use one name for two things, even if it is local to each.
 function(ndb_compile_together)
@@ -35,37 +33,11 @@ function(ndb_compile_together)
   endif()
 endfunction()
 
-# Code through which no row passes compiles in half the time with few optimisations.
+# Code through which no row passes compiles in less than half the time with few optimisations.
 function(ndb_optimise_lightly)
   foreach(target IN LISTS ARGN)
     target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
     set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM headers_light)
-  endforeach()
-endfunction()
-
-# Of several copies of an inline function or a template, the linker takes the first for the whole program. Those of code that is
-# not fully optimised are therefore private to it.
-function(ndb_keep_copies_private)
-  if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    set_property(TARGET ${ARGN} PROPERTY CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/cmake/private-copies ${CMAKE_CXX_COMPILER_LAUNCHER})
-    set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
-  endif()
-endfunction()
-
-# Gives a target its sources. Those that read the command line are not optimised: that is done once, and the library for it takes
-# ten seconds to optimise in each file.
-function(ndb_add_sources target)
-  foreach(source IN LISTS ARGN)
-    file(STRINGS ${source} found REGEX "#include <CLI/CLI.hpp>" LIMIT_COUNT 1)
-    if(found)
-      add_library(${target}_options OBJECT ${source})
-      target_include_directories(${target}_options PRIVATE lib cmd)
-      target_compile_options(${target}_options PRIVATE -O0 -U_FORTIFY_SOURCE)
-      target_precompile_headers(${target}_options REUSE_FROM headers_none)
-      ndb_keep_copies_private(${target}_options)
-      set(source $<TARGET_OBJECTS:${target}_options>)
-    endif()
-    target_sources(${target} PRIVATE ${source})
   endforeach()
 endfunction()
 
@@ -78,8 +50,7 @@ function(ndb_library name)
   list(SORT sources)
   list(TRANSFORM sources REPLACE "^[^|]+[|]" "")
   if(sources)
-    add_library(ndb_${name} STATIC)
-    ndb_add_sources(ndb_${name} ${sources})
+    add_library(ndb_${name} STATIC ${sources})
     target_include_directories(ndb_${name} PUBLIC lib)
     target_link_libraries(ndb_${name} PUBLIC ${sees})
     ndb_compile_together(ndb_${name})
@@ -95,19 +66,20 @@ file(STRINGS lib/LAYERS layers REGEX "^[a-z]+:")
 foreach(layer IN LISTS layers)
   string(REGEX MATCHALL "[a-z]+" words ${layer})
   ndb_library(${words})
+  list(GET words 0 name)
+  list(PREPEND from_the_top ndb_${name})
 endforeach()
-# The files through which a write by key passes are compiled as one, so that they inline each other.
+# The folders through which a write by key passes are compiled as one file, so that their functions inline each other.
 if(NDB_UNITY)
-  file(GLOB_RECURSE txn_sources lib/txn/*.cc)
-  set_source_files_properties(${txn_sources} PROPERTIES UNITY_GROUP rest)
-  list(FILTER txn_sources INCLUDE REGEX
-       "/(client|context|coordinator|lock_table|operation|outcomes|participant|persistence|record_|redo_|replicas|replication|worker)[a-z_]*\\.cc$")
-  set_source_files_properties(${txn_sources} PROPERTIES UNITY_GROUP path)
+  file(GLOB_RECURSE all_of_txn lib/txn/*.cc)
+  file(GLOB write_path lib/txn/*.cc lib/txn/commit/*.cc lib/txn/locks/*.cc lib/txn/redo/*.cc lib/txn/replication/*.cc)
+  set_source_files_properties(${all_of_txn} PROPERTIES UNITY_GROUP rest)
+  set_source_files_properties(${write_path} PROPERTIES UNITY_GROUP path)
   set_target_properties(ndb_txn PROPERTIES UNITY_BUILD_MODE GROUP)
 endif()
-set(without_rows ndb_config ndb_connector ndb_info ndb_log ndb_mgmt ndb_objects ndb_sandbox ndb_servers ndb_view)
+set_source_files_properties(lib/cli/command_line.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # CLI11 stays out of other files
+set(without_rows ndb_cli ndb_compat ndb_config ndb_connector ndb_info ndb_log ndb_mgmt ndb_objects ndb_sandbox ndb_servers ndb_view)
 ndb_optimise_lightly(${without_rows})
-ndb_keep_copies_private(${without_rows})
 target_link_libraries(ndb_base PUBLIC fmt xxhash OpenSSL::Crypto)
 target_link_libraries(ndb_client PUBLIC SQLite3::SQLite3)
 target_link_libraries(ndb_connector PUBLIC mariadb)
@@ -120,6 +92,7 @@ target_link_libraries(ndb_os PUBLIC OpenSSL::SSL SQLite3::SQLite3 Threads::Threa
 target_link_libraries(ndb_sql PUBLIC SQLite3::SQLite3)
 target_link_libraries(ndb_store PUBLIC zstd)
 
+include(cmake/link-order.cmake)
 include(GNUInstallDirs)
 add_custom_target(tools)  # the programs without the tests
 
@@ -142,33 +115,27 @@ file(GLOB tools RELATIVE ${CMAKE_SOURCE_DIR}/cmd CONFIGURE_DEPENDS cmd/*)
 foreach(tool IN LISTS tools)
   file(GLOB sources CONFIGURE_DEPENDS cmd/${tool}/*.cc)
   if(sources)
-    add_executable(${tool})
-    ndb_add_sources(${tool} ${sources})
+    add_executable(${tool} ${sources})
     target_include_directories(${tool} PRIVATE lib cmd)
-    target_link_libraries(${tool} PRIVATE ndb_cli ${${tool}_needs})
+    ndb_link(${tool} ndb_cli ${${tool}_needs})
     ndb_compile_together(${tool})
     add_dependencies(tools ${tool})
     install(TARGETS ${tool} RUNTIME DESTINATION bin/${${tool}_folder})
   endif()
 endforeach()
 
-ndb_optimise_lightly(ndb-cert ndb-config ndb-converge ndb-mgm ndb-mgmd ndb-nodegroup ndb-reorg ndb-sandbox ndb-size)
-ndb_optimise_lightly(ndb-migrate)
-ndb_keep_copies_private(ndb-mgmd)  # the rows of a rebuild pass through its client
+ndb_optimise_lightly(ndb-cert ndb-compat ndb-config ndb-converge ndb-mgm ndb-migrate ndb-nodegroup ndb-reorg ndb-sandbox ndb-size)
 
-# ndb_sqlite.so, an extension for programs that use SQLite. It calls the SQLite of the program that loads it, so the
-# sources of lib/sql are compiled for it once more, with another header.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS lib/sql/*.cc)
-add_library(ndb_sqlite MODULE extension/ndb_sqlite.cc ${sources})
+# ndb_sqlite.so, an extension for programs that use SQLite.
+add_library(ndb_sqlite MODULE extension/ndb_sqlite.cc)
 set_target_properties(ndb_sqlite PROPERTIES PREFIX "")
-target_include_directories(ndb_sqlite BEFORE PRIVATE extension/include lib)
-target_link_libraries(ndb_sqlite PRIVATE ndb_cli ndb_handler ndb_objects ndb_schema)
+ndb_link(ndb_sqlite ndb_cli ndb_sql)
 target_link_options(ndb_sqlite PRIVATE -Wl,--as-needed -Wl,--exclude-libs,ALL -Wl,-z,defs)
 ndb_compile_together(ndb_sqlite)
 add_dependencies(tools ndb_sqlite)
 install(TARGETS ndb_sqlite LIBRARY DESTINATION lib)
 
-set(engine_libraries ndb_binlog ndb_sql ndb_objects ndb_servers ndb_admin ndb_compat)
+ndb_link_line(engine_libraries ndb_binlog ndb_sql ndb_objects ndb_servers ndb_admin ndb_compat)
 include(cmake/mariadb.cmake)
 
 if(NDB_TESTS)

@@ -3,8 +3,6 @@
 set(folder ${CMAKE_BINARY_DIR}/ndb-compat)
 file(MAKE_DIRECTORY ${folder})
 set_target_properties(ndb-compat PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${folder})
-ndb_optimise_lightly(ndb-compat ndb_compat)
-ndb_keep_copies_private(ndb_compat)
 
 function(ndb_link_names program)
   foreach(name IN LISTS ARGN)

@@ -2,11 +2,12 @@
 set(tree lib/ndb-tools/plugin-source)
 set(component COMPONENT plugin-source EXCLUDE_FROM_ALL)
 
-set(libraries "")
-foreach(library IN LISTS engine_libraries)
-  ndb_add_library(${library} libraries)
+ndb_in_link_order(libraries ${engine_libraries})
+set(place 10)  # the names keep that order
+foreach(library IN LISTS libraries)
+  install(FILES $<TARGET_FILE:${library}> DESTINATION ${tree}/lib RENAME ${place}-lib${library}.a ${component})
+  math(EXPR place "${place} + 1")
 endforeach()
-install(TARGETS ${libraries} ARCHIVE DESTINATION ${tree}/lib ${component})
 install(DIRECTORY lib DESTINATION ${tree} ${component} FILES_MATCHING PATTERN *.h PATTERN *.def PATTERN connector EXCLUDE)
 install(DIRECTORY mariadb DESTINATION ${tree} USE_SOURCE_PERMISSIONS ${component}
         PATTERN ndb-mariadb-build EXCLUDE PATTERN CMakeLists.txt EXCLUDE)

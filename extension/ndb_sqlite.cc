@@ -10,8 +10,6 @@
 // database.table and the effect of USE. BEGIN, COMMIT and ROLLBACK are those of the program. Values of types that
 // SQLite lacks (wide DECIMALs, dates, times, BIGINT UNSIGNED beyond 2^63) are texts that compare and sort as what they
 // mean.
-#include <sqlite3.h>
-
 #include <memory>
 #include <string>
 
@@ -26,9 +24,8 @@
 #include "sql/functions.h"
 #include "sql/info_tables.h"
 #include "sql/snapshots.h"
+#include "sql/sqlite.h"
 #include "sql/state.h"
-
-const sqlite3_api_routines* sqlite3_api = nullptr;
 
 namespace {
 
@@ -187,7 +184,7 @@ void end(void* extension) {
 
 extern "C" __attribute__((visibility("default"))) int sqlite3_extension_init(sqlite3* db, char** message,
                                                                              const sqlite3_api_routines* api) {
-  SQLITE_EXTENSION_INIT2(api);
+  sql::SqliteApi::use(api);
   if (sqlite3_libversion_number() < 3039000) {
     *message = sqlite3_mprintf("ndb_sqlite needs SQLite 3.39 or later");
     return SQLITE_ERROR;

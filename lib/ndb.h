@@ -1,4 +1,4 @@
-// The C++ API. docs/CPP.md introduces it; client/cluster.h describes tables, transactions and scans.
+// The C++ API. docs/CLIENTS.md introduces it; client/cluster.h describes tables, transactions and scans.
 #pragma once
 #include "admin/connect.h"
 #include "admin/schema.h"

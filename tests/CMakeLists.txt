@@ -81,13 +81,11 @@ foreach(folder IN LISTS unit_folders)
   elseif(folder STREQUAL "engine")
     target_link_libraries(unit_engine PRIVATE ndb_sim)  # for its data files
   endif()
-  if(folder MATCHES "^(config|log|mgmt)$")
-    target_compile_definitions(unit_${folder} PRIVATE NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # it reads examples and fixtures
-  endif()
   add_test(NAME unit_${folder} COMMAND unit_${folder} ${not_emulated})
   set_tests_properties(unit_${folder} PROPERTIES TIMEOUT 1800 PROCESSORS 3 LABELS quick)
   ndb_test_needs(unit_${folder} unit_${folder})
 endforeach()
+set_property(TARGET unit_config unit_log unit_mgmt APPEND PROPERTY COMPILE_DEFINITIONS NDB_PROJECT_DIR="${CMAKE_SOURCE_DIR}")  # for fixtures
 
 # What workloads, scenarios and counts of instructions have in common.
 set(shared_sources sim/backups.cc sim/cluster_run.cc sim/follower.cc sim/front_end.cc sim/keeper.cc sim/lock_owner.cc
@@ -101,7 +99,7 @@ ndb_compile_together(sim_runs)
 file(GLOB sim_sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS sim/*.cc)
 list(REMOVE_ITEM sim_sources ${shared_sources})
 add_executable(ndb-sim ${sim_sources})
-target_link_libraries(ndb-sim PRIVATE sim_runs)
+ndb_link(ndb-sim sim_runs)
 ndb_compile_together(ndb-sim)
 
 # tests/scenario/*.cc: stories in the simulated world.
@@ -118,7 +116,7 @@ ndb_background_test(scenarios_matrix_long env NDB_STORY_SEEDS=1-2 $<TARGET_FILE:
 
 # tests/count: the instructions of operations by key. The recorded counts are those of one build.
 add_executable(ndb-count count/main.cc)
-target_link_libraries(ndb-count PRIVATE sim_runs)
+ndb_link(ndb-count sim_runs)
 ndb_compile_together(ndb-count)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16"
    AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

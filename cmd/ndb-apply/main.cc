@@ -146,6 +146,8 @@ struct Apply final : cli::Command {
 int main(int argc, char** argv) {
   ndb::cli::report_lack_of_memory("ndb-apply");
   using namespace ndb;
-  static constexpr cli::Subcommand kTable[] = {{"", "", cli::make_command<apply::Apply>}};
+  static constexpr cli::Subcommand kTable[] = {
+      {"", "", cli::make_command<apply::Apply>,
+       "ndb-changes -c first -f --from=$(ndb-apply -c second --position) | ndb-apply -c second"}};
   return cli::tool_main("ndb-apply", "apply the output of ndb-changes to another cluster", kTable, argc, argv);
 }

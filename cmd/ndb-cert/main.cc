@@ -293,15 +293,17 @@ struct Rights final : cli::Command {
 };
 
 constexpr cli::Subcommand kTable[] = {
-    {"init", "create the certificate authority of a cluster", cli::make_command<Init>},
-    {"node", "issue certificates to servers", cli::make_command<Node>},
-    {"client", "issue a certificate to a person or a program", cli::make_command<Client>},
-    {"list", "list who has which role, and until when", cli::make_command<List>},
-    {"renew", "renew the certificates that expire soon", cli::make_command<Renew>},
-    {"refresh", "have the cluster renew the certificates of this host", make_refresh},
-    {"revoke", "revoke all certificates of one holder", cli::make_command<Revoke>},
-    {"password", "change the password of a server's encrypted files", cli::make_command<Password>},
-    {"rights", "list the right that each request needs", cli::make_command<Rights>},
+    {"init", "create the certificate authority of a cluster", cli::make_command<Init>, "ndb-cert init"},
+    {"node", "issue certificates to servers", cli::make_command<Node>, "ndb-cert node 1 --host=db1"},
+    {"client", "issue a certificate to a person or a program", cli::make_command<Client>,
+     "ndb-cert client shop --role=application --write='shop.*'"},
+    {"list", "list who has which role, and until when", cli::make_command<List>, "ndb-cert list"},
+    {"renew", "renew the certificates that expire soon", cli::make_command<Renew>, "ndb-cert renew --within=30"},
+    {"refresh", "have the cluster renew the certificates of this host", make_refresh, "ndb-cert refresh --now"},
+    {"revoke", "revoke all certificates of one holder", cli::make_command<Revoke>, "ndb-cert revoke shop"},
+    {"password", "change the password of a server's encrypted files", cli::make_command<Password>,
+     "ndb-cert password /var/lib/ndb/ndb_1_fs"},
+    {"rights", "list the right that each request needs", cli::make_command<Rights>, "ndb-cert rights"},
 };
 
 }  // namespace

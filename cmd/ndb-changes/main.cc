@@ -234,6 +234,7 @@ struct Changes final : cli::Command {
 
 int main(int argc, char** argv) {
   using namespace ndb;
-  static constexpr cli::Subcommand kTable[] = {{"", "", cli::make_command<changes::Changes>}};
+  static constexpr cli::Subcommand kTable[] = {
+      {"", "", cli::make_command<changes::Changes>, "ndb-changes --follow --from=now --table=shop.orders"}};
   return cli::tool_main("ndb-changes", "print the committed changes of a cluster", kTable, argc, argv);
 }

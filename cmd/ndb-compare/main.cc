@@ -1,14 +1,11 @@
 // ndb-compare: says whether databases are equal on two MariaDB servers. Read on in run.cc.
-#include <CLI/CLI.hpp>
-
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <set>
 
+#include "cli/command_line.h"
 #include "cli/exit.h"
-#include "cli/version.h"
-#include "cli/words.h"
 #include "program.h"
 
 namespace ndb::compare {
@@ -16,14 +13,11 @@ namespace {
 
 constexpr char kSummary[] =
     "Says whether databases have the same definitions, objects and rows on two MariaDB servers, of any engines.\n"
-    "If one server replicates from the other, both are compared at one position; the replica pauses briefly for that.\n"
+    "If one server replicates from the other, both are compared at one position; the replica pauses briefly for that.";
+constexpr char kStatuses[] =
     "Exit status: 0 equal, 1 different, 2 usage, 4 something could not be compared, 5 a server cannot be reached.";
 
-std::string check_count(const std::string& text) {
-  const bool has_only_digits = text.find_first_not_of("0123456789") == text.npos;
-  if (has_only_digits && !text.empty() && text.size() <= 9) return {};
-  return "'" + text + "' is no number from 0 to 999999999";
-}
+constexpr std::int64_t kCountMax = 999'999'999;
 
 std::string check_option_file(const std::string& path) {
   struct stat status {};
@@ -34,45 +28,30 @@ std::string check_option_file(const std::string& path) {
   return {};
 }
 
+void declare_option_file(cli::CommandLine& line, const char* name, std::string* path, const char* help) {
+  line.value(
+      name, [path](const std::string& given) { return check_option_file(*path = given); }, help, "FILE");
+}
+
 int parse_and_run(int argc, char** argv) {
   Options options;
-  std::set<std::string> databases;
-  std::string keys = std::to_string(options.keys_max);
-  std::string timeout_s = std::to_string(options.timeout.count());
+  std::vector<std::string> databases;
+  std::int64_t timeout_s = options.timeout.count();
   std::string format;
-  CLI::App app{kSummary, kTool};
-  app.set_help_flag("-h,--help", "print this help and exit");
-  app.set_version_flag("--version", kTool + (" " + std::string(cli::kToolVersion)), "print the version and exit");
-  app.add_option("DATABASE", databases, "what to compare")->required()->type_name("");
-  app.option_defaults()->take_last();
-  app.add_option("--source", options.source_file, "the option file for one server (default: those of mariadb)")
-      ->type_name("FILE")
-      ->check(check_option_file);
-  app.add_option("--target", options.target_file, "the same for the other server")
-      ->type_name("FILE")
-      ->check(check_option_file);
-  app.add_option("--keys", keys, "name so many differing rows of a table (" + keys + ")")
-      ->type_name("N")
-      ->check(check_count);
-  app.add_option("--timeout", timeout_s, "for the replica to catch up (" + timeout_s + ")")
-      ->type_name("SECONDS")
-      ->check(check_count);
-  app.add_option("--format", format, "output format")
-      ->type_name("table|json")
-      ->check(CLI::IsMember({"table", "json"}).description(""));
-  app.add_flag("-q,--quiet", options.is_quiet, "print no progress and no summary");
-  try {
-    app.parse(cli::words_to_parse({argv + 1, argv + argc}));
-    if (options.source_file.empty() && options.target_file.empty())
-      throw CLI::ValidationError("give --source, --target or both");
-  } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    cli::print_note(kTool, cli::usage_sentence(error.what()));
-    return cli::kExitUsage;
-  }
-  options.databases.assign(databases.begin(), databases.end());
-  options.keys_max = std::stoul(keys);
-  options.timeout = std::chrono::seconds(std::stol(timeout_s));
+  cli::CommandLine line({kTool, kSummary, "ndb-compare --source=old.cnf --target=new.cnf shop", kStatuses});
+  line.let_last_value_win();
+  line.list("DATABASE", &databases, "what to compare", "", true);
+  declare_option_file(line, "--source", &options.source_file,
+                      "the option file for one server (default: those of mariadb)");
+  declare_option_file(line, "--target", &options.target_file, "the same for the other server");
+  line.number_between("--keys", &options.keys_max, "name so many differing rows of a table (20)", "N", 0, kCountMax);
+  line.number_between("--timeout", &timeout_s, "for the replica to catch up (60)", "SECONDS", 0, kCountMax);
+  line.choice("--format", &format, "output format", {"table", "json"});
+  line.flag("-q,--quiet", &options.is_quiet, "print no progress and no summary");
+  if (const auto status = line.parse({argv + 1, argv + argc})) return *status;
+  if (options.source_file.empty() && options.target_file.empty()) return line.refuse("give --source, --target or both");
+  options.databases.assign_range(std::set(std::from_range, databases));
+  options.timeout = std::chrono::seconds(timeout_s);
   options.is_json = format == "json";
   return run(options);
 }

@@ -30,7 +30,8 @@ int run_under_own_name(const Tool& tool, const std::vector<std::string>& words) 
       "the program names of MySQL NDB Cluster\nUsage: ndb-compat OPTION\n\nOptions:\n"
       "  -h,--help    print this help and exit\n"
       "  --options    list what becomes of each option of each program\n"
-      "  --version    print the version and exit\n");
+      "  --version    print the version and exit\n\n"
+      "Example:\n  $ ndb-compat --options | grep ndb_restore\n\nSee ndb-compat(1).\n");
   return kExitDone;
 }
 

@@ -358,6 +358,6 @@ class Converge final : public Command {
 
 int main(int argc, char** argv) {
   using namespace ndb::cli;
-  static constexpr Subcommand kTable[] = {{"", "", make_command<Converge>}};
+  static constexpr Subcommand kTable[] = {{"", "", make_command<Converge>, "ndb-converge --dry-run config.ini"}};
   return tool_main("ndb-converge", "bring a running cluster to what a file says", kTable, argc, argv);
 }

@@ -1,22 +1,17 @@
 // ndb-import: rows from text files into a table.
-#include <CLI/CLI.hpp>
-
 #include <cerrno>
 #include <filesystem>
-#include <iostream>
 #include <sys/stat.h>
 
 #include "admin/connect.h"
 #include "base/text.h"
+#include "cli/command_line.h"
 #include "cli/out_of_memory.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "admin/status.h"
 #include "cli/tool.h"
 #include "cli/security_options.h"
-#include "cli/ndb_names.h"
-#include "cli/version.h"
-#include "cli/words.h"
 #include "file_arguments.h"
 #include "importer.h"
 #include "os/files.h"
@@ -98,25 +93,23 @@ struct Arguments {  // options as they were given
   std::string table;
   tool::FileArguments file;
   std::uint64_t timeout_s = 600;
-  bool no_durable = false, quiet = false, version = false;
+  bool no_durable = false, quiet = false;
 };
 
-void declare_syntax(CLI::App& app, tool::FileArguments& w, loading::FileOptions& o) {
-  const auto text = [&](const char* names, std::optional<std::string>& value, const char* type, const char* help) {
-    app.add_option_function<std::string>(
-           names, [&value](const std::string& given) { value = given; }, help)
-        ->type_name(type)
-        ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+void declare_syntax(cli::CommandLine& line, tool::FileArguments& w, loading::FileOptions& o) {
+  line.choice("--input-format", &w.input_format, "default: by the file's name or content", {"csv", "tsv", "json"});
+  line.choice("--dialect", &w.dialect, "the program that wrote the file; default: detected",
+              {std::begin(loading::kDialectNames), std::end(loading::kDialectNames)});
+  line.any_text("--encoding", &o.encoding, "such as windows-1252, or binary (UTF-8, or by the byte order mark)",
+                "NAME");
+  const auto text = [&](const char* names, std::optional<std::string>& value, const char* meta, const char* help) {
+    const auto take = [&value](const std::string& given) {
+      value = given;
+      return std::string();
+    };
+    line.value(names, take, help, meta);
   };
-  app.add_option("--input-format", w.input_format, "csv, tsv or json; default: by the file's name or content")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"csv", "tsv", "json"}));
-  app.add_option("--dialect", w.dialect, "the program that wrote the file; default: detected")
-      ->type_name("WORD")
-      ->check(CLI::IsMember(
-          std::vector<std::string>(std::begin(loading::kDialectNames), std::end(loading::kDialectNames))));
-  app.add_option("--encoding", o.encoding, "such as windows-1252, or binary (UTF-8, or by the byte order mark)")
-      ->type_name("NAME");
+  line.let_last_value_win(true);
   text("--delimiter", w.delimiter, "CHAR", "CSV field separator; \\t = tab (detected)");
   text("--quote", w.quote, "CHAR", "CSV quote character; empty = none");
   text("--null", w.null, "TEXT", "unquoted text that means null (CSV: the empty field)");
@@ -124,75 +117,55 @@ void declare_syntax(CLI::App& app, tool::FileArguments& w, loading::FileOptions&
   text("--fields-enclosed-by,--fields-optionally-enclosed-by", w.fields_enclosed_by, "CHAR", "as in LOAD DATA (none)");
   text("--fields-escaped-by", w.fields_escaped_by, "CHAR", "as in LOAD DATA (a backslash)");
   text("--lines-terminated-by", w.lines_terminated_by, "TEXT", "as in LOAD DATA (\\n)");
-  app.add_flag("--one-line", o.one_line, "CSV values contain no line ends: each line is a row");
-  app.add_option("--comment", w.comment, "lines that begin with it are skipped (none)")->type_name("CHAR");
-  app.add_option("--skip,--ignore-lines", o.skip_lines, "lines to skip at the start of each file")->type_name("N");
-  app.add_flag("--from-rejects", o.rejects, "the files were written by --rejects: import their rows");
+  line.let_last_value_win(false);
+  line.flag("--one-line", &o.one_line, "CSV values contain no line ends: each line is a row");
+  line.any_text("--comment", &w.comment, "lines that begin with it are skipped (none)", "CHAR");
+  line.number("--skip,--ignore-lines", &o.skip_lines, "lines to skip at the start of each file");
+  line.flag("--from-rejects", &o.rejects, "the files were written by --rejects: import their rows");
 }
 
-void declare_values(CLI::App& app, tool::FileArguments& w, loading::FileOptions& o) {
-  app.add_flag("--header", o.fields.header, "the first record of each file names the columns");
-  app.add_flag("--no-header", o.fields.no_header, "the first record of each file is a row");
-  app.add_option("--repeated-headers", w.repeated_headers, "later records that equal the header: skip or keep")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"skip", "keep"}));
-  app.add_option("--columns", w.columns, "columns of the fields, in order; - = none; default: all")->type_name("LIST");
-  app.add_option("--ignore-columns,--skip-columns", w.ignored, "fields to leave out, by name or number")
-      ->type_name("LIST")
-      ->allow_extra_args(false);
-  app.add_option("--rename", w.renamed, "the column of a field, by its name or number; may be repeated")
-      ->type_name("FIELD=COLUMN")
-      ->allow_extra_args(false);
-  app.add_flag("--missing-ai-column", o.fields.without_auto_increment,
-               "rows have no field for the AUTO_INCREMENT column");
-  app.add_option("--binary", w.binary, "values of binary columns: hex (0x00ff) or raw (their bytes)")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"hex", "raw"}));
-  app.add_option("--decimal", w.decimal, "the decimal sign: point or comma (detected)")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"point", "comma"}));
-  app.add_flag_callback(
+void declare_values(cli::CommandLine& line, tool::FileArguments& w, loading::FileOptions& o) {
+  line.flag("--header", &o.fields.header, "the first record of each file names the columns");
+  line.flag("--no-header", &o.fields.no_header, "the first record of each file is a row");
+  line.choice("--repeated-headers", &w.repeated_headers, "later records that equal the header", {"skip", "keep"});
+  line.any_text("--columns", &w.columns, "columns of the fields, in order; - = none; default: all", "LIST");
+  line.list("--ignore-columns,--skip-columns", &w.ignored, "fields to leave out, by name or number", "LIST");
+  line.list("--rename", &w.renamed, "the column of a field, by its name or number; may be repeated", "FIELD=COLUMN");
+  line.flag("--missing-ai-column", &o.fields.without_auto_increment,
+            "rows have no field for the AUTO_INCREMENT column");
+  line.choice("--binary", &w.binary, "values of binary columns: as 0x00ff, or their bytes", {"hex", "raw"});
+  line.choice("--decimal", &w.decimal, "the decimal sign (detected)", {"point", "comma"});
+  line.action(
       "--decimal-comma", [&w] { w.decimal = "comma"; }, "the same as --decimal=comma");
-  app.add_option("--date-order", w.date_order, "of dates like 01/02/2026: dmy or mdy (detected)")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"dmy", "mdy"}));
-  app.add_option("--time-zone", w.time_zone, "of times without an offset, and of DATETIME columns")->type_name("ZONE");
+  line.choice("--date-order", &w.date_order, "of dates like 01/02/2026 (detected)", {"dmy", "mdy"});
+  line.any_text("--time-zone", &w.time_zone, "of times without an offset, and of DATETIME columns", "ZONE");
 }
 
-void declare(CLI::App& app, cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
-  app.set_help_flag("-h,--help", "print this help and exit");
-  app.get_formatter()->column_width(36);
-  app.add_option("-c,--connectstring,--ndb-connectstring", tool.connectstring,
-                 "management servers: host[:port][,host[:port]...]")
-      ->type_name("STRING");
-  app.add_option("-t,--table", w.table, "the table")->type_name("NAME");
-  declare_syntax(app, w.file, o.files);
-  declare_values(app, w.file, o.files);
-  app.add_option("--max-rows", o.max_rows, "read at most this many rows of each file (all)")->type_name("N");
-  app.add_flag("--no-foreign-key-checks", o.load.without_foreign_keys, "do not look for the parents of rows");
-  app.add_flag("--replace", o.load.replace, "replace rows that already exist");
-  app.add_flag("--ignore-existing", o.ignore_existing, "keep existing rows that have other values");
-  app.add_option("--rejects", o.rejects_path, "write rejected rows here: file, line, reason, row")->type_name("FILE");
-  app.add_option("--max-rejects", o.max_rejects, "stop when more rows than this were rejected (0)")->type_name("N");
-  app.add_option("--batch", o.load.batch_rows, "rows in a transaction (32)")
-      ->type_name("N")
-      ->check(CLI::Range(1, 1000));
-  app.add_option("--inflight", o.load.inflight, "transactions in flight (64)")
-      ->type_name("N")
-      ->check(CLI::Range(1, static_cast<int>(limits::kClientWritesMax)));
-  app.add_flag("--durable", o.load.durable, "wait for the disks with each batch, not only at the end");
-  app.add_flag("--no-durable", w.no_durable, "do not wait for the disks at the end");
-  app.add_flag("--keep-record", o.keeps_record, "if rows get new keys, refuse a repetition after a success, too");
-  app.add_option("--timeout", w.timeout_s,
-                 "stop after this long without progress because of a temporary error (600); 0 = never")
-      ->type_name("SECONDS");
-  app.add_flag("--dry-run", o.dry_run, "check the syntax and the types of all rows, change nothing");
-  app.add_option("--format", tool.format_word, "how the result is printed: table or json; csv, tsv: as --input-format")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"table", "json", "csv", "tsv"}));
-  app.add_flag("--quiet", w.quiet, "no progress");
-  app.add_flag("--version", w.version, "print the version and exit");
-  app.add_option("FILE", w.files, "files to read; none, or -: standard input");
+void declare(cli::CommandLine& line, cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
+  line.any_text("-t,--table", &w.table, "the table", "NAME");
+  declare_syntax(line, w.file, o.files);
+  declare_values(line, w.file, o.files);
+  line.number("--max-rows", &o.max_rows, "read at most this many rows of each file (all)");
+  line.flag("--no-foreign-key-checks", &o.load.without_foreign_keys, "do not look for the parents of rows");
+  line.flag("--replace", &o.load.replace, "replace rows that already exist");
+  line.flag("--ignore-existing", &o.ignore_existing, "keep existing rows that have other values");
+  line.any_text("--rejects", &o.rejects_path, "write rejected rows here: file, line, reason, row", "FILE");
+  line.number("--max-rejects", &o.max_rejects, "stop when more rows than this were rejected (0)");
+  line.number_between("--batch", &o.load.batch_rows, "rows in a transaction (32)", "N", 1, 1000);
+  line.number_between("--inflight", &o.load.inflight, "transactions in flight (64)", "N", 1, limits::kClientWritesMax);
+  line.flag("--durable", &o.load.durable, "wait for the disks with each batch, not only at the end");
+  line.flag("--no-durable", &w.no_durable, "do not wait for the disks at the end");
+  line.flag("--keep-record", &o.keeps_record, "if rows get new keys, refuse a repetition after a success, too");
+  line.number("--timeout", &w.timeout_s,
+              "stop after this long without progress because of a temporary error (600); 0 = never", "SECONDS");
+  line.flag("--dry-run", &o.dry_run, "check the syntax and the types of all rows, change nothing");
+  line.flag("--quiet", &w.quiet, "no progress");
+  line.any_text("-c,--connectstring,--ndb-connectstring", &tool.connectstring,
+                "management servers: host[:port][,host[:port]...]", "STRING");
+  cli::declare_search_path(line);
+  line.choice("--format", &tool.format_word, "how the result is printed; csv and tsv mean --input-format",
+              {"table", "json", "csv", "tsv"});
+  line.list("FILE", &w.files, "files to read; none, or -: standard input", "");
 }
 
 // Combines the options; returns an error sentence when they do not fit together.
@@ -230,24 +203,11 @@ Result<std::uint64_t> count_bytes(const std::vector<std::string>& files) {
 
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-import");
-  CLI::App app{"rows from text files into a table", "ndb-import"};
-  cli::declare_search_path(app);
+  cli::CommandLine line({"ndb-import", "rows from text files into a table", "ndb-import --table=orders orders.csv"});
   tool::ImportOptions o;
   Arguments w;
-  declare(app, tool, w, o);
-  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
-  try {
-    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
-  } catch (const CLI::Success&) {
-    std::cout << app.help();
-    return 0;
-  } catch (const CLI::ParseError& e) {
-    return tool.usage(cli::usage_sentence(e.what()) + "; see 'ndb-import --help'");
-  }
-  if (w.version) {
-    std::printf("ndb-import %s\n", std::string(cli::kToolVersion).c_str());
-    return 0;
-  }
+  declare(line, tool, w, o);
+  if (const auto status = line.parse_with_ndb_options(&argc, &argv)) return *status;
   if (const std::string wrong = interpret(tool, w, o); !wrong.empty()) return tool.usage(wrong);
   if (w.files.empty()) w.files.push_back("-");
   const auto bytes = count_bytes(w.files);

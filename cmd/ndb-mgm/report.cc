@@ -92,7 +92,7 @@ struct Report final : Command {
         if (n.data()) nodes.push_back(n.id);
       }
     }
-    Table table({"node", "used", "total", "percent", "rows"});
+    Table table({"node", "used", "total", "percent", tool.format() == Format::table ? "primary_rows" : "rows"});
     text::Json j;
     j.object().member("format_version", 1).member("changed", false).name("nodes").array();
     auto number = [&j](const char* name, const std::optional<std::uint64_t>& v) {

@@ -53,7 +53,8 @@ struct Show final : Command {
       return kExitDone;
     }
     auto pending = s.stock ? std::map<NodeId, PendingRestart>() : pending_restarts(tool, s);
-    Table table({"node", "type", "host", "state", "group", "generation", "rows", "memory"});
+    const char* rows = tool.format() == Format::table ? "primary_rows" : "rows";
+    Table table({"node", "type", "host", "state", "group", "generation", rows, "memory"});
     for (const NodeStatus& n : s.nodes) {
       std::string state = n.state;
       if (n.state == "joining" && n.percent != 0) state += fmt::format(" {}%", n.percent);

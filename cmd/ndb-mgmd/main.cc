@@ -2,7 +2,6 @@
 // anything (plan.h), and runs mgmt::Server on an os::Loop.
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -12,9 +11,7 @@
 #include "base/text.h"
 #include "cli/exit.h"
 #include "cli/signals.h"
-#include "cli/ndb_names.h"
 #include "cli/version.h"
-#include "cli/words.h"
 #include "config/image.h"
 #include "mgmt/report.h"
 #include "mgmt/access.h"
@@ -38,6 +35,7 @@
 #include "earlier_log.h"
 #include "issuer.h"
 #include "mgmt/http.h"
+#include "options.h"
 #include "plan.h"
 
 namespace {
@@ -403,68 +401,9 @@ int run(Options o, char** argv) {
   refuse(os::exec_again(next.data(), *daemon));
 }
 
-void declare(CLI::App& app, Options& o) {
-  app.add_option("-f,--config-file", o.config_file, "configuration file for the first start, or for --reload");
-  app.add_flag("--skip-config-file", o.skip_config_file, "ignore -f, for scripts that always give it");
-  app.add_option("--configdir,--config-dir", o.config_dir, "directory of this server's metadata log; default: DataDir");
-  app.add_flag("--config-cache,!--skip-config-cache", o.config_cache,
-               "keep the metadata log (default), or get it from the data nodes at each start");
-  app.add_option("-c,--connectstring,--ndb-connectstring", o.connectstring,
-                 "other management servers, host[:port][,..]; may carry nodeid=N");
-  app.add_option("--ndb-nodeid", o.node_id, "this server's node id")->check(CLI::Range(1, 255));
-  app.add_flag("!--no-nodeid-checks", o.node_id_checks, "give node ids to callers from any host");
-  app.add_option("--bind-address", o.bind_address, "local address of the management port");
-  app.add_option("--port-file", o.port_file,
-                 "write the listening port to this file; with PortNumber=0, reuse the port in it");
-  app.add_option("--metrics-address", o.metrics_address,
-                 "serve metrics and a status page over HTTP on HOST:PORT; without certificates, to anyone")
-      ->type_name("HOST:PORT");
-  app.add_flag("--private-metrics", o.private_metrics, "serve them only to the users that the management port admits");
-  app.add_option("--nowait-nodes,--no-wait-nodes", o.nowait_nodes,
-                 "management servers that the first start does not wait for: 1,3-5");
-  app.add_flag("--initial", o.initial,
-               "forget the stored configuration and read the file; data nodes with their files keep their rows");
-  app.add_flag("--join", o.join, "without stored files: create no cluster, wait for its members to call");
-  app.add_flag("--reload", o.reload, "propose the file when it differs from the present configuration");
-  app.add_flag("!--skip-default-logic", o.default_logic, "derive no values that the first start's file leaves out");
-  app.add_flag("--mycnf", o.mycnf, "refused: sections of my.cnf are not read");
-  app.add_option("--cluster-config-suffix", o.suffix, "refused, like --mycnf");
-  app.add_flag("--no-wait", o.no_wait, "return as soon as it listens, before it serves");
-  app.add_flag("--nodaemon,!--daemon,!-d", o.nodaemon, "stay in the foreground, or do not (default)");
-  app.add_flag("--interactive", o.interactive,
-               "stay in the foreground; the server has no built-in client: use ndb-mgm");
-  app.add_option("--ndb-log-timestamps", o.log_times, "times in the server's own log: utc (default), system, legacy")
-      ->transform(CLI::IsMember({"utc", "system", "legacy"}, CLI::ignore_case));
-  o.security.declare(app);
-  app.add_option("--log-name", o.log_name, "the server's name in the lines of the cluster log (MgmtSrvr)");
-  app.add_option("--format", o.format, "output format: table, which is a sentence, or json")
-      ->check(CLI::IsMember({"table", "json"}));
-  app.add_flag("-P,--print-full-config", o.print_full_config, "print every value of the configuration and exit");
-  app.add_flag("-v,--verbose", o.verbose, "log everything");
-}
-
 int do_as_told(int argc, char** argv) {
   Options o;
-  CLI::App app{"A management server of the cluster."};
-  app.name("ndb-mgmd");
-  app.set_version_flag("-V,--version", "ndb-mgmd " + std::string(cli::kToolVersion));
-  declare(app, o);
-  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
-  try {
-    app.parse(ndb::cli::words_to_parse({argv + 1, argv + argc}));
-  } catch (const CLI::ExtrasError&) {
-    const std::vector<std::string> extra = app.remaining();
-    const auto option = std::find_if(extra.begin(), extra.end(), [](const auto& w) { return w.starts_with('-'); });
-    const bool stray = option == extra.end();  // as in NDB's server, whose start scripts expect 1
-    return complain(
-        {Error::ok, "'" + (stray ? extra.front() : *option) + "' is " +
-                        (stray ? "not an option; this program takes no arguments" : "not an option of this program") +
-                        "; see 'ndb-mgmd --help'"},
-        stray ? 1 : 2);
-  } catch (const CLI::ParseError& e) {
-    if (e.get_exit_code() == 0) return app.exit(e);  // --help, --version
-    return complain({Error::ok, cli::usage_sentence(e.what()) + "; see 'ndb-mgmd --help'"}, 2);
-  }
+  if (const auto status = read_options(&argc, &argv, o)) return *status;
   try {
     return run(o, argv);
   } catch (const Refused& r) {

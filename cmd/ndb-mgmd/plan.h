@@ -15,41 +15,11 @@
 #include <vector>
 
 #include "admin/connect.h"
-#include "cli/security_options.h"
 #include "cli/server_command.h"
 #include "config/config.h"
+#include "options.h"
 
 namespace ndb::mgmd {
-
-struct Options {
-  std::string config_file;
-  std::string config_dir;
-  std::string connectstring;
-  std::string bind_address;
-  std::string port_file;
-  std::string metrics_address;
-  std::string nowait_nodes;
-  std::string log_name;
-  std::string suffix;
-  std::string log_times;
-  cli::ServerSecurity security;
-  unsigned node_id = 0;
-  bool initial = false;
-  bool reload = false;
-  bool join = false;
-  bool mycnf = false;
-  bool skip_config_file = false;
-  bool config_cache = true;
-  bool default_logic = true;
-  bool node_id_checks = true;
-  bool private_metrics = false;
-  bool no_wait = false;
-  bool nodaemon = false;
-  bool interactive = false;
-  bool print_full_config = false;
-  bool verbose = false;
-  std::string format = "table";
-};
 
 struct Refused {
   Failure failure;

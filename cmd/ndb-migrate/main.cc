@@ -1,14 +1,12 @@
 // ndb-migrate: moves a live database between InnoDB and the cluster. Read on in plan.h and run.cc.
-#include <CLI/CLI.hpp>
-
 #include <algorithm>
 #include <cctype>
+#include <map>
 
 #include "base/text.h"
+#include "cli/command_line.h"
 #include "cli/exit.h"
 #include "cli/signals.h"
-#include "cli/version.h"
-#include "cli/words.h"
 #include "os/fault.h"
 #include "program.h"
 
@@ -35,52 +33,45 @@ std::string check_database(const std::string& name) {
   return std::ranges::contains(kSystem, lowered(name)) ? "a system database cannot move" : "";
 }
 
-void declare(CLI::App& app, const Subcommand& subcommand, Options& options) {
-  CLI::App& command = *app.add_subcommand(subcommand.name, subcommand.summary);
-  command.preparse_callback([&](std::size_t) {
-    options.verb = subcommand.verb;
-    options.timeout = std::chrono::seconds(subcommand.timeout_s);
-  });
-  command.add_option("DATABASE", options.database, "what moves")->required()->type_name("")->check(check_database);
-  command.add_option("--source", options.source_file, "the option file for the server that it leaves")
-      ->required()
-      ->type_name("FILE");
-  command.add_option("--target", options.target_file, "the same for the server that it moves to")
-      ->required()
-      ->type_name("FILE");
-  command.add_flag("--dry-run", options.is_dry_run, "check, print the steps, and change nothing");
+struct Arguments : Options {
+  std::int64_t timeout_s = 0;  // 0: that of the subcommand
+  std::string format;
+  bool abandons = false;
+};
+
+std::string example_of(const Subcommand& subcommand) {
+  return fmt::format("{} {} --source=old.cnf --target=new.cnf shop", kTool, subcommand.name);
+}
+
+const cli::CommandLine& declare(cli::CommandLine& program, const Subcommand& subcommand, Arguments& given) {
+  cli::CommandLine& line = program.subcommand(subcommand.name, subcommand.summary, example_of(subcommand).c_str());
+  const auto take_database = [&given](const std::string& name) { return check_database(given.database = name); };
+  line.value("DATABASE", take_database, "what moves", "", true);
+  line.text("--source", &given.source_file, "the option file for the server that it leaves", "FILE", true);
+  line.text("--target", &given.target_file, "the same for the server that it moves to", "FILE", true);
+  line.flag("--dry-run", &given.is_dry_run, "check, print the steps, and change nothing");
   if (subcommand.timeout_s != 0) {
-    const auto set = [&](unsigned seconds) { options.timeout = std::chrono::seconds(seconds); };
-    command.add_option_function<unsigned>("--timeout", set, fmt::format("for each wait ({})", subcommand.timeout_s))
-        ->type_name("SECONDS")
-        ->check(CLI::PositiveNumber.description(""));
+    const std::string help = fmt::format("for each wait ({})", subcommand.timeout_s);
+    line.number_between("--timeout", &given.timeout_s, help.c_str(), "SECONDS", 1, 999'999'999);
   }
-  if (subcommand.verb == Verb::status) {
-    const auto set = [&](const std::string& format) { options.is_json = format == "json"; };
-    command.add_option_function<std::string>("--format", set, "output format")
-        ->type_name("table|json")
-        ->check(CLI::IsMember({"table", "json"}).description(""));
-  }
-  if (subcommand.verb == Verb::finish) {
-    const auto set = [&] { options.verb = Verb::abandon; };
-    command.add_flag_callback("--abandon", set, "before the switch: leave the database on the source");
-  }
+  if (subcommand.verb == Verb::status) line.choice("--format", &given.format, "output format", {"table", "json"});
+  if (subcommand.verb == Verb::finish)
+    line.flag("--abandon", &given.abandons, "before the switch: leave the database on the source");
+  return line;
 }
 
 int parse_and_run(int argc, char** argv) {
-  Options options;
-  CLI::App app{"Moves a database between InnoDB and the cluster while its application runs.", kTool};
-  app.set_help_flag("-h,--help", "print this help and exit");
-  app.set_version_flag("--version", fmt::format("{} {}", kTool, cli::kToolVersion), "print the version and exit");
-  app.require_subcommand(1);
-  for (const Subcommand& subcommand : kSubcommands) declare(app, subcommand, options);
-  try {
-    app.parse(cli::words_to_parse({argv + 1, argv + argc}));
-  } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    return cli::report_refusal(kTool, cli::usage_sentence(error.what()) + "; see 'ndb-migrate --help'",
-                               cli::kExitUsage);
-  }
+  Arguments options;
+  cli::CommandLine line({kTool, "move a database between InnoDB and the cluster while its application runs",
+                         example_of(kSubcommands[0])});
+  std::map<const cli::CommandLine*, Subcommand> subcommands;
+  for (const Subcommand& subcommand : kSubcommands) subcommands[&declare(line, subcommand, options)] = subcommand;
+  if (const auto status = line.parse({argv + 1, argv + argc})) return *status;
+  if (&line.chosen() == &line) return line.refuse("a subcommand is required");
+  const Subcommand& chosen = subcommands.at(&line.chosen());
+  options.verb = options.abandons ? Verb::abandon : chosen.verb;
+  options.timeout = std::chrono::seconds(options.timeout_s != 0 ? options.timeout_s : chosen.timeout_s);
+  options.is_json = options.format == "json";
   os::arm_fault();
   cli::on_interrupt(kTool, "repeat the command to go on");
   return run(options);

@@ -384,7 +384,7 @@ struct Restore final : cli::Command {
 int main(int argc, char** argv) {
   ndb::cli::report_lack_of_memory("ndb-restore");
   using namespace ndb;
-  static constexpr cli::Subcommand kTable[] = {
-      {"", "restore a backup, also a native one of MySQL NDB Cluster", cli::make_command<restore::Restore>}};
+  static constexpr cli::Subcommand kTable[] = {{"", "restore a backup, also a native one of MySQL NDB Cluster",
+                                                cli::make_command<restore::Restore>, "ndb-restore /backups/BACKUP-7"}};
   return cli::tool_main("ndb-restore", "restore a backup, also a native one of MySQL NDB Cluster", kTable, argc, argv);
 }

@@ -20,6 +20,7 @@ std::vector<std::string>& words_of_command();
 class SandboxCommand : public Command {
  public:
   std::vector<std::string> formats() const override { return {"table", "json"}; }
+  bool takes_connectstring() const override { return false; }
   int run(Tool& tool) override;
 
  protected:

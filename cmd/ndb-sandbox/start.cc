@@ -27,6 +27,7 @@ struct Start final : SandboxCommand {
   }
 
   int act(Tool& tool, sandbox::Sandbox& box) override {
+    const bool is_new = !box.directory().holds_sandbox();
     const auto started = box.start(shape, sql_servers);
     if (!started) return fail(tool, started.failure());
     const auto address = box.connectstring();
@@ -40,6 +41,7 @@ struct Start final : SandboxCommand {
                            started->changed ? "" : "nothing to do: ", nodes, nodes == 1 ? "" : "s", *address,
                            box.directory().path()));
     if (!started->page.empty()) print_line("its status page is " + started->page);
+    if (!is_new) return kExitDone;
     print(fmt::format(R"text(try next:
   eval "$(ndb-sandbox env --dir={})"
   ndb-mgm show

@@ -1,16 +1,14 @@
 // ndb-size: estimates the DataMemory for databases of a MariaDB server, and lists what a move would refuse, change or
 // leave behind.
-#include <CLI/CLI.hpp>
-
 #include <algorithm>
+#include <climits>
 #include <csignal>
 
 #include "base/text.h"
+#include "cli/command_line.h"
 #include "cli/exit.h"
 #include "cli/out_of_memory.h"
 #include "cli/output.h"
-#include "cli/version.h"
-#include "cli/words.h"
 #include "connector/quoting.h"
 #include "env/limits.h"
 #include "report_text.h"
@@ -25,29 +23,18 @@ struct Arguments {
   std::vector<std::string> client_options;
 };
 
-void declare(CLI::App& app, Arguments& arguments) {
+constexpr char kNotes[] =
+    "It only reads, but it scans every table once. Options after -- are those of the mariadb client.\n"
+    "Exit status: 0 the report is complete, 1 the server or a table could not be read, 2 usage.";
+
+void declare(cli::CommandLine& line, Arguments& arguments) {
   Target& target = arguments.target;
-  app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-  app.add_option("DATABASE", arguments.databases, "the databases that are to move")
-      ->required()
-      ->type_name("")
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.add_option("--nodes", target.nodes, "data nodes (2)")->type_name("N");
-  app.add_option("--replicas", target.replicas, "replicas of each row (2)")
-      ->type_name("N")
-      ->check(CLI::Range(1, static_cast<int>(limits::kReplicasMax)).description(""));
-  app.add_option("--disk-saving", target.disk_saving_mib, "what STORAGE DISK must save (256)")
-      ->type_name("MIB")
-      ->check(CLI::Number.description(""));
-  app.add_option("--format", arguments.format, "output format")
-      ->type_name("table|json")
-      ->check(CLI::IsMember({"table", "json"}).description(""));
-  app.set_help_flag("-h,--help", "print this help and exit");
-  app.set_version_flag("--version", fmt::format("{} {}", kToolName, cli::kToolVersion), "print the version and exit");
-  app.get_formatter()->column_width(36);
-  app.footer(
-      "It only reads, but it scans every table once. Options after -- are those of the mariadb client.\n"
-      "Exit status: 0 the report is complete, 1 the server or a table could not be read, 2 usage.");
+  line.let_last_value_win();
+  line.list("DATABASE", &arguments.databases, "the databases that are to move", "", true);
+  line.number_between("--nodes", &target.nodes, "data nodes (2)", "N", 0, INT_MAX);
+  line.number_between("--replicas", &target.replicas, "replicas of each row (2)", "N", 1, limits::kReplicasMax);
+  line.number_between("--disk-saving", &target.disk_saving_mib, "what STORAGE DISK must save (256)", "MIB", 0, INT_MAX);
+  line.choice("--format", &arguments.format, "output format", {"table", "json"});
 }
 
 int fail(std::string_view sentence, int status = cli::kExitRefused) {
@@ -70,23 +57,15 @@ int print_report(const Arguments& arguments) {
 }
 
 int run(const std::vector<std::string>& words) {
-  CLI::App app{"the DataMemory for databases of a MariaDB server, and what a move would refuse, change or leave behind",
-               kToolName};
+  cli::CommandLine line(
+      {kToolName,
+       "the DataMemory for databases of a MariaDB server, and what a move would refuse, change or leave behind",
+       "ndb-size --nodes=4 shop crm -- --host=old --user=reader", kNotes});
   Arguments arguments;
-  declare(app, arguments);
+  declare(line, arguments);
   const auto separator = std::ranges::find(words, "--");
   if (separator != words.end()) arguments.client_options.assign(separator + 1, words.end());
-  try {
-    app.parse(cli::words_to_parse({words.begin(), separator}));
-  } catch (const CLI::CallForVersion&) {
-    cli::print_line(app.version());
-    return cli::kExitDone;
-  } catch (const CLI::Success&) {
-    cli::print(app.help());
-    return cli::kExitDone;
-  } catch (const CLI::ParseError& error) {
-    return fail(cli::usage_sentence(error.what()) + "; see 'ndb-size --help'", cli::kExitUsage);
-  }
+  if (const auto status = line.parse({words.begin(), separator})) return *status;
   const Target& target = arguments.target;
   if (target.nodes < 1 || target.nodes % target.replicas != 0)
     return fail("--nodes must be a positive multiple of --replicas", cli::kExitUsage);

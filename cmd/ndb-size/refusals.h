@@ -1,4 +1,4 @@
-// Why the engine would not accept a table (docs/COMPATIBILITY.md, "Refused").
+// Why the engine would not accept a table (docs/LIMITS.md).
 #pragma once
 #include <map>
 #include <string>

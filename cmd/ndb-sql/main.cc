@@ -1,19 +1,14 @@
 // ndb-sql: SQL over the tables of a cluster.
-#include <CLI/CLI.hpp>
-
 #include <cerrno>
 #include <fcntl.h>
-#include <iostream>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "admin/connect.h"
+#include "cli/command_line.h"
 #include "cli/out_of_memory.h"
 #include "cli/signals.h"
 #include "cli/security_options.h"
-#include "cli/ndb_names.h"
-#include "cli/version.h"
-#include "cli/words.h"
 #include "admin/info_source.h"
 #include "admin/management_schema.h"
 #include "os/files.h"
@@ -57,55 +52,30 @@ int run_texts(tool::Shell& shell, const std::vector<std::string>& texts, bool ke
   return status;
 }
 
-std::string explain(const CLI::ParseError& error, const CLI::App& app) {
-  if (std::ranges::count(app.remaining(), "--json") != 0) return "'--json' is not known here; use --format=json";
-  return cli::usage_sentence(error.what()) + "; see 'ndb-sql --help'";
-}
-
 int run(int argc, char** argv) {
   cli::Tool tool("ndb-sql");
-  CLI::App app{"SQL over the tables of a cluster", "ndb-sql"};
-  cli::declare_search_path(app);
+  cli::CommandLine line(
+      {"ndb-sql", "SQL over the tables of a cluster", "ndb-sql -e 'SELECT count(*) FROM orders'\nndb-sql schema.sql"});
   std::vector<std::string> statements;
   std::string file, database, encoding, format = "table";
-  bool keep_going = false, durable = true, wait = false, dry_run = false, version = false;
-  app.set_help_flag("-h,--help", "print this help and exit");
-  app.get_formatter()->column_width(36);
-  app.add_option("-c,--connectstring,--ndb-connectstring", tool.connectstring,
-                 "management servers: host[:port][,host[:port]...]")
-      ->type_name("STRING");
-  app.add_option("-D,--database", database, "the current database, as after USE")->type_name("NAME");
-  app.add_option("-e,--execute", statements, "run these statements and exit; may be repeated")
-      ->type_name("SQL")
-      ->expected(1)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->allow_extra_args(false);
-  app.add_option("--format", format, "how results are printed: table, csv, tsv or json")
-      ->type_name("WORD")
-      ->check(CLI::IsMember({"table", "csv", "tsv", "json"}));
-  app.add_flag("--dry-run", dry_run, "print the plans of ALTER TABLE and CREATE INDEX; change nothing");
-  app.add_flag("--durable,!--no-durable", durable, "whether commits wait until they are on disk, as by default");
-  app.add_option("-f,--file,FILE", file, "run the statements of this file; without it and without -e: standard input")
-      ->type_name("FILE");
-  app.add_option("--encoding", encoding, "of the script, such as windows-1252, or binary (UTF-8)")->type_name("NAME");
-  app.add_flag("--keep-going,--force", keep_going,
-               "continue after a failed statement; the exit status is that of the first");
-  app.add_flag("--keep-transaction", keep_going, "the same, also within a transaction: undo only that statement");
-  app.add_flag("--wait", wait, "wait for data nodes that do not run, instead of failing after some seconds");
-  app.add_flag("--version", version, "print the version and exit");
-  if (const auto status = cli::adapt_arguments(app, &argc, &argv)) return *status;
-  try {
-    app.parse(ndb::cli::words_to_parse(with_force({argv + 1, argv + argc})));
-  } catch (const CLI::Success&) {
-    std::cout << app.help();
-    return 0;
-  } catch (const CLI::ParseError& e) {
-    return tool.usage(explain(e, app));
-  }
-  if (version) {
-    std::printf("ndb-sql %s\n", std::string(cli::kToolVersion).c_str());
-    return 0;
-  }
+  bool keep_going = false, durable = true, wait = false, dry_run = false;
+  line.any_text("-D,--database", &database, "the current database, as after USE", "NAME");
+  line.list("-e,--execute", &statements, "run these statements and exit; may be repeated", "SQL");
+  line.any_text("-f,--file,FILE", &file, "run the statements of this file; without it and without -e: standard input",
+                "FILE");
+  line.any_text("--encoding", &encoding, "of the script, such as windows-1252, or binary (UTF-8)", "NAME");
+  line.flag("--dry-run", &dry_run, "print the plans of ALTER TABLE and CREATE INDEX; change nothing");
+  line.flag("--durable,!--no-durable", &durable, "whether commits wait until they are on disk, as by default");
+  line.flag("--keep-going,--force", &keep_going,
+            "continue after a failed statement; the exit status is that of the first");
+  line.flag("--keep-transaction", &keep_going, "the same, also within a transaction: undo only that statement");
+  line.flag("--wait", &wait, "wait for data nodes that do not run, instead of failing after some seconds");
+  line.any_text("-c,--connectstring,--ndb-connectstring", &tool.connectstring,
+                "management servers: host[:port][,host[:port]...]", "STRING");
+  cli::declare_search_path(line);
+  line.choice("--format", &format, "how results are printed", {"table", "csv", "tsv", "json"});
+  if (const auto status = line.translate_ndb_options(&argc, &argv)) return *status;
+  if (const auto status = line.parse(with_force({argv + 1, argv + argc}))) return *status;
   if (!file.empty() && !statements.empty()) return tool.usage("-e and a file exclude each other");
   if (!loading::TextDecoder::knows(encoding)) return tool.usage("--encoding: '" + encoding + "' is unknown");
   const Result<int> input = file.empty() ? STDIN_FILENO : open_script(file);
@@ -119,7 +89,7 @@ int run(int argc, char** argv) {
   session->set_durable(durable);
   session->set_dry_run(dry_run);
   tool::Shell shell(tool, std::move(session), format, keep_going);
-  if (app.count("--keep-transaction") > 0) shell.keep_transaction();
+  if (line.is_given("--keep-transaction")) shell.keep_transaction();
   int status = 0;
   if (terminal) {
     status = shell.run_terminal();

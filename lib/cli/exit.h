@@ -56,8 +56,6 @@ int report_refusal(std::string_view tool, std::string_view sentence, int status 
                    Error number = Error::ok);
 // "<tool>: <sentence>" on standard error, whatever the format: for notes that are not failures.
 void print_note(std::string_view tool, std::string_view sentence);
-// Turns a message of the command-line parser into one lower-case line, like all messages of the tools.
-std::string usage_sentence(std::string text);
 // For the end of main(): the status, or kExitRefused and a sentence instead of kExitDone when something that was
 // printed on stdout has not arrived (a full disk, a closed descriptor).
 int end_output(std::string_view tool, int status);

@@ -27,26 +27,4 @@ struct ToolSyntax {
 // --connect-retries allows. A result is the exit status: the program has printed its help, or has refused a word.
 std::optional<int> translate_arguments(const ToolSyntax& syntax, int* argc, char*** argv);
 
-// The same for the tool whose options `app` declares. `App` is CLI::App, which few files may include.
-template <class App>
-std::optional<int> adapt_arguments(App& app, int* argc, char*** argv) {
-  const App* subcommand = nullptr;
-  for (int i = *argc - 1; i > 0; i--) {
-    for (const App* s : app.get_subcommands([&](App* each) { return each->get_name() == (*argv)[i]; })) subcommand = s;
-  }
-  const auto native = [&](const std::string& spelling) {
-    for (const App* where : {subcommand, static_cast<const App*>(&app)}) {
-      const auto* option = where != nullptr ? where->get_option_no_throw(spelling) : nullptr;
-      if (option != nullptr)
-        return option->get_items_expected_max() == 0 ? compat::Native::flag : compat::Native::value;
-    }
-    return compat::Native::unknown;
-  };
-  const auto status =
-      translate_arguments({app.get_name(), native, subcommand != nullptr ? subcommand->get_name() : ""}, argc, argv);
-  // A server that restarts itself passes its translated arguments on, and must not read the option files again.
-  app.add_flag("--no-defaults")->group("");
-  return status;
-}
-
 }  // namespace ndb::cli

@@ -1,5 +1,5 @@
-// How a subcommand names its options, without the library that reads them (cli/dispatch.cc knows it: it is slow
-// to compile, so every tool includes it once). Names: "-f,--force"; a name without dashes is an argument by place.
+// How a subcommand names its options (cli/command_line.h reads them). Names: "-f,--force"; a name without dashes is an
+// argument by place.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -30,7 +30,8 @@ class Command {
   virtual ~Command() = default;
   virtual void declare(Options& options) = 0;
   virtual std::vector<std::string> formats() const { return {"table", "json", "tsv"}; }  // of --format
-  virtual int run(Tool& tool) = 0;                                                       // the exit status
+  virtual bool takes_connectstring() const { return true; }
+  virtual int run(Tool& tool) = 0;  // the exit status
 };
 
 // A row of a tool's table. The one with an empty name is what the tool does without a subcommand.
@@ -38,6 +39,7 @@ struct Subcommand {
   const char* name;
   const char* summary;
   std::unique_ptr<Command> (*make)();
+  const char* example;  // a whole command, for --help
 };
 
 template <class C>

@@ -34,6 +34,26 @@ Failure become(const std::string& user) {
 
 }  // namespace
 
+void declare_search_path(CommandLine& line) {
+  const auto use = [](const std::string& path) {
+    ::setenv(os::kSearchPathVariable, path.c_str(), 1);
+    return std::string();
+  };
+  line.value("--ndb-tls-search-path", use, "where its certificate is; else NDB_TLS_SEARCH_PATH, ~/ndb-tls", "DIR");
+}
+
+void ServerSecurity::declare(CommandLine& line) {
+  declare_search_path(line);
+  line.any_text("--ndb-mgm-tls", &tls_mode, "strict: do not start without a certificate", "relaxed|strict");
+  line.flag("--insecure", &insecure, "without a certificate, admit every user, and listen on more than loopback");
+  line.take_from_environment("--insecure", "NDB_INSECURE");
+  line.any_text("--user", &user, "started by root: run as this user", "NAME");
+  line.any_text("--filesystem-password-file", &password_file, "file with the password of encrypted files", "FILE");
+  line.flag("--filesystem-password-from-stdin", &password_from_stdin, "read that password from standard input");
+  line.action(
+      "--filesystem-password", [this] { ask_password = true; }, "ask for that password at the terminal");
+}
+
 Failure ServerSecurity::begin() const {
   if (!same_name(tls_mode, "relaxed") && !same_name(tls_mode, "strict") && !same_name(tls_mode, "deferred"))
     return {Error::bad_definition, "--ndb-mgm-tls is relaxed or strict"};

@@ -88,6 +88,15 @@ void report_end(os::Daemon& daemon, const std::string& complaint, int status) {
                 {Error::ok, complaint.empty() ? "it was told to stop before it served" : complaint});
 }
 
+void declare_log_times(CommandLine& line, std::string* word) {
+  const auto take = [word](const std::string& given) {
+    *word = lowered(given);
+    const bool is_known = *word == "utc" || *word == "system" || *word == "legacy";
+    return is_known ? "" : "'" + given + "' is none of utc, system, legacy";
+  };
+  line.value("--ndb-log-timestamps", take, "times in the server's own log (utc)", "utc|system|legacy");
+}
+
 std::string real_path(const std::string& path) {
   std::error_code e;
   const auto real = std::filesystem::weakly_canonical(std::filesystem::absolute(path, e), e);

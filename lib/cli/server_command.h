@@ -14,6 +14,7 @@
 
 #include "base/errors.h"
 #include "base/ids.h"
+#include "cli/command_line.h"
 #include "os/daemon.h"
 
 namespace ndb::cli {
@@ -36,6 +37,8 @@ void print_server(bool changed, NodeId node, const std::string& process, const s
 int report_start(std::string_view program, const os::Daemon& daemon, NodeId node);
 // In the server's process, when it ends: tells a waiting command why. `complaint`: the last one in its log.
 void report_end(os::Daemon& daemon, const std::string& complaint, int status);
+
+void declare_log_times(CommandLine& line, std::string* word);  // --ndb-log-timestamps
 
 // The path without links and dots, as far as it exists.
 std::string real_path(const std::string& path);

@@ -67,7 +67,7 @@ enum class Lock : std::uint8_t { none, shared, exclusive };
 // row_locked, and the transaction goes on. `skip` is SKIP LOCKED: the read does not see the row.
 enum class Wait : std::uint8_t { wait, refuse, skip };
 
-// What a transaction sees of others (docs/ISOLATION.md).
+// What a transaction sees of others (docs/TRANSACTIONS.md).
 enum class Isolation : std::uint8_t {
   read_uncommitted,  // the newest committed rows; a commit may be visible in part
   read_committed,    // each read or scan sees one moment

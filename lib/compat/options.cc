@@ -8,18 +8,19 @@ namespace ndb::compat {
 namespace {
 
 constexpr ProgramName kProgramNames[] = {
-    {"ndbd", kNdbd, "ndb-node", "ndbd", "", 2, 1},
-    {"ndbmtd", kNdbd, "ndb-node", "ndbd", "", 2, 1},
-    {"ndb_mgmd", kMgmd, "ndb-mgmd", "ndb_mgmd", "", 2, 1},
-    {"ndb_mgm", kMgm, "ndb-mgm", "ndb_mgm", " [HOST [PORT]]", 2, 255},
-    {"ndb_config", kConfig, "ndb-config", "", "", 255, 255},
-    {"ndb_restore", kRestore, "ndb-restore", "ndb_restore", " [PATH [DATABASE [TABLE...]]]", 2, 1},
-    {"ndb_import", kImport, "ndb-import", "", " DATABASE FILE...", 1, 1},
-    {"ndb_waiter", kWaiter, "", "ndb_waiter", " [CONNECTSTRING]", 2, 1},
-    {"ndb_desc", kDesc, "", "", " TABLE...", 2, 1},
-    {"ndb_show_tables", kShowTables, "", "", " [TABLE]", 2, 1},
-    {"ndb_select_all", kSelectAll, "", "", " TABLE [INDEX]", 2, 1},
-    {"ndb_select_count", kSelectCount, "", "", " TABLE...", 2, 1},
+    {"ndbd", kNdbd, "ndb-node", "ndbd", "", 2, 1, "-c mgm1 --ndb-nodeid=1"},
+    {"ndbmtd", kNdbd, "ndb-node", "ndbd", "", 2, 1, "-c mgm1 --ndb-nodeid=1"},
+    {"ndb_mgmd", kMgmd, "ndb-mgmd", "ndb_mgmd", "", 2, 1, "-f config.ini"},
+    {"ndb_mgm", kMgm, "ndb-mgm", "ndb_mgm", " [HOST [PORT]]", 2, 255, "-e SHOW"},
+    {"ndb_config", kConfig, "ndb-config", "", "", 255, 255, "-q nodeid,host"},
+    {"ndb_restore", kRestore, "ndb-restore", "ndb_restore", " [PATH [DATABASE [TABLE...]]]", 2, 1,
+     "-b 1 -n 1 -m -r BACKUP-1"},
+    {"ndb_import", kImport, "ndb-import", "", " DATABASE FILE...", 1, 1, "shop orders.tsv"},
+    {"ndb_waiter", kWaiter, "", "ndb_waiter", " [CONNECTSTRING]", 2, 1, "--timeout=60"},
+    {"ndb_desc", kDesc, "", "", " TABLE...", 2, 1, "-d shop orders"},
+    {"ndb_show_tables", kShowTables, "", "", " [TABLE]", 2, 1, "-c mgm1"},
+    {"ndb_select_all", kSelectAll, "", "", " TABLE [INDEX]", 2, 1, "-d shop orders"},
+    {"ndb_select_count", kSelectCount, "", "", " TABLE...", 2, 1, "-d shop orders"},
 };
 
 constexpr unsigned kEveryProgram = 0xffff, kServers = kNdbd | kMgmd, kClients = kEveryProgram & ~kServers,
@@ -87,7 +88,7 @@ std::string help_text(const ProgramName& program) {
       text += fmt::format("  {} {:36} {}\n", letter, fmt::format("--{}{}", o.name, value_word(o.takes)), o.note);
     }
   }
-  return text + "\nSee ndb-compat(1).\n";
+  return text + fmt::format("\nExample:\n  $ {} {}\n\nSee ndb-compat(1).\n", program.name, program.example);
 }
 
 std::string options_as_tsv() {

@@ -30,11 +30,12 @@ enum Program : std::uint16_t {
 struct ProgramName {
   std::string_view name;  // "ndb_mgm"
   Program program;
-  std::string_view tool;      // its hyphenated counterpart; may be empty
-  std::string_view group;     // of option files, besides [mysql_cluster]; may be empty
-  std::string_view operands;  // for --help
-  int usage_status;           // after a wrong command line
-  int failure_status;         // after any other failure
+  std::string_view tool;       // its hyphenated counterpart; may be empty
+  std::string_view group;      // of option files, besides [mysql_cluster]; may be empty
+  std::string_view operands;   // for --help
+  int usage_status;            // after a wrong command line
+  int failure_status;          // after any other failure
+  std::string_view example{};  // arguments, for --help
 };
 std::span<const ProgramName> program_names();
 const ProgramName* find_program(std::string_view path);    // by its last component; null: that is none of NDB's names

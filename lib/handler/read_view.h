@@ -20,7 +20,7 @@ class ReadView {
   // Where the long values of a row are read: those of a locked or own row are the newest ones.
   CommittedRows values_of(const client::Table& table, Bytes image, bool locked);
 
-  // ---- the moment (docs/ISOLATION.md); the first read chooses it
+  // ---- the moment (docs/TRANSACTIONS.md); the first read chooses it
   Result<Epoch> fix_moment();
   bool has_moment() const { return moment_ != nullptr && moment_->epoch() != 0; }
   bool has_written_since_moment() const { return has_moment() && has_written_; }  // it may say yes in vain

@@ -40,7 +40,7 @@ class Transaction {
   ReadView& read_view() { return read_view_; }
   const ReadView& read_view() const { return read_view_; }
 
-  // ---- isolation (docs/ISOLATION.md)
+  // ---- isolation (docs/TRANSACTIONS.md)
   // For the transactions that begin from now on.
   void set_options(const client::TransactionOptions& options) { options_ = options; }
   void set_lock_wait(Time most);  // also for the active one, if its options have such a time

@@ -1,4 +1,4 @@
-// Tablespaces, their data files, and log file groups (docs/DISK_DATA.md). Every data node has each data file. A log
+// Tablespaces, their data files, and log file groups (docs/TABLES.md). Every data node has each data file. A log
 // file group is only recorded, for NDB's statements: the value log needs no undo.
 #pragma once
 #include <memory>

@@ -1,5 +1,5 @@
 // Chooses the route and the locks of an SQL server's ALTER TABLE. The server gathers the facts, and then does what the
-// plan says. docs/MARIADB.md, "Schema changes", has an example of each route.
+// plan says. docs/TABLES.md has an example of each route.
 #pragma once
 #include <string>
 #include <vector>

@@ -6,9 +6,10 @@
 #pragma once
 #include <map>
 #include <set>
-#include <sqlite3.h>
 #include <string>
 #include <utility>
+
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

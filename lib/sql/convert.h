@@ -6,9 +6,9 @@
 //   char, varchar, text     TEXT
 //   binary, varbinary, blob BLOB
 #pragma once
-#include <sqlite3.h>
 #include <string>
 
+#include "sql/sqlite.h"
 #include "store/row.h"
 
 namespace ndb::sql {

@@ -15,7 +15,7 @@
 //
 // Also public functions, on text and numbers as SQLite has them: time_to_sec(time), sec_to_time(seconds).
 #pragma once
-#include <sqlite3.h>
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

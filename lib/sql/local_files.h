@@ -1,9 +1,8 @@
 // SQLite commits a program's own files after the cluster, and a failure between the two would divide the transaction.
 // So a transaction that changes the cluster may change only temporary tables and databases in memory besides.
 #pragma once
-#include <sqlite3.h>
-
 #include "base/errors.h"
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

@@ -1,9 +1,10 @@
 // The program that SQLite compiles for a statement, as EXPLAIN lists it.
 #pragma once
 #include <functional>
-#include <sqlite3.h>
 #include <string>
 #include <vector>
+
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

@@ -1,9 +1,9 @@
 // An empty SQLite database in memory, in which definitions are tried: SQLite's own parser says what they mean.
 #pragma once
-#include <sqlite3.h>
 #include <string>
 
 #include "base/errors.h"
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

@@ -3,7 +3,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <sqlite3.h>
 #include <unordered_map>
 
 #include "handler/lookup_cache.h"
@@ -15,6 +14,7 @@
 #include "sql/open_reads.h"
 #include "sql/resolve.h"
 #include "sql/session.h"
+#include "sql/sqlite.h"
 #include "sql/statistics.h"
 #include "sql/tokens.h"
 #include "sql/wide_numbers.h"

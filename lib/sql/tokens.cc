@@ -1,6 +1,6 @@
 #include "sql/tokens.h"
 
-#include <sqlite3.h>
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

@@ -5,10 +5,9 @@
 #pragma once
 #include <optional>
 #include <set>
-#include <sqlite3.h>
-
 #include "client/cluster.h"
 #include "sql/phrase.h"
+#include "sql/sqlite.h"
 
 namespace ndb::sql {
 

@@ -7,10 +7,10 @@
 #pragma once
 #include <map>
 #include <set>
-#include <sqlite3.h>
 #include <string>
 #include <vector>
 
+#include "sql/sqlite.h"
 #include "store/row.h"
 
 namespace ndb::sql {

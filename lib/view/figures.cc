@@ -53,8 +53,7 @@ std::string job_progress_line(const Job& j) {
 }
 
 std::string node_condition(const NodeStatus& n) {
-  if (n.state == "in_sync") return n.connected ? "serves" : "no contact";
-  return n.state == "not_started" ? "waits" : n.state;
+  return n.state == "in_sync" && !n.connected ? "no contact" : n.state;
 }
 
 std::optional<std::uint64_t> memory_percent(const NodeStatus& n) {

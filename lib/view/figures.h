@@ -20,7 +20,7 @@ std::string job_speed(const Job& job);     // ", 973 rows/s, 5.0 s left", or as 
 // "5 tables: copying 22%, 1,346 of 6,117 rows, 973 rows/s, 5.0 s left"
 std::string job_progress_line(const Job& job);
 
-std::string node_condition(const NodeStatus& node);  // of a data node: "serves", "waits", "down", "no contact"
+std::string node_condition(const NodeStatus& node);  // of a data node: its state, or "no contact"
 std::optional<std::uint64_t> memory_percent(const NodeStatus& node);
 
 // Of the data nodes that serve. Rows include the entries of unique indexes.

@@ -73,7 +73,7 @@ void add_data_nodes(Html& page, const ClusterStatus& s) {
          class_of(n)});
   }
   page.add("h2", "Data nodes");
-  page.table({"#Node", "Host", "#Group", "State", "#Rows", "#Memory", "#Reads/s", "#Writes/s", "#p99 of reads",
+  page.table({"#Node", "Host", "#Group", "State", "#Primary rows", "#Memory", "#Reads/s", "#Writes/s", "#p99 of reads",
               "#p99 of transactions", "#CPU"},
              rows);
 }

@@ -64,13 +64,13 @@ struct TopLayout {
   bool narrow;
 };
 constexpr TopLayout kWideTop{5, 7, 11, 11, 11, 11, 8, 15, 24, 20, false};
-constexpr TopLayout kNarrowTop{4, 7, 9, 10, 10, 11, 6, 11, 16, 10, true};
+constexpr TopLayout kNarrowTop{4, 7, 9, 10, 10, 10, 6, 11, 16, 10, true};
 constexpr std::size_t kWideTopFrom = 110;
 
 std::string node_heading(const TopLayout& w) {
   return right("NODE", w.node) + right("GROUP", w.group) + right("READS/S", w.reads) + right("WRITES/S", w.writes) +
          right("READ P99", w.read_p99) + right("TRANS P99", w.transaction_p99) +
-         right(w.narrow ? "MEM" : "MEMORY", w.memory) + right("ROWS", w.rows) + "  STATE";
+         right(w.narrow ? "MEM" : "MEMORY", w.memory) + right("PRIMARY", w.rows) + "  STATE";
 }
 
 std::string node_line(const NodeStatus& n, const TopLayout& w) {

@@ -1,5 +1,5 @@
 // Keeps a binary log without ndb_log_bin honest: where it differs from the cluster, it gets an incident, at which
-// replicas stop (docs/BINLOG.md).
+// replicas stop (docs/REPLICATION.md).
 //
 // The watch reads the change feed for the writes of other clients. A bookmark carries it over a restart: "with so many
 // groups, the log is right up to this epoch". It is saved when the log is at rest, and when the server stops. A log

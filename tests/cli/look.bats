@@ -96,7 +96,7 @@ EOS
 
 @test "top fits its terminal, and leaves it as it was" {
   run ndb-mgm top --once
-  [[ "$status" -eq 0 && "$output" == *"NODE  GROUP"*"serves"* && "$output" != *$'\e'* ]]
+  [[ "$status" -eq 0 && "$output" == *"NODE  GROUP"*"in_sync"* && "$output" != *$'\e'* ]]
   run in_terminal 60 12 ndb-mgm top
   cat -v <<<"$output"
   [[ "$output" == *$'\e[?1049h'* && "$output" == *$'\e[?25h\e[?1049l'*"status 0 echo while it ran 0"* ]]

@@ -339,7 +339,7 @@ class Saboteur {
   void fail_soon(NodeId node) {
     const sim::ProcessId victim = run_.cluster.data()[node - 1U];
     const bool freezes = run_.prng.chance(0.3);
-    // A silent node delays the replays for another failure. Late ones may fail beside any range (docs/ISOLATION.md).
+    // A silent node delays the replays for another failure. Late ones may fail beside any range (docs/TRANSACTIONS.md).
     const bool makes_replays_late = faults_ != 0 && (freezes || is_one_silent_);
     if (makes_replays_late && run_.locks_ranges && !run_.is_harsh) return;
     if (freezes) is_one_silent_ = true;

@@ -192,7 +192,7 @@ class Rules {
       return shrinks ? check_room_to_serve(state_, n.id, *n.group) : check_room_of_member(state_, n.id, *n.group);
     }
     return {Error::would_lose_group,
-            fmt::format("node {} must restart for {}, but no other member of node group {} serves", n.id,
+            fmt::format("node {} must restart for {}, but no other member of node group {} is in sync", n.id,
                         state_.pending.at(n.id).why, *n.group)};
   }
 
@@ -224,7 +224,7 @@ class Rules {
     if (g.members.size() >= meta::kMembersMax)
       return {Error::wrong_number_of_nodes, fmt::format("node group {} can take no further member", g.id)};
     if (std::ranges::none_of(g.members, [&](NodeId member) { return status_.node(member)->serves(); }))
-      return {Error::all_nodes_dead, fmt::format("no member of node group {} serves", g.id)};
+      return {Error::all_nodes_dead, fmt::format("no member of node group {} is in sync", g.id)};
     return check_room_of_member(state_, id, g.id);
   }
 

@@ -1,8 +1,7 @@
 // Joins and subqueries that ask a table again and again: the right rows, with few questions to the cluster.
-#include <sqlite3.h>
-
 #include <catch2/catch.hpp>
 
+#include "sql/sqlite.h"
 #include "unit/sql/sql_world.h"
 
 using namespace ndb;

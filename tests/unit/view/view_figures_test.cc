@@ -64,7 +64,7 @@ TEST_CASE("top loses nothing in 80 columns") {
   for (const std::string& line : lines) CHECK(letters(line) <= 80);
   const std::string text = in_one_text(lines);
   CHECK_THAT(text, !Contains("…"));
-  CHECK_THAT(text, Contains("   1      0  12,345k 1,234,567    999 µs     999 ms 100 %    12,345M  serves\n"));
+  CHECK_THAT(text, Contains("   1      0  12,345k 1,234,567    999 µs    999 ms 100 %    12,345M  in_sync\n"));
   CHECK_THAT(text, Contains("-  down\n"));
   CHECK_THAT(text, Contains("starts it\n"));
   CHECK_THAT(text, Contains("left\n"));

@@ -60,10 +60,10 @@ TEST_CASE("problems come first, then nodes, then jobs with the time that is left
   v.reads = {1, 2, 3};
   const std::vector<std::string> lines = top_lines(v, 0, 0, false);
   CHECK(line_with(lines, "shop") == 0);
-  const std::size_t problem = line_with(lines, "node 2 is down"), node = line_with(lines, "serves"),
+  const std::size_t problem = line_with(lines, "node 2 is down"), node = line_with(lines, "in_sync"),
                     job = line_with(lines, "61 %  copying, 12.0 s left");
   CHECK((problem == 1 && problem < node && node < job));
-  CHECK(lines[node] == "    1      0     12,000        300      35 µs     1.2 ms    50 %      1,000,000  serves");
+  CHECK(lines[node] == "    1      0     12,000        300      35 µs     1.2 ms    50 %      1,000,000  in_sync");
   CHECK(line_with(lines, "▃▅█") > node);
 }
 

@@ -1,0 +1,41 @@
+# Of several copies of an inline function or a template, the linker keeps the first that it loads. The copies in the libraries
+# `without_rows` are not fully optimised, so the linker must read all other libraries first.
+
+# The static libraries that the given targets need, from the top down, and those `without_rows` last.
+function(ndb_in_link_order result)
+  set(needed "")
+  set(unread ${ARGN})
+  while(unread)
+    list(POP_FRONT unread target)
+    if(TARGET ${target} AND NOT target IN_LIST needed)
+      list(APPEND needed ${target})
+      get_property(used TARGET ${target} PROPERTY INTERFACE_LINK_LIBRARIES)
+      list(APPEND unread ${used})
+    endif()
+  endwhile()
+  set(optimised "")
+  set(others "")
+  foreach(library IN LISTS from_the_top)
+    get_target_property(type ${library} TYPE)
+    if(NOT library IN_LIST needed OR NOT type STREQUAL "STATIC_LIBRARY")
+      continue()
+    elseif(library IN_LIST without_rows)
+      list(APPEND others ${library})
+    else()
+      list(APPEND optimised ${library})
+    endif()
+  endforeach()
+  set(${result} ${optimised} ${others} PARENT_SCOPE)
+endfunction()
+
+# The libraries appear twice: as files in that order, and then as targets, for what the last ones need.
+function(ndb_link_line result)
+  ndb_in_link_order(files ${ARGN})
+  list(TRANSFORM files REPLACE ".+" "$<TARGET_FILE:\\0>")
+  set(${result} ${files} ${ARGN} PARENT_SCOPE)
+endfunction()
+
+function(ndb_link target)
+  ndb_link_line(line ${ARGN})
+  target_link_libraries(${target} PRIVATE ${line})
+endfunction()
