@@ -19,6 +19,25 @@ verbs() { "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p';
   done
 }
 
+@test "every help has an example with options that exist, names its man page, and has no notation of the parser" {
+  local folder tool verb help option
+  for folder in "$BATS_TEST_DIRNAME"/../../cmd/*; do
+    tool=${folder##*/}
+    for verb in '' $(PATH=$BIN/ndb-compat:$PATH verbs "$tool"); do
+      # shellcheck disable=SC2086  # no verb is no word
+      help=$(PATH=$BIN/ndb-compat:$PATH "$tool" $verb --help)
+      echo "$help"
+      [[ $help == *$'\nExample'*"  \$ "*"$tool${verb:+ $verb}"*$'\nSee '"$tool("[18]').' ]]
+      [[ ! $help =~ (UINT|:INT|REQUIRED|Needs:|Excludes:|Env:|\{(true|false)\}|FILE\ FILE|:\{) ]]
+      [[ -n $verb || $help != *Subcommands:* ]] || continue
+      for option in $(sed -n "s/^  \$ .*$tool //p" <<<"$help" | sed 's/ -- .*//' | grep -oE -- '--[a-z-]+'); do
+        grep -qE -- "^  (-[^ ]*,)?${option}([ ,]|$)" <<<"$help"
+      done
+    done
+  done
+  [[ $(ndb-sandbox start --help) != *--connectstring* ]]
+}
+
 @test "the words that users try first are answered with the right ones" {
   [[ $(ndb-mgm show --json 2>&1) == *'use --format=json' ]]
   [[ $(ndb-sql --json 2>&1) == *'use --format=json' ]]

@@ -211,7 +211,7 @@ TEST_CASE("after a job on a drawn cluster, the next plan moves nothing") {
   check_that_spreading_rests(static_cast<std::uint64_t>(GENERATE(range(1, 31))));
 }
 
-TEST_CASE("after a job on any of many drawn clusters, the next plan moves nothing", "[.]") {
+TEST_CASE("after a job on any of many drawn clusters, the next plan moves nothing", "[.long]") {
   check_that_spreading_rests(static_cast<std::uint64_t>(GENERATE(range(31, 400))));
 }
 
