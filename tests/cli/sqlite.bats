@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # ndb_sqlite.so in programs that know nothing of the cluster: Debian's Python and SQLite's own shell.
+load pages
 load sqlite
 
 @test "a Python program creates a table, writes in transactions and reads; ndb-sql sees the same rows" {
@@ -74,9 +75,9 @@ EOF
   [[ "$status" -eq 1 && "$output" == *"SELECT ndb_connect("* ]]
 }
 
-@test "the program in docs/SQLITE.md" {
+@test "the Python program in docs/CLIENTS.md" {
   ndb-sql -e 'CREATE TABLE words (id INT PRIMARY KEY, name VARCHAR(50))'
-  sed -n '/^## Example/,/^## /s/^    //p' "$BATS_TEST_DIRNAME/../../docs/SQLITE.md" | sed 's/ t / words /' >"$DIR/example.py"
+  block_of CLIENTS python | sed 's/ t / words /' >"$DIR/example.py"
   [ "$(LD_LIBRARY_PATH=$NDB_BIN /usr/bin/python3 "$DIR/example.py")" = '8 eight' ]
 }
 
