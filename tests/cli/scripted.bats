@@ -140,7 +140,7 @@ stop_server() {
   [ "$(grep -c '^restart node v2' log)" = 2 ]
 }
 
-# docs/STOCK.md lists those that are refused. A verb that is not in the list fails the test.
+# docs/MIGRATION.md lists those that are refused. A verb, also a nested one, that is not in the list fails the test.
 VERBS='ndb-mgm show
 ndb-mgm status 1 2
 ndb-mgm wait 1 2 --timeout=5
@@ -150,6 +150,7 @@ ndb-mgm restart 2 --nostart
 ndb-mgm start 2
 ndb-mgm rolling-restart --nodes=2 --timeout=5
 ndb-mgm single-user enter 51
+ndb-mgm single-user exit
 ndb-mgm shutdown
 ndb-config show
 ndb-config --print-config-ini
@@ -166,10 +167,21 @@ ndb-mgm enable 10
 ndb-mgm disable 10
 ndb-mgm events
 ndb-mgm report memory
+ndb-mgm report disk
+ndb-mgm report cache
+ndb-mgm report steps
 ndb-mgm backup start
 ndb-mgm backup status
 ndb-mgm backup abort
 ndb-mgm backup list
+ndb-mgm backup run
+ndb-mgm backup expect --max-age=26h
+ndb-mgm backup verify
+ndb-mgm backup rehearse
+ndb-mgm backup fetch --to=backup.tar
+ndb-mgm backup remove 1
+ndb-mgm backup prune --keep=1
+ndb-mgm backup archive start --to=archive
 ndb-mgm upgrade
 ndb-mgm convert-indexes
 ndb-mgm check
@@ -203,12 +215,30 @@ ndb-reorg pause
 ndb-reorg resume
 ndb-reorg report'
 
+# is_refusal LINE: after `run LINE`. A few commands have words of their own.
+is_refusal() {
+  [[ $status -eq 1 && $output == *"NDB's own"* ]] && return
+  case $1 in
+    'ndb-mgm report '*) [[ $status -eq 1 && $output == *'a stock server does not'* ]] ;;
+    'ndb-mgm backup expect '*) [[ $status -eq 1 && $output == *'servers of this product'* ]] ;;
+    'ndb-mgm backup archive '*) [[ $status -eq 5 && $output == *"NDB's own"* ]] ;;
+    *) false ;;
+  esac
+}
+
 @test "stock server: every verb of every tool works, or says that it does not before anything is sent" {
-  local tool verb line page=$BATS_TEST_DIRNAME/../../docs/STOCK.md
+  local tool verb line page=$BATS_TEST_DIRNAME/../../docs/MIGRATION.md
   for tool in ndb-mgm ndb-config ndb-nodegroup ndb-reorg; do
     for verb in $("$tool" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p'); do
       grep -q "^$tool $verb" <<<"$VERBS" || { echo "'$tool $verb' is not in the list"; return 1; }
     done
+  done
+  for verb in backup single-user report; do # their help lists nested verbs as "a, b or c", or as "a; b: what it is"
+    ndb-mgm $verb --help | sed -nE 's/^  (verb|what) REQUIRED +//p' | sed -E 's/: [^;]*//g; s/[,;] | or /\n/g' >nested
+    [ -s nested ]
+    while read -r line; do
+      grep -q "^ndb-mgm $verb $line" <<<"$VERBS" || { echo "'ndb-mgm $verb $line' is not in the list"; return 1; }
+    done <nested
   done
   ndb-config --print-config-ini >out.ini
   sed 's/^DataMemory=.*/DataMemory=7G/' out.ini >other.ini
@@ -223,18 +253,19 @@ ndb-reorg report'
       run $line
       echo "$line: $status $output"
       [ "$status" -eq 0 ] && echo yes >>$mode && continue
-      [[ $status -eq 1 && $output == *"NDB's own"* ]]
+      is_refusal "$line"
       if grep -E '^(create|drop|stop|start|restart|enter|exit|set con|set par|reload)' log; then return 1; fi
       echo refused >>$mode
     done <<<"$VERBS"
   done
   # shellcheck disable=SC2016
-  paste - stock rondb <<<"$VERBS" | LC_ALL=C sort | awk -F'\t' '$2 $3 != "yesyes" {
+  sed -E 's/ ([0-9]+|DataMemory=7G|--(nodes?|table|rate|keep|to|max-age)=[^ ]+)//g; s/=1$//' <<<"$VERBS" | # without arguments
+    paste - stock rondb | LC_ALL=C sort | awk -F'\t' '$2 $3 != "yesyes" {
       tool = $1; sub(/ .*/, "", tool)
       row = "| `" tool "` | " ($2 == $3 ? "both" : $2 == "yes" ? "RonDB" : "NDB Cluster") " |"
       refused[row] = refused[row] " `" substr($1, length(tool) + 2) "`,"
     } END { for (row in refused) print row refused[row] }' | sed 's/,$/ |/' | LC_ALL=C sort >table
-  [ -z "${NDB_WRITE:-}" ] || sed -i -e '/^| .ndb-/d' -e '/^|---/r table' "$page"
+  [ -z "${NDB_WRITE:-}" ] || sed -i -e '/^| .ndb-/d' -e '/^| tool | with /{n; r table' -e '}' "$page"
   grep '^| .ndb-' "$page" | diff - table
 }
 

@@ -39,7 +39,7 @@ CREATE OR REPLACE TABLE t (d DATE, at DATETIME);
 INSERT INTO t VALUES ('2020-00-01', '2020-01-01');
 SET STATEMENT sql_mode = NO_ZERO_IN_DATE FOR ALTER TABLE t ADD n INT, ALGORITHM=COPY;
 CREATE TABLE zoned SELECT at FROM t;
-/* From MariaDB 11 on, a replica computes the column anew, in its own zone (BINLOG.md). */
+/* From MariaDB 11 on, a replica computes the column anew, in its own zone (ndb-binlog(7)). */
 SET @zone = if(version() LIKE '10.%', '+03:00', @@time_zone);
 SET STATEMENT time_zone = @zone FOR ALTER TABLE zoned ADD u BIGINT AS (unix_timestamp(at)) STORED;
 

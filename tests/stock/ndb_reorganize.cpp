@@ -1,4 +1,4 @@
-// ndb_reorganize CONNECTSTRING DATABASE TABLE: REORGANIZE PARTITION without an SQL server. See docs/STOCK.md.
+// ndb_reorganize CONNECTSTRING DATABASE TABLE: REORGANIZE PARTITION without an SQL server. See docs/MIGRATION.md.
 #include <NdbApi.hpp>
 #include <cstdio>
 
