@@ -3,10 +3,10 @@
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  mkdir lib cmd mariadb extension docs tests
+  mkdir lib cmd mariadb extension docs man tests
   echo 'void f() { warn(thd, "the index is rebuilt later"); }  // warn(thd, "only a comment")' >mariadb/a.cc
   printf '# Limits\n\n* A [scan](SCANS.md) is\n  slow.\n' >docs/LIMITS.md
-  : >docs/COMPATIBILITY.md
+  : >man/ndb-differences.7
   row mariadb/a.cc 'the index is rebuilt later' harmless
   row docs/LIMITS.md 'A scan is slow.' innodb
 }
@@ -37,6 +37,14 @@ verdicts() { "$BATS_TEST_DIRNAME/../../scripts/verdicts" --root .; }
   run verdicts
   [ "$status" -eq 1 ]
   [[ $output == *$'mariadb/a.cc\tthe index is rebuilt later (2)\t'*$'docs/LIMITS.md\tRows are lost.\t'* ]]
+}
+
+@test "each item and paragraph of the man page needs a row, and its macros are no words" {
+  printf '%s\n' '.Sh NAME' '.Nm ndb-differences' '.Sh DESCRIPTION' 'Rows are lost.' '.Bl -bullet' .It '.Ql LOAD DATA' 'is slow.' \
+    .It 'So is a scan.' .El '.Sh SEE ALSO' '.Xr ndb 7' >man/ndb-differences.7
+  run verdicts
+  [ "$status" -eq 1 ]
+  [ "$(tail -n +2 <<<"$output" | cut -f 2 | paste -sd '|')" = 'Rows are lost.|LOAD DATA is slow.|So is a scan.' ]
 }
 
 @test "a row that is pasted without a verdict fails" {

@@ -151,7 +151,7 @@ class Clauses:
 
 
 def may_need_rows(table: Table, clauses: list[str]) -> bool:
-    """The changes that are instant in InnoDB, and that docs/SCHEMA.md lists as not instant here."""
+    """The changes that are instant in InnoDB, and that ndb-mariadb(7) lists as not instant here."""
     for clause in clauses:
         column = clause.split()[1]
         if not clause.startswith("MODIFY s"):

@@ -160,7 +160,7 @@ END
     [ "$route" = ' ' ] || plan="route:${route% }; waiting:${waiting% };"
     fails 1 "SET STATEMENT ndb_explain_alter = ON FOR ALTER TABLE t ${example//\`/}" 1105 "$plan"
     examples=$((examples + 1))
-  done < <(sed -n '/^| route | who waits /,/^$/p' "$BATS_TEST_DIRNAME/../../docs/MARIADB.md" | grep '` |$')
+  done < <(sed -n '/^| route | who waits /,/^$/p' "$BATS_TEST_DIRNAME/../../docs/TABLES.md" | grep '` |$')
   [ "$examples" -ge 15 ]
   [ "$(on 1 'SHOW CREATE TABLE t; SELECT * FROM t')" = "$before" ]
 }

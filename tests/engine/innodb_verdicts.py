@@ -62,12 +62,12 @@ def check_source(entries, options):
         yield from missing(entries, kind, names)
     engine = "\n".join(path.read_text() for path in (ROOT / "mariadb").rglob("*") if path.suffix in (".h", ".cc"))
     words = set(re.findall(r"\w+", re.sub("//.*", "", engine)))
-    manual = " ".join((ROOT / "docs/COMPATIBILITY.md").read_text().split())
+    manual = " ".join((ROOT / "man/ndb-differences.7").read_text().split())
     for entry in entries:
         if entry.verdict == "done" and (entry.proof or entry.name) not in words:
             yield f"{entry} is done, but the engine's source lacks '{entry.proof or entry.name}'"
         if entry.verdict == "documented" and entry.proof not in manual:
-            yield f"{entry} is documented, but COMPATIBILITY.md lacks '{entry.proof}'"
+            yield f"{entry} is documented, but ndb-differences(7) lacks '{entry.proof}'"
 
 
 def fresh_session(options):

@@ -5,7 +5,7 @@ from pathlib import Path
 
 STATEMENT = re.compile(r"""(?:'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|`[^`]*`|[^;])+""")
 COMPOUND = re.compile(r";\s*(END|UNTIL)\b", re.I)
-DIFFERENCES = Path(__file__).resolve().parents[2] / "docs/COMPATIBILITY.md"
+DIFFERENCES = Path(__file__).resolve().parents[2] / "man/ndb-differences.7"
 
 
 class Malformed(Exception):
