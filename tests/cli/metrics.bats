@@ -26,14 +26,14 @@ print(u.urlopen(u.Request(sys.argv[1], headers={"Accept": sys.argv[2]}), timeout
 read_metrics() { python3 "$BATS_TEST_DIRNAME/exposition.py" "$@"; }
 value() { page /metrics | read_metrics text "$1"; }
 
-@test "both formats are valid, and have all metrics of docs/METRICS.md and no others" {
+@test "both formats are valid, and have all metrics of ndb-metrics(7) and no others" {
   nodes_have_told() { [ "$(page /metrics | read_metrics text)" -gt 100 ]; }
   until_true nodes_have_told
   [ "$(page /metrics application/openmetrics-text | read_metrics openmetrics)" -gt 100 ]
   [ "$(ndb-mgm metrics | read_metrics text)" -gt 100 ]
   [ "$(ndb-mgm metrics --openmetrics | read_metrics openmetrics)" -gt 100 ]
   diff <(ndb-mgm metrics | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p') \
-    <(sed -n 's/^| `\(ndb_[a-z0-9_]*\)` .*/\1/p' "$BATS_TEST_DIRNAME/../../docs/METRICS.md")
+    <(sed -n 's/^\.It Li \(ndb_[a-z0-9_]*\) .*/\1/p' "$BATS_TEST_DIRNAME/../../man/ndb-metrics.7")
   if command -v promtool >/dev/null; then ndb-mgm metrics | promtool check metrics; fi
 }
 
