@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # What `cmake --install` leaves under a prefix, and the programs that are built against it.
 load cluster
+load pages
 
 setup_file() {
   export ROOT=$BATS_TEST_DIRNAME/../.. PREFIX=$BATS_FILE_TMPDIR/prefix
@@ -27,7 +28,7 @@ compile() {
 
 @test "at most 40 headers are installed, and each one that the manual names compiles alone" {
   [ "$(find "$PREFIX/include" -type f | wc -l)" -le 40 ]
-  mapfile -t headers < <(grep -oE '[a-z_/]+/[a-z_]+\.h\b' "$ROOT/docs/CPP.md" | sort -u)
+  mapfile -t headers < <(grep -oE '[a-z_/]+/[a-z_]+\.h\b' "$ROOT/docs/CLIENTS.md" | sort -u)
   [ "${#headers[@]}" -ge 14 ]
   for header in "${headers[@]}"; do
     compile -fsyntax-only -x c++ - <<<"#include <$header>"
@@ -44,7 +45,7 @@ compile() {
 
 @test "the examples and the names of the manual compile and link" {
   cd "$BATS_TEST_TMPDIR" || return 1
-  awk -f "$ROOT/tests/fixtures/api/examples.awk" "$ROOT/docs/CPP.md" >examples.cc
+  awk -f "$ROOT/tests/fixtures/api/examples.awk" "$ROOT/docs/CLIENTS.md" >examples.cc
   [ "$(grep -c '^ndb::Failure example' examples.cc)" -ge 7 ]
   compile examples.cc "$ROOT/tests/fixtures/api/names.cpp" -o examples
 }
@@ -55,7 +56,7 @@ compile() {
   ndb-mgm wait --timeout=60
   cd "$DIR" || return 1
   ndb-sql -e 'CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(50))'
-  sed -n '/^## Example/,/^## /s/^    //p' "$ROOT/docs/CPP.md" >manual.cpp
+  block_of CLIENTS cpp >manual.cpp
   for source in "$ROOT/tests/fixtures/api/readme-1.0.1.cpp" manual.cpp; do
     sed "s/\"localhost\"/\"$NDB_CONNECTSTRING\"/" "$source" >example.cc
     compile example.cc -o example
