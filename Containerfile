@@ -1,4 +1,4 @@
-# The programs and MariaDB with its engine; docs/CONTAINERS.md says how to use the image.
+# The programs and MariaDB with its engine; man/ndb-container.7 says how to use the image.
 ARG BASE=debian:bookworm-slim
 ARG MICROMAMBA=mambaorg/micromamba:2
 

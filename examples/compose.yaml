@@ -1,5 +1,5 @@
 # A cluster with TLS: a management server, two data nodes, two more that wait, and two SQL servers on ports 3306 and 3307.
-# docs/CONTAINERS.md says how to start it, and how to grow it by one edit of cluster.ini.
+# ndb-container(7) says how to start it, and how to grow it by one edit of cluster.ini.
 x-image: &image
   image: ndb
   environment: &environment
@@ -21,7 +21,7 @@ x-sql: &sql
 
 services:
   # Each service gets only its own key, and one for its health check. The authority stays in the volume of the tools;
-  # docs/CONTAINERS.md says how to give its key to the management server, so that the certificates renew themselves.
+  # ndb-container(7) says how to give its key to the management server, so that the certificates renew themselves.
   certificates:
     <<: *image
     volumes: [tools:/var/lib/ndb, mgm:/to/49, node1:/to/1, node2:/to/2, node3:/to/3, node4:/to/4, sql1:/to/sql1, sql2:/to/sql2]

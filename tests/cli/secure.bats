@@ -330,9 +330,8 @@ setup() {
   refused 'loopback only' timeout 20 ndb-mgmd -f "$DIR/plain.ini" --configdir="$BATS_TEST_TMPDIR" --nodaemon --bind-address=0.0.0.0
 }
 
-@test "the table of rights in ndb(7) is that of the programs" {
-  ndb-cert rights --format=tsv | sed '1d; s/\t$/\t-/; s/\t/ Ta /g; s/^/.It /' |
-    diff - <(grep -E '^\.It (command|message) Ta' "$BATS_TEST_DIRNAME/../../man/ndb.7")
+@test "each request needs the role and the right that tests/fixtures/rights.tsv records" {
+  ndb-cert rights --format=tsv | sed 's/\t$/\t-/' | diff "$BATS_TEST_DIRNAME/../fixtures/rights.tsv" -
 }
 
 @test "examples/secure.sh" {

@@ -157,11 +157,12 @@ LINES
 }
 
 @test "the table of errors in ndb(7) is that of the programs" {
-  sed -n 's/^NDB_ERROR([a-z_]*, \([1-9][0-9]*\), \([0-9]*\), \([a-z]*\), "\(.*\)")$/.It \1 Ta \2 Ta \3 Ta \4/p' \
-    "$BATS_TEST_DIRNAME/../../lib/base/errors.def" | sed 's/ Ta true Ta / Ta yes Ta /; s/ Ta false Ta / Ta no Ta /' |
-    sort -k2n >"$BATS_TEST_TMPDIR/table"
+  sed -n 's/^NDB_ERROR([a-z_]*, \([1-9][0-9]*\), \([0-9]*\), \([a-z]*\), "\(.*\)")$/\1 \2 \3 \4/p' \
+    "$BATS_TEST_DIRNAME/../../lib/base/errors.def" | sed -E 's/^(\S+ \S+) true/\1 yes/; s/^(\S+ \S+) false/\1 no/' |
+    sort -n >"$BATS_TEST_TMPDIR/table"
   [ "$(wc -l <"$BATS_TEST_TMPDIR/table")" -gt 60 ]
-  grep '^\.It [0-9]* Ta [0-9] Ta' "$BATS_TEST_DIRNAME/../../man/ndb.7" | diff "$BATS_TEST_TMPDIR/table" -
+  sed -nE '/^\.It Li "[0-9]/{ N; s/^\.It Li "(\S+) +(\S+) +(\S+)"\n/\1 \2 \3 /p }' "$BATS_TEST_DIRNAME/../../man/ndb.7" |
+    diff "$BATS_TEST_TMPDIR/table" -
 }
 
 @test "completion offers subcommands, options and words" {

@@ -2,7 +2,6 @@
 # The image of the Containerfile, and examples/compose.yaml, without a container engine. It needs root and micromamba,
 # and compiles the last commit. $MIRROR chooses the source of Debian's packages.
 load ../cli/cluster
-load ../cli/pages
 
 images() { buildah --root="$STATE/storage" --runroot="$STATE/run" --storage-driver=vfs "$@"; }
 
@@ -175,7 +174,7 @@ sandbox() { box start box -v data:/var/lib/ndb -v "$PWD/first:/docker-entrypoint
     done
   }
 
-  eval "$(block_of CONTAINERS sh)"
+  eval "$(sed -n '/^printf/,/ndb-converge/{ s/\\e/\\/g; p }' "$BATS_TEST_DIRNAME/../../man/ndb-container.7")"
   docker compose run --rm tools ndb-converge --check /etc/ndb/cluster.ini
   docker compose run --rm tools ndb-nodegroup list
   grep -E '3, ?4' "$STATE/tools.log"
