@@ -8,14 +8,15 @@ teardown() {
   rm -rf "$DIR"
 }
 
-@test "the tutorial, the operations guide and the upgrade run, and each block ends with the output that is shown" {
+@test "the pages from the tutorial to the upgrade run on one cluster, and each block ends with the output that is shown" {
   cd "$DIR" || return 1
+  cat "$ROOT"/docs/{BACKUP,SCALING,UPGRADING}.md >before_the_stop.md
   awk '/^ *```/ { margin = index($0, "`") } # a block in a numbered step is indented
        { $0 = substr($0, margin) }
        /^```sh$/ { print "{"; end = "} >output"; next }
        /^```text$/ { print "ends_with <<\"SHOWN\""; end = "SHOWN"; next }
        /^```$/ { print end; end = "" }
-       end' "$ROOT/docs/TUTORIAL.md" <(sed "/^## Stop$/r $ROOT/docs/UPGRADING.md" "$ROOT/docs/OPERATIONS.md") >book.sh
+       end' "$ROOT/docs/TUTORIAL.md" <(sed "/^## Stop the cluster$/r before_the_stop.md" "$ROOT/docs/OPERATIONS.md") >book.sh
   ends_with() { cat >shown && tail -n "$(wc -l <shown)" output | tr -d '\r' | diff shown -; }
   export DIR && export -f ends_with
   grep -q shutdown book.sh
@@ -33,15 +34,15 @@ teardown() {
   ndb-sql -e 'CREATE TABLE orders (id INT PRIMARY KEY); INSERT INTO orders VALUES (7)'
   command_in() { # PAGE PROGRAM: runs the line that begins with it, on this cluster
     local line
-    line=$(grep -m 1 -oP "^ {4,}([$] |[* ]+root )?\K$2.*" "$ROOT/docs/$1.md")
+    line=$(grep -m 1 -oP "^( {4,}([$] )?|[* ]+root )\K$2.*" "$ROOT/$1")
     bash -e -o pipefail -c "$(sed "s/1186/$PORT/; s/ndb_49/ndb_10/; s|/var/lib/prometheus/node-exporter/||g" <<<"$line")"
   }
-  [ "$(command_in internals/PROTOCOL printf | head -n 3)" = "$(grep -A 3 '^    \$ printf' "$ROOT/docs/internals/PROTOCOL.md" | sed '1d; s/^ *//')" ]
-  lists_nodes() { [ "$(command_in internals/FORMATS sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]; }
+  [ "$(command_in docs/internals/PROTOCOL.md printf | head -n 3)" = "$(grep -A 3 '^    \$ printf' "$ROOT/docs/internals/PROTOCOL.md" | sed '1d; s/^ *//')" ]
+  lists_nodes() { [ "$(command_in docs/internals/FORMATS.md sqlite3 | cut -d '|' -f 1 | paste -s)" = $'1\t2' ]; }
   until_true lists_nodes # the readable copy of the catalog lags by up to a second
-  command_in METRICS 'ndb-mgm metrics'
+  command_in man/ndb-metrics.7 'ndb-mgm metrics'
   grep -q '^ndb_' ndb.prom
-  command_in MIGRATION ndb-sql
+  command_in docs/MIGRATION.md ndb-sql
   [ "$(paste -s orders.tsv)" = $'id\t7' ]
 }
 

@@ -40,15 +40,21 @@ application() {
 }
 
 @test "the manual's example prints what it shows and is true, also on disk; its event expires rows" {
-  block_of SIZING sql | mariadb
+  mariadb <<'END'
+CREATE DATABASE shop; USE shop;
+CREATE TABLE customer (id INT PRIMARY KEY, email VARCHAR(80) UNIQUE) ENGINE=InnoDB
+  SELECT seq id, concat(seq, '@example.org') email FROM seq_1_to_50000;
+CREATE TABLE message (id BIGINT PRIMARY KEY, sent DATETIME, body TEXT, KEY (sent)) ENGINE=InnoDB
+  SELECT seq id, now() - INTERVAL seq HOUR sent, repeat('text ', 400) body FROM seq_1_to_10000;
+END
   DB=shop
-  diff <(block_of SIZING text) <(block_of SIZING sh | bash | grep -v '^stays behind: the account')
+  diff <(block_of DEPLOY console | sed 1d) <(block_of DEPLOY console | sed -n 's/^[$] //p' | bash | grep -v '^stays behind: the account')
   estimate_holds
   ndb-size --nodes=6 --replicas=3 --format=json shop | jq -e ".used_bytes / $(jq .used_bytes report) * 100 | round == 50"
   on 1 'ALTER TABLE message STORAGE DISK; OPTIMIZE TABLE message'
   within_a_quarter "$(jq '[.tables[].bytes_with_disk] | add' report)" "$(used)"
   on 1 'SET GLOBAL event_scheduler = ON'
-  block_of SIZING sql 2 | mariadb
+  block_of SCALING sql | mariadb
   until_true gives 1 'SELECT count(*) IN (2159, 2160) FROM message' 1
 }
 
