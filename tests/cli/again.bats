@@ -85,7 +85,7 @@ commands_of() {
   "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p' >subcommands
   [ -s subcommands ] || echo "$1"
   while read -r subcommand; do
-    verbs=$("$1" "$subcommand" --help | sed -n 's/^  verb *\(REQUIRED\)\? *//p' | sed 's/,\| or / /g')
+    verbs=$("$1" "$subcommand" --help | sed -n 's/^  verb  *//p' | sed 's/,\| or / /g')
     for verb in ${verbs:-""}; do echo "$1 $subcommand${verb:+ $verb}"; done
   done <subcommands
 }

@@ -60,8 +60,11 @@ teardown() {
 
 @test "the README's table names every page, and every link has a target" {
   cd "$ROOT" || return 1
-  for page in docs/*.md docs/internals/*.md; do
+  for page in docs/*.md docs/internals/README.md; do
     grep '^|' README.md | grep -F "($page)"
+  done
+  for page in docs/internals/*.md; do
+    [[ $page == */README.md ]] || grep -F "(${page##*/})" docs/internals/README.md
   done
   for page in ./*.md docs/*.md docs/internals/*.md docs/decisions/*.md {ansible,mariadb}/README.md; do
     grep -oP '\]\(\K[^)#: ]+(?=[)#])' "$page" | (cd "$(dirname "$page")" && xargs -r ls -d >/dev/null)

@@ -87,7 +87,8 @@ def repeating(statement, pause):
 
 def counters(name, rows):
     return Session(f"CREATE OR REPLACE TABLE `{name}` (id INT PRIMARY KEY, n INT)",
-                   f"INSERT INTO `{name}` SELECT seq, 0 FROM seq_1_to_{rows}")
+                   *(f"INSERT INTO `{name}` SELECT seq, 0 FROM seq_{done + 1}_to_{min(done + 200_000, rows)}"
+                     for done in range(0, rows, 200_000)))
 
 
 def block(table, account):
@@ -216,11 +217,11 @@ def monitors():
 
 
 def picture():
-    for table in "orders", "customers", "likes":
-        counters(table, 1000)
+    for table, rows in ("orders", 4_000_000), ("customers", 600_000), ("likes", 250_000):
+        counters(table, rows)
     holder, _ = block("stock", "shop")
-    with (repeating(lambda: f"UPDATE orders SET n = n + 1 WHERE id = {random.randint(1, 1000)}", 0.001),
-          repeating(lambda: f"SELECT n FROM customers WHERE id = {random.randint(1, 1000)}", 0.001),
+    with (repeating(lambda: f"UPDATE orders SET n = n + 1 WHERE id = {random.randint(1, 4_000_000)}", 0.001),
+          repeating(lambda: f"SELECT n FROM customers WHERE id = {random.randint(1, 600_000)}", 0.001),
           repeating(lambda: "UPDATE likes SET n = n + 1 WHERE id = 42", 0.002)):
         until(r"idle for ([89]|\d\d)", page)
         bottom = "[...document.querySelectorAll('h2')].find(h => h.innerText == 'Management servers').offsetTop"

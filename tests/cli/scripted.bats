@@ -234,7 +234,7 @@ is_refusal() {
     done
   done
   for verb in backup single-user report; do # their help lists nested verbs as "a, b or c", or as "a; b: what it is"
-    ndb-mgm $verb --help | sed -nE 's/^  (verb|what) REQUIRED +//p' | sed -E 's/: [^;]*//g; s/[,;] | or /\n/g' >nested
+    ndb-mgm $verb --help | sed -nE 's/^  (verb|what) +//p' | sed -E 's/: [^;]*//g; s/[,;] | or /\n/g' >nested
     [ -s nested ]
     while read -r line; do
       grep -q "^ndb-mgm $verb $line" <<<"$VERBS" || { echo "'ndb-mgm $verb $line' is not in the list"; return 1; }
