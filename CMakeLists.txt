@@ -78,7 +78,8 @@ if(NDB_UNITY)
   set_target_properties(ndb_txn PROPERTIES UNITY_BUILD_MODE GROUP)
 endif()
 set_source_files_properties(lib/cli/command_line.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # CLI11 stays out of other files
-set(without_rows ndb_cli ndb_compat ndb_config ndb_connector ndb_info ndb_log ndb_mgmt ndb_objects ndb_sandbox ndb_servers ndb_view)
+set(without_rows ndb_admin ndb_cli ndb_compat ndb_config ndb_connector ndb_info ndb_log ndb_mgmt ndb_objects ndb_sandbox ndb_schema
+                 ndb_servers ndb_view)
 ndb_optimise_lightly(${without_rows})
 target_link_libraries(ndb_base PUBLIC fmt xxhash OpenSSL::Crypto)
 target_link_libraries(ndb_client PUBLIC SQLite3::SQLite3)
