@@ -181,6 +181,7 @@ struct BackupCommand final : Command {
       return tool.refuse(
           fmt::format("this archive uploads to '{}' in another working directory; give --remote", o.remote));
     o.remote = archive::Remote::normalised(o.remote);
+    if (subject == "start" && tool.is_stock()) return tool.refuse_stock("backup archive");
     keep_files_private();
     if (const int status = read_seal(tool, &o.seal, &o.passphrases)) return status;
     if (subject == "start" && !encrypt) {

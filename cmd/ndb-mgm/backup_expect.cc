@@ -59,8 +59,7 @@ int expect_backups(Tool& tool, const ExpectOptions& options) {
   if (!expected) return tool.usage(expected.failure().sentence());
   if (options.withdraws && expected->is_stated) return tool.usage("'backup expect none' takes no places or limits");
   const auto known = read_protection(tool);
-  if (!known && Tool::unknown_command(known.failure()))
-    return tool.refuse("'backup expect' needs management servers of this product, from release 1.4 on");
+  if (!known && Tool::unknown_command(known.failure())) return tool.refuse_stock("backup expect");
   if (!known) return tool.fail(known.failure());
   if (!options.withdraws && !expected->is_stated) {
     print_expectation(tool, known->protection.expectation, false, words_for(known->protection.expectation));

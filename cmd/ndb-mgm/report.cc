@@ -22,7 +22,7 @@ struct Report final : Command {
 
   // Of data nodes, and of the management server that answers.
   int report_steps(Tool& tool, const ClusterStatus& status) {
-    if (status.stock) return tool.fail({Error::not_supported, "a stock server does not know how long steps take"});
+    if (status.stock) return tool.refuse_stock("report steps");
     std::vector<NodeId> wanted;
     if (!ids.empty() && !names_all(ids)) {
       auto named = named_nodes(status, ids);
@@ -49,7 +49,7 @@ struct Report final : Command {
   }
 
   int report_disk(Tool& tool, const ClusterStatus& status) {
-    if (status.stock) return tool.fail({Error::not_supported, "a stock server does not report on data files"});
+    if (status.stock) return tool.refuse_stock("report " + what);
     view::DiskData disk = status.disk;
     if (!ids.empty() && !names_all(ids)) {
       const auto named = named_nodes(status, ids);

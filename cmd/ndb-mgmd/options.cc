@@ -32,7 +32,7 @@ void declare(cli::CommandLine& line, Options& o) {
   line.flag("--mycnf", &o.mycnf, "refused: sections of my.cnf are not read");
   line.any_text("--cluster-config-suffix", &o.suffix, "refused, like --mycnf", "TEXT");
   line.flag("--no-wait", &o.no_wait, "return as soon as it listens, before it serves");
-  line.flag("--nodaemon,!--daemon,!-d", &o.nodaemon, "--nodaemon stays in the foreground; the default does not");
+  line.flag("--nodaemon,!--daemon,!-d", &o.nodaemon, "--nodaemon stays in the foreground; -d (the default) does not");
   line.flag("--interactive", &o.interactive, "stay in the foreground; the server has no built-in client: use ndb-mgm");
   cli::declare_log_times(line, &o.log_times);
   o.security.declare(line);

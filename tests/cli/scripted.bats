@@ -215,17 +215,6 @@ ndb-reorg pause
 ndb-reorg resume
 ndb-reorg report'
 
-# is_refusal LINE: after `run LINE`. A few commands have words of their own.
-is_refusal() {
-  [[ $status -eq 1 && $output == *"NDB's own"* ]] && return
-  case $1 in
-    'ndb-mgm report '*) [[ $status -eq 1 && $output == *'a stock server does not'* ]] ;;
-    'ndb-mgm backup expect '*) [[ $status -eq 1 && $output == *'servers of this product'* ]] ;;
-    'ndb-mgm backup archive '*) [[ $status -eq 5 && $output == *"NDB's own"* ]] ;;
-    *) false ;;
-  esac
-}
-
 @test "stock server: every verb of every tool works, or says that it does not before anything is sent" {
   local tool verb line page=$BATS_TEST_DIRNAME/../../docs/MIGRATION.md
   for tool in ndb-mgm ndb-config ndb-nodegroup ndb-reorg; do
@@ -253,7 +242,7 @@ is_refusal() {
       run $line
       echo "$line: $status $output"
       [ "$status" -eq 0 ] && echo yes >>$mode && continue
-      is_refusal "$line"
+      [[ $status -eq 1 && $output == *"NDB's own"* ]]
       if grep -E '^(create|drop|stop|start|restart|enter|exit|set con|set par|reload)' log; then return 1; fi
       echo refused >>$mode
     done <<<"$VERBS"
