@@ -45,6 +45,7 @@ std::vector<std::string> Column::hashed_pieces() const {
   if (is_nullable_) pieces.push_back(fmt::format("ISNULL({})", quote_name(name_)));
   // The value of an error looks like an empty member.
   if (type_ == "enum") pieces.push_back(quote_name(name_) + " = 0");
+  if (type_ == "set") pieces.push_back(fmt::format("BIT_COUNT({} + 0)", quote_name(name_)));  // so does the empty set
   if (is_scalar())
     pieces.push_back(value());
   else if (is_short_)

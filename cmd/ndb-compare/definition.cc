@@ -23,9 +23,9 @@ Lines Definition::lines_beside(const Definition& counterpart) const {
   // A replica forgets whether an event was enabled.
   if (is_disabled_by_replica() || counterpart.is_disabled_by_replica())
     std::erase_if(comparable, [](const std::string& line) { return line.starts_with("status: "); });
-  for (const auto& [column, value] : exact_defaults) {
-    if (std::ranges::count(counterpart.exact_defaults, column, &std::pair<std::string, std::string>::first) > 0)
-      comparable.push_back(fmt::format("exact default of {}: {}", column, value));
+  for (const auto& [part, value] : exact_parts) {
+    if (std::ranges::count(counterpart.exact_parts, part, &std::pair<std::string, std::string>::first) > 0)
+      comparable.push_back(fmt::format("exact {}: {}", part, value));
   }
   return comparable;
 }

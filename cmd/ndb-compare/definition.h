@@ -31,7 +31,7 @@ struct Definition {
   std::string engine;
   std::string created;
   std::int64_t estimated_rows = 0;
-  std::vector<std::pair<std::string, std::string>> exact_defaults;  // of the columns whose lines have lost characters
+  std::vector<std::pair<std::string, std::string>> exact_parts;  // of the columns whose lines have lost characters
   bool is_partitioned = false;
   bool is_young = false;  // another table that takes its name now could have the same time
 

@@ -72,13 +72,15 @@ class DefinitionReader {
                             .engine = table[2],
                             .created = table[3],
                             .estimated_rows = table.integer(4),
-                            .exact_defaults = {},
+                            .exact_parts = {},
                             .is_partitioned = statement.contains("\n PARTITION BY "),
                             .is_young = table.is_true(5)};
-      for (const std::string& column : unclear_defaults(statement)) {
-        if (auto value = exact_default(session_, name.sql(), column))
-          definition.exact_defaults.emplace_back(column, std::move(*value));
+      for (const connector::UnclearDefault& unclear : unclear_defaults(statement)) {
+        if (auto value = exact_default(session_, name.sql(), unclear))
+          definition.exact_parts.emplace_back("default of " + unclear.column, std::move(*value));
       }
+      for (const std::string& column : connector::columns_with_unclear_members(statement))
+        definition.exact_parts.emplace_back("members of " + column, exact_members(session_, name.sql(), column));
       found_[name] = std::move(definition);
     }
   }

@@ -1,7 +1,7 @@
 // ndb-compare: says whether databases are equal on two MariaDB servers. Read on in run.cc.
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <set>
 
 #include "cli/command_line.h"
@@ -20,11 +20,14 @@ constexpr char kStatuses[] =
 constexpr std::int64_t kCountMax = 999'999'999;
 
 std::string check_option_file(const std::string& path) {
-  struct stat status {};
+  namespace fs = std::filesystem;
   if (path.empty()) return {};
-  if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode) || ::access(path.c_str(), R_OK) != 0)
+  std::error_code unknown;
+  const fs::file_status status = fs::status(path, unknown);
+  if (!fs::is_regular_file(status) || ::access(path.c_str(), R_OK) != 0)
     return "'" + path + "' is no readable option file";
-  if ((status.st_mode & S_IWOTH) != 0) return "mariadb would ignore '" + path + "', because everybody may write to it";
+  if ((status.permissions() & fs::perms::others_write) != fs::perms::none)
+    return "mariadb would ignore '" + path + "', because everybody may write to it";
   return {};
 }
 

@@ -1,7 +1,6 @@
 // ndb-import: rows from text files into a table.
 #include <cerrno>
 #include <filesystem>
-#include <sys/stat.h>
 
 #include "admin/connect.h"
 #include "base/text.h"
@@ -194,9 +193,10 @@ std::string interpret(cli::Tool& tool, Arguments& w, tool::ImportOptions& o) {
 Result<std::uint64_t> count_bytes(const std::vector<std::string>& files) {
   std::uint64_t bytes = 0;
   for (const std::string& f : files) {
-    struct stat s {};
-    if (f != "-" && ::stat(f.c_str(), &s) != 0) return os::os_failure("read", f, errno);
-    bytes += static_cast<std::uint64_t>(s.st_size);
+    if (f == "-") continue;
+    std::error_code error;
+    if (std::filesystem::is_regular_file(f, error)) bytes += std::filesystem::file_size(f, error);
+    if (error) return os::os_failure("read", f, error.value());
   }
   return bytes;
 }

@@ -55,6 +55,8 @@ const cli::CommandLine& declare(cli::CommandLine& program, const Subcommand& sub
     line.number_between("--timeout", &given.timeout_s, help.c_str(), "SECONDS", 1, 999'999'999);
   }
   if (subcommand.verb == Verb::status) line.choice("--format", &given.format, "output format", {"table", "json"});
+  if (subcommand.verb == Verb::switch_over)
+    line.flag("--no-compare", &given.skips_comparison, "shorten the outage: you have just run ndb-compare");
   if (subcommand.verb == Verb::finish)
     line.flag("--abandon", &given.abandons, "before the switch: leave the database on the source");
   return line;

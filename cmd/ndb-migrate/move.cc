@@ -26,8 +26,6 @@ std::vector<std::string> databases_named(Server& server, const std::string& data
   return names;
 }
 
-bool runs_events(const Server& server) { return server.settings().at("event_scheduler") == "ON"; }
-
 }  // namespace
 
 Move::Move(const Options& options)
@@ -137,16 +135,29 @@ void Move::copy() {
   forward_.set_position(position);
 }
 
+bool Move::are_events_at_rest() {
+  if (std::ranges::contains(read_events(source_, database_), Event::State::enabled, &Event::state)) return false;
+  return sessions_on_source("command = 'Connect' AND user <> 'system user'").empty();
+}
+
 void Move::drain() {
-  wait_until("for the runs of events to end", options_.timeout,
-             [&] { return sessions_on_source("command = 'Connect' AND user <> 'system user'").empty(); });
-  const LogPlace quiet_since = source_.log_end();
+  wait_until("for the runs of events to end", options_.timeout, [&] { return are_events_at_rest(); });
+  quiet_since_ = source_.log_end();
   const auto watch_end = std::chrono::steady_clock::now() + kWatch;
   forward_.catch_up(options_.timeout);
   copy_sequences(source_, target_, database_);
   mirror_events(target_, database_, read_events(source_, database_));
   std::this_thread::sleep_until(watch_end);
-  const std::set<std::string> written = source_.tables_written_since(quiet_since, database_);
+  require_quiet();
+}
+
+void Move::compare() {
+  compare_database(source_, target_, database_);
+  require_quiet();
+}
+
+void Move::require_quiet() {
+  const std::set<std::string> written = source_.tables_written_since(quiet_since_, database_);
   if (written.empty()) return;
   const std::string& table = *written.rbegin();
   throw Obstacle(fmt::format("{} is still being written on the source; stop the application on all servers",
@@ -154,7 +165,6 @@ void Move::drain() {
 }
 
 void Move::take(Step step) {
-  using enum Event::State;
   switch (step) {
     case Step::claim_target:
       return forward_.set_mark(Mark::copying, options_.timeout);
@@ -171,16 +181,18 @@ void Move::take(Step step) {
     case Step::catch_up:
       return forward_.catch_up(options_.timeout);
     case Step::stop_events:
-      return change_events(source_, database_, enabled, dormant);
+      return stop_events(source_, database_);
     case Step::resume_events:
-      return change_events(source_, database_, dormant, enabled);
+      return start_events(source_, database_);
     case Step::drain:
       return drain();
+    case Step::compare:
+      return compare();
     case Step::hand_over:
       backward_.set_position(target_.gtid_position());
       return forward_.remove();
     case Step::start_events:
-      return change_events(target_, database_, dormant, enabled);
+      return start_events(target_, database_);
     case Step::follow_back:
       return backward_.follow(options_.timeout);
     case Step::release_target:

@@ -25,13 +25,17 @@ class Move {
   std::vector<TableEngine> read_engines();
   connector::Rows sessions_on_source(std::string_view condition);
   void copy();
+  bool are_events_at_rest();
   void drain();
+  void compare();  // REQUIRES: drain() has run
+  void require_quiet();
 
   const Options& options_;
   const std::string& database_;
   Server source_, target_;
   Channel forward_, backward_;
   Survey survey_;
+  LogPlace quiet_since_;  // in the source's log
 };
 
 }  // namespace ndb::migrate

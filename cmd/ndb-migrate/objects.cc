@@ -14,7 +14,8 @@ using connector::quote_name;
 using connector::quote_text;
 
 constexpr std::string_view kStates[] = {"ENABLE", "DISABLE ON SLAVE", "DISABLE"};  // of Event::State
-constexpr unsigned kNoSuchUser = 1133, kNoSuchRoutine = 1305, kNoSuchRole = 1959;
+constexpr int kSoonSeconds = 2;
+constexpr unsigned kNoSuchUser = 1133, kNoSuchRoutine = 1305, kNoSuchEvent = 1539, kNoSuchRole = 1959;
 
 std::optional<std::string> definition_of(Server& server, const std::string& user) {
   try {
@@ -41,27 +42,61 @@ void copy_grants_of(Server& source, Server& target, const std::string& account, 
   }
 }
 
-Event event_of(const std::string& name, const connector::Row& shown) {
-  constexpr std::string_view kCreate = "CREATE ", kPreserve = " PRESERVE ";
-  const std::string& text = shown.named("Create Event");
+// SHOW CREATE EVENT gives the body in the event's own character set, and all before it in UTF-8.
+std::string in_own_charset(connector::Session& session, const std::string& name, const connector::Row& shown,
+                           std::string_view text) {
+  const std::string& charset = shown.named("character_set_client");
+  const connector::Row row =
+      session.row(fmt::format("SELECT own, BINARY CONVERT(own USING utf8mb4) FROM (SELECT CONVERT({} USING {}) own) t",
+                              connector::literal(text), charset));
+  if (row[1] != text)
+    throw Obstacle(
+        fmt::format("the event {} has characters that its character set {} lacks; create it anew", name, charset));
+  return row[0];
+}
+
+// REQUIRES: the session's results are binary
+Event read_event(connector::Session& session, const std::string& database, const connector::Row& listed) {
+  constexpr std::string_view kCreate = "CREATE ", kPreserve = " PRESERVE ", kComment = " COMMENT ";
+  const std::string& name = listed.named("Name");
+  const connector::Row shown = session.row("SHOW CREATE EVENT " + quote_name(database, name));
+  const std::string_view text = shown.named("Create Event");
   const std::size_t at = text.find(kPreserve, text.find(" ON COMPLETION ")) + kPreserve.size();
   const auto state = std::ranges::find_if(kStates, [&](std::string_view s) { return text.substr(at).starts_with(s); });
   if (state == std::end(kStates)) throw Obstacle(fmt::format("the event {} has an unknown state", name));
+  const std::string_view head = text.substr(kCreate.size(), at - kCreate.size()),
+                         tail = text.substr(at + state->size());
+  const std::size_t body =
+      tail.starts_with(kComment) ? kComment.size() + connector::quoted_length(tail.substr(kComment.size())) : 0;
+  const bool runs_once = listed.named("Type") == "ONE TIME";
+  const std::string& last_time = listed.named(runs_once ? "Execute at" : "Ends");
   return {.name = name,
           .state = static_cast<Event::State>(state - kStates),
-          .settings = fmt::format("SET sql_mode = {}, time_zone = {}, character_set_client = {}, "
-                                  "collation_connection = {}",
-                                  quote_text(shown.named("sql_mode")), quote_text(shown.named("time_zone")),
-                                  quote_text(shown.named("character_set_client")),
+          .runs_once = runs_once,
+          .last_time = last_time == "NULL" ? "" : last_time,
+          .time_zone = shown.named("time_zone"),
+          .settings = fmt::format("SET sql_mode = {}, character_set_client = {}, collation_connection = {}",
+                                  quote_text(shown.named("sql_mode")), quote_text(shown.named("character_set_client")),
                                   quote_text(shown.named("collation_connection"))),
-          .head = "CREATE OR REPLACE " + text.substr(kCreate.size(), at - kCreate.size()),
-          .tail = text.substr(at + state->size())};
+          .head = "CREATE OR REPLACE " + in_own_charset(session, name, shown, head),
+          .tail = in_own_charset(session, name, shown, tail.substr(0, body)) + std::string(tail.substr(body))};
+}
+
+// Also gives the session the event's time zone.
+bool ends_within(connector::Session& session, const Event& event, int seconds) {
+  session.run("SET time_zone = " + quote_text(event.time_zone));
+  if (event.last_time.empty()) return false;
+  return session.value(fmt::format("{} <= now() + INTERVAL {} SECOND", quote_text(event.last_time), seconds)) == "1";
 }
 
 // ALTER EVENT would give the event our account and our character set.
 void define_event(Server& server, const std::string& database, const Event& event, Event::State state) {
   connector::Session session = server.new_session();
   session.run("USE " + quote_name(database));
+  // MariaDB ignores a definition whose time is over.
+  if (ends_within(session, event, kSoonSeconds))
+    session.run(
+        fmt::format("SET timestamp = least(unix_timestamp(), unix_timestamp({}))", quote_text(event.last_time)));
   session.run(event.settings);
   session.run(fmt::format("{}{}{}", event.head, kStates[std::to_underlying(state)], event.tail));
 }
@@ -91,16 +126,31 @@ std::vector<Event> read_events(Server& server, const std::string& database) {
   connector::Session session = server.new_session();
   session.run("SET character_set_results = binary");  // each definition keeps its own character set
   std::vector<Event> events;
-  for (const connector::Row& row : session.rows("SHOW EVENTS FROM " + quote_name(database))) {
-    const std::string& name = row.named("Name");
-    events.push_back(event_of(name, session.row("SHOW CREATE EVENT " + quote_name(database, name))));
+  for (const connector::Row& listed : session.rows("SHOW EVENTS FROM " + quote_name(database))) {
+    try {
+      events.push_back(read_event(session, database, listed));
+    } catch (const connector::Refusal& refusal) {
+      if (refusal.number() != kNoSuchEvent) throw;  // its last run has just ended
+    }
   }
   return events;
 }
 
-void change_events(Server& server, const std::string& database, Event::State from, Event::State to) {
+bool runs_events(const Server& server) { return server.settings().at("event_scheduler") == "ON"; }
+
+void stop_events(Server& server, const std::string& database) {
   for (const Event& event : read_events(server, database)) {
-    if (event.state == from) define_event(server, database, event, to);
+    if (event.state != Event::State::enabled) continue;
+    connector::Session clock = server.new_session();
+    // Its run may have begun, and it would then run on both servers.
+    if (event.runs_once && runs_events(server) && ends_within(clock, event, kSoonSeconds)) continue;
+    define_event(server, database, event, Event::State::dormant);
+  }
+}
+
+void start_events(Server& server, const std::string& database) {
+  for (const Event& event : read_events(server, database)) {
+    if (event.state == Event::State::dormant) define_event(server, database, event, Event::State::enabled);
   }
 }
 
@@ -117,8 +167,16 @@ void copy_sequences(Server& source, Server& target, const std::string& database)
   const std::string list = fmt::format("SHOW FULL TABLES FROM {} WHERE table_type = 'SEQUENCE'", quote_name(database));
   for (const connector::Row& sequence : source.session().rows(list)) {
     const std::string name = quote_name(database, sequence[0]);
-    const connector::Row state = source.session().row("SELECT next_not_cached_value, cycle_count FROM " + name);
-    target.session().run(fmt::format("DO setval({}, {}, 0, {})", name, state[0], state[1]));
+    const connector::Row row = source.session().row("SELECT * FROM " + name);
+    const auto field = [&](std::string_view column) { return row.named(column); };
+    // setval() only advances.
+    const std::string first = field(field("increment").starts_with('-') ? "maximum_value" : "minimum_value");
+    target.session().run(
+        fmt::format("ALTER SEQUENCE {} MINVALUE {} MAXVALUE {} START {} INCREMENT {} CACHE {} {} RESTART {}", name,
+                    field("minimum_value"), field("maximum_value"), field("start_value"), field("increment"),
+                    field("cache_size"), field("cycle_option") == "1" ? "CYCLE" : "NOCYCLE", first));
+    target.session().run(
+        fmt::format("DO setval({}, {}, 0, {})", name, field("next_not_cached_value"), field("cycle_count")));
   }
 }
 

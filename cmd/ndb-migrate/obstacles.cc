@@ -50,7 +50,7 @@ bool contains_any(std::string_view line, std::initializer_list<std::string_view>
 
 // "'app'@'%', which has privileges on what moves"
 void add_account(std::string_view phrase, std::vector<std::string>* accounts, Sentences* notes) {
-  const std::string name(phrase.substr(0, phrase.find(", which ")));
+  const std::string name(phrase.substr(0, phrase.rfind(", which ")));
   if (!phrase.ends_with(", which has privileges on all databases")) return accounts->push_back(name);
   notes->push_back(name + " is not copied, because its privileges hold for all databases");
 }
@@ -64,6 +64,8 @@ Sentences obstacles_in_settings(const Settings& source, const Settings& target, 
     return {"one server must be an SQL server of the cluster, and the other one a MariaDB without the plugin"};
   Sentences found;
   if (source.at("server_id") == target.at("server_id")) found.emplace_back("the servers need different server_ids");
+  if (!has_value(source, "sql_select_limit", "18446744073709551615"))  // mariadb-dump would obey it
+    found.emplace_back("the source needs sql_select_limit = DEFAULT");
   check_server(source, "source", database, &found);
   check_server(target, "target", database, &found);
   return found;
@@ -96,7 +98,8 @@ Survey read_survey(std::string_view report, bool is_from_cluster) {
     } else if (line.starts_with("not checked: ")) {
       survey.obstacles.emplace_back(line);
     } else if (line.starts_with("changes: ")) {
-      if (contains_any(line, {": a dump rounds ", ": a dump puts '?' "})) survey.obstacles.emplace_back(line);
+      if (contains_any(line, {": a dump rounds ", ": a dump alters ", ": a dump puts '?' "}))
+        survey.obstacles.emplace_back(line);
     } else if (line.starts_with("stays behind: ")) {
       const bool is_fatal = contains_any(line, {", which stops a dump", ", to which a foreign key of "});
       (is_fatal ? survey.obstacles : survey.notes).emplace_back(line);

@@ -31,7 +31,7 @@ Steps plan_switch(Phase phase) {
   switch (phase) {
     case Phase::following:
     case Phase::switching:
-      return {follow, reserve_source, stop_events, drain, hand_over, start_events, follow_back};
+      return {follow, reserve_source, stop_events, drain, compare, hand_over, start_events, follow_back};
     case Phase::handed_over:
       return {start_events, follow_back};
     case Phase::switched:
@@ -135,6 +135,7 @@ StepText text_of(Step step) {
                                  {"stop_events", "disable the events on the source"},
                                  {"resume_events", "enable the events on the source again"},
                                  {"drain", "wait for the last changes, and copy the sequences and events"},
+                                 {"compare", "compare the copy with the source"},
                                  {"hand_over", "make the target the primary"},
                                  {"start_events", "enable the events on the target"},
                                  {"follow_back", "let the source follow the target"},

@@ -36,6 +36,7 @@ enum class Step {
   stop_events,
   resume_events,
   drain,
+  compare,
   hand_over,
   start_events,
   follow_back,

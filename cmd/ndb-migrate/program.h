@@ -17,6 +17,7 @@ struct Options {
   std::string target_file;
   std::chrono::seconds timeout{60};
   bool is_dry_run = false;
+  bool skips_comparison = false;
   bool is_json = false;
 };
 

@@ -6,6 +6,8 @@
 #include <fstream>
 
 #include "base/text.h"
+#include "cli/exit.h"
+#include "cli/output.h"
 #include "dump_text.h"
 #include "os/child.h"
 #include "os/waiting.h"
@@ -49,6 +51,7 @@ Survey survey_database(Server& source, const std::string& database) {
 
 std::string copy_by_dump(Server& source, Server& target, const std::string& database) {
   connector::Session loader = target.new_session();
+  loader.run("SET explicit_defaults_for_timestamp = ON");  // else a TIMESTAMP could gain ON UPDATE
   std::ifstream output;
   os::Child dump = start_dump(source, database, &output);
   DumpSplitter splitter;
@@ -59,6 +62,20 @@ std::string copy_by_dump(Server& source, Server& target, const std::string& data
   if (await_end(dump, "for mariadb-dump to end") != 0) throw Obstacle("mariadb-dump has failed");
   if (!splitter.position()) throw Obstacle("the dump names no GTID position");
   return *splitter.position();
+}
+
+void compare_database(Server& source, Server& target, const std::string& database) {
+  auto compare = os::Child::tool(
+      {"ndb-compare", "--quiet", "--source=" + source.login_path(), "--target=" + target.login_path(), "--", database},
+      ".");
+  if (!compare) throw Obstacle(compare.failure().sentence());
+  const int status = await_end(*compare, "for ndb-compare to read the tables");
+  if (status == cli::kExitDone) return;
+  cli::print(compare->output());
+  constexpr int kDifferent = 1;
+  if (status == kDifferent)
+    throw Obstacle("the copy differs; correct it on the target, or abandon the move and start again");
+  throw Obstacle("ndb-compare could not compare everything: " + compare->failure().sentence());
 }
 
 }  // namespace ndb::migrate

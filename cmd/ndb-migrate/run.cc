@@ -82,7 +82,8 @@ int undo(Move& move, Verb verb, const std::exception& error) {
 int change(Move& move, const Options& options) {
   if (!options.is_dry_run) move.lock();
   const Phase phase = move.phase();
-  const std::vector<Step> steps = plan(options.verb, phase);
+  std::vector<Step> steps = plan(options.verb, phase);
+  if (options.skips_comparison) std::erase(steps, Step::compare);
   const Sentences obstacles = move.obstacles_to(steps, phase);
   for (const std::string& obstacle : obstacles) fail_with(cli::kExitRefused, obstacle);
   if (!obstacles.empty()) return cli::kExitRefused;

@@ -97,9 +97,7 @@ Server::Server(std::string side, const std::string& file)
   settings_["binlog_ignore_db"] = log.empty() ? "" : log.front().named("Binlog_Ignore_DB");
 }
 
-std::string Server::defaults_option() const {
-  return fmt::format("--defaults-file=/proc/{}/fd/{}", ::getpid(), login_file_.get());
-}
+std::string Server::login_path() const { return fmt::format("/proc/{}/fd/{}", ::getpid(), login_file_.get()); }
 
 // The cluster's log lags behind the commits. A snapshot waits for it, however long that takes.
 void Server::await_log() {

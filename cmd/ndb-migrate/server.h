@@ -25,8 +25,9 @@ class Server {
   connector::Session& session() { return session_; }
   // For statements that change the session's settings.
   connector::Session new_session() const { return connector::Session(login_, session_.label()); }
-  // "--defaults-file=..", by which another program logs in like the session, and reads no other option.
-  std::string defaults_option() const;
+  // An option file by which another program logs in like the session, and reads no other option.
+  std::string login_path() const;
+  std::string defaults_option() const { return "--defaults-file=" + login_path(); }
   // The clauses of CHANGE MASTER by which the other server reaches this one.
   const std::string& master_clauses() const { return master_clauses_; }
 

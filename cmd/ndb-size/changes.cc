@@ -1,6 +1,7 @@
 #include "changes.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "base/text.h"
 #include "column_types.h"
@@ -22,12 +23,18 @@ bool lacks_transactions(const SourceTable& table) { return table.engine == "MyIS
 
 void add_lost_characters(connector::Session& session, const SourceTable& table, Changes* changes) {
   constexpr std::string_view kLoss = "a dump puts '?' for each character of four bytes";
-  for (const std::string& name : connector::unclear_defaults(table.statement)) {
-    const SourceColumn* column = table.find(name);
-    if (column == nullptr || !takes_four_bytes(*column)) continue;
-    const auto exact = connector::exact_default(session, table.quoted_name(), name);
+  for (const connector::UnclearDefault& unclear : connector::unclear_defaults(table.statement)) {
+    const SourceColumn* column = table.find(unclear.column);
+    if (column == nullptr || !(unclear.is_float || takes_four_bytes(*column))) continue;
+    const auto exact = connector::exact_default(session, table.quoted_name(), unclear);
+    if (unclear.is_float) {
+      if (exact && std::strtof(exact->c_str(), nullptr) != std::strtof(unclear.shown.c_str(), nullptr))
+        changes->push_back(
+            fmt::format("a dump rounds the default of {} to six digits; make it a DOUBLE first", column->name));
+      continue;
+    }
     if (exact && store::valid_text(meta::Charset::utf8mb3, *exact)) continue;
-    changes->push_back(fmt::format("{} in the default of {}; set it again afterwards", kLoss, name));
+    changes->push_back(fmt::format("{} in the default of {}; set it again afterwards", kLoss, column->name));
   }
   for (const SourceColumn& column : table.columns) {
     if (column.has_members() && takes_four_bytes(column) && column.full_type.contains('?'))
@@ -41,6 +48,11 @@ void add_changes_of_columns(const ClusterTable& table, const Contents& contents,
     if (const std::int64_t rounded = contents.columns[i].rounded) {
       changes->push_back(
           fmt::format("a dump rounds {} values of {} to six digits; make it a DOUBLE first", rounded, column.name));
+    }
+    if (const std::int64_t recoded = contents.columns[i].recoded) {
+      changes->push_back(
+          fmt::format("a dump alters {} values of {}, which do not return from Unicode; make it binary first", recoded,
+                      column.name));
     }
     const auto begins_with_it = [&](const SourceIndex& index) { return index.parts.front().column == column.name; };
     if (column.auto_increment && std::ranges::none_of(table.source().indexes, begins_with_it))

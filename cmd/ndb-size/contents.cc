@@ -64,6 +64,11 @@ std::string is_bad_date(const std::string& name, bool is_indexed) {
   return fmt::format("{1} OR (year({0}) + month({0}) + day({0}) > 0 AND month({0}) * day({0}) = 0)", name, impossible);
 }
 
+// Some character sets have two codes for one character, or codes without any.
+bool may_lose_in_unicode(std::string_view charset) {
+  return !charset.empty() && !charset.starts_with("utf") && charset != "latin1" && charset != "binary";
+}
+
 void count_column(const ClusterTable& table, std::size_t number, ColumnContents* contents, Aggregates* scan) {
   const meta::Column& column = table.definition().columns[number];
   if (!column.nullable) scan->add("count(*)", &contents->values);
@@ -76,6 +81,11 @@ void count_column(const ClusterTable& table, std::size_t number, ColumnContents*
     scan->add(fmt::format("sum({})", is_bad_date(name, table.source().is_indexed(source))), &contents->bad_dates);
   if (column.type == meta::Type::float32 && source.expression.empty())
     scan->add(fmt::format("sum(CAST(CONCAT({0}) AS FLOAT) <> {0})", name), &contents->rounded);
+  const std::string charset = source.collation.substr(0, source.collation.find('_'));
+  if (may_lose_in_unicode(charset) && source.expression.empty()) {
+    scan->add(fmt::format("sum(BINARY CONVERT(CONVERT({0} USING utf8mb4) USING {1}) <> BINARY {0})", name, charset),
+              &contents->recoded);
+  }
 }
 
 WordSample sample_words(connector::Session& session, const ClusterTable& table, const meta::FullTextIndex& index,

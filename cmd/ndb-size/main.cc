@@ -60,7 +60,7 @@ int run(const std::vector<std::string>& words) {
   cli::CommandLine line(
       {kToolName,
        "the DataMemory for databases of a MariaDB server, and what a move would refuse, change or leave behind",
-       "ndb-size --nodes=4 shop crm -- --host=old --user=reader", kNotes});
+       "ndb-size --nodes=4 shop crm -- --host=old", kNotes});
   Arguments arguments;
   declare(line, arguments);
   const auto separator = std::ranges::find(words, "--");

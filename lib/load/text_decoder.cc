@@ -17,6 +17,13 @@ bool needs_no_converter(const std::string& name) {
       [&](Bytes known) { return same_name(name, known); });
 }
 
+// MySQL means big-endian by these names, and iconv the processor's order.
+bool leaves_byte_order_open(const std::string& name) {
+  std::string plain = lowered(name);
+  std::erase(plain, '-');
+  return plain == "utf16" || plain == "utf32" || plain == "ucs2" || plain == "ucs4";
+}
+
 }  // namespace
 
 bool TextDecoder::knows(const std::string& encoding) {
@@ -41,6 +48,10 @@ Failure TextDecoder::choose(Assumptions* assumed) {
     misread_.clear();
     wide_ = mark->bytes != kByteOrderMark;
     assumed->add(name_ + " with a byte order mark");
+  }
+  if (leaves_byte_order_open(name_) && !waiting_.empty()) {
+    return {Error::bad_message,
+            "it has no byte order mark; name the order too, as in --encoding=UTF-16LE or --encoding=UTF-16BE"};
   }
   if (needs_no_converter(name_)) return {};
   converter_ = Converter::open(charset_.iconv_name);

@@ -56,15 +56,18 @@ std::string literal_of_field(Field& field) {
   return fmt::format("_{} {}", text.charset()->cs_name.str, schema::hex_literal(bytes));
 }
 
-// SHOW prints a question mark for a default's character that utf8mb3 lacks.
+// SHOW prints a question mark for a default's character that utf8mb3 lacks, and rounds a FLOAT.
 std::string with_exact_default(Field& field, const std::string& shown) {
   constexpr std::string_view kKeyword = " DEFAULT ";
   const bool is_constant = field.default_value == nullptr && field.vcol_info == nullptr;
-  if (!is_constant || !field.has_charset() || shown.find('?') == std::string::npos) return shown;
+  const bool is_float = field.type() == MYSQL_TYPE_FLOAT && !field.is_null();
+  if (!is_constant || !(is_float || (field.has_charset() && shown.contains('?')))) return shown;
   const std::vector<std::string> parts = binlog::split_unquoted(shown, kKeyword);
-  if (parts.size() < 2 || !parts[1].starts_with('\'')) return shown;
+  if (parts.size() < 2) return shown;
   const std::string literal = binlog::split_unquoted(parts[1], " ").front();
-  if (literal.find('?') == std::string::npos) return shown;
+  const bool is_inexact = is_float ? std::strtof(literal.c_str(), nullptr) != static_cast<float>(field.val_real())
+                                   : literal.starts_with('\'') && literal.contains('?');
+  if (!is_inexact) return shown;
   return std::string(shown).replace(parts[0].size() + kKeyword.size(), literal.size(), literal_of_field(field));
 }
 

@@ -16,6 +16,7 @@
 #include "session.h"
 #include "stop_points.h"
 #include "system_table.h"
+#include "view/times.h"
 
 extern "C" void* event_worker_thread(void* run);
 
@@ -35,9 +36,8 @@ bool has_scheduler() { return Events::opt_event_scheduler == Events::EVENTS_ON; 
 my_time_t event_clock_s() { return static_cast<my_time_t>(os::unix_now_ns() / kSecond); }
 
 my_time_t modified_at_s(Bytes state) {
-  std::tm utc{};
-  if (::strptime(row_in_state(state)["modified"].c_str(), "%Y-%m-%d %H:%M:%S", &utc) == nullptr) return 0;
-  return static_cast<my_time_t>(::timegm(&utc));
+  const view::Moment modified = view::parse_time(row_in_state(state)["modified"]).value_or(view::Moment{});
+  return static_cast<my_time_t>(std::chrono::system_clock::to_time_t(modified));
 }
 
 // As Event_scheduler::execute_top does. The thread frees the run and its session.

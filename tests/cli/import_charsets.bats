@@ -72,3 +72,13 @@ TWO_BYTES=33024_to_65535 THREE_BYTES=9412864_to_9437183
   [[ $status -ne 0 && $output == *'export the table in utf8mb4'* ]]
   [ "$(through_mariadb d --raw -e "SELECT s FROM t WHERE name = 'other'" | paste -sd ' ')" = "№ ＼\\" ]
 }
+
+@test "a file without a byte order mark needs an encoding that names the order" {
+  printf 'wide,1,Grüße\n' | iconv -f UTF-8 -t UTF-16BE >"$BATS_TEST_TMPDIR/wide"
+  for encoding in utf16 UTF-16 ucs2; do
+    run ndb-import --table=d.t --columns=name,id,s --encoding=$encoding "$BATS_TEST_TMPDIR/wide"
+    [[ $status -ne 0 && $output == *--encoding=UTF-16BE* ]]
+  done
+  ndb-import --table=d.t --columns=name,id,s --encoding=UTF-16BE "$BATS_TEST_TMPDIR/wide"
+  [ "$(through_mariadb d -e "SELECT s FROM t WHERE name = 'wide'")" = Grüße ]
+}

@@ -66,8 +66,22 @@ compile() {
   done
 }
 
-@test "code that is not fully optimised lends no function to the rest of a program" {
-  mapfile -t objects < <(find "$BIN/CMakeFiles" -regextype egrep -regex '.*(_options|ndb-mgmd|ndb_(config|log|mgmt|view))\.dir/.*\.o')
-  [ "${#objects[@]}" -gt 0 ]
-  [ "$(nm --defined-only "${objects[@]}" | grep -c ' W ')" -eq 0 ]
+# takes_fast_copies PROGRAM LIBRARY..: the size of a function tells which of its copies the linker has kept.
+takes_fast_copies() {
+  local name
+  sizes() { nm --defined-only --print-size "${@:2}" | awk -v tag="$1" 'NF == 4 && (tag == "kept" || $3 == "W") { print tag, $4, $2 }'; }
+  {
+    for name in "${@:2}"; do sizes needed "$BIN/libndb_$name.a"; done
+    for name in admin cli compat config info log objects schema servers view; do sizes slow "$BIN/libndb_$name.a"; done
+    sizes kept "$BIN/$1"
+  } | awk '$1 != "kept" { has[$1, $2] = has[$1, $2, $3] = 1; next }
+           has["needed", $2] && has["slow", $2] { shared++; if (has["slow", $2, $3] && !has["needed", $2, $3]) slow[++n] = $2 }
+           END { for (i in slow) print slow[i]; exit n > 0 || shared < 10 }'
+}
+
+@test "code that is not fully optimised lends no function to the path of rows" {
+  takes_fast_copies ndb-node txn engine store node
+  takes_fast_copies ndb-sql sql handler client
+  takes_fast_copies ndb-import load client
+  [ ! -e "$BIN/mariadb/ha_ndb.so" ] || takes_fast_copies mariadb/ha_ndb.so handler client
 }

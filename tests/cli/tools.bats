@@ -30,7 +30,7 @@ verbs() { "$1" --help | sed -n '/^Subcommands:/,$s/^  \([a-z][a-z-]*\) .*/\1/p';
       [[ $help == *$'\nExample'*"  \$ "*"$tool${verb:+ $verb}"*$'\nSee '"$tool("[18]').' ]]
       [[ ! $help =~ (UINT|:INT|REQUIRED|Needs:|Excludes:|Env:|\{(true|false)\}|FILE\ FILE|:\{) ]]
       [[ -n $verb || $help != *Subcommands:* ]] || continue
-      for option in $(sed -n "s/^  \$ .*$tool //p" <<<"$help" | sed 's/ -- .*//' | grep -oE -- '--[a-z-]+'); do
+      for option in $(sed -n "s/^  \$ .*$tool //p" <<<"$help" | sed 's/ -- .*//' | grep -oE -- '--[a-z0-9-]+'); do
         grep -qE -- "^  (-[^ ]*,)?${option}([ ,]|$)" <<<"$help"
       done
     done

@@ -141,7 +141,7 @@ END
   migrate start old sql1 # the application returns to the source
   event_is old ENABLED
   at old "$DB" -e "$(small_work)"
-  for step in reserve_source drain; do dies $step switching switch; done
+  for step in reserve_source drain compare; do dies $step switching switch; done
   for step in hand_over start_events; do dies $step handed-over switch; done
   refuses "repeat 'switch'" migrate finish old sql1
   at sql2 "$DB" -e "$(small_work)"
@@ -168,9 +168,12 @@ END
     is_untouched old sql1
   }
   is_refused 'needs binlog_format = ROW' 'SET GLOBAL binlog_format = MIXED' 'SET GLOBAL binlog_format = ROW'
+  is_refused 'needs sql_select_limit' 'SET GLOBAL sql_select_limit = 1000' 'SET GLOBAL sql_select_limit = DEFAULT'
   is_refused 'a replica already' "CHANGE MASTER 'other' TO $(login_to new)" "RESET SLAVE 'other' ALL"
   is_refused 'has the engine MEMORY' 'CREATE TABLE x (n INT) ENGINE=MEMORY' 'DROP TABLE x'
   is_refused 'a dump rounds 1 values' 'CREATE TABLE x (f FLOAT) SELECT 1.2345678 f' 'DROP TABLE x'
+  is_refused 'a dump rounds the default of f' 'CREATE TABLE x (f FLOAT DEFAULT 16777215, g FLOAT DEFAULT 1.5)' 'DROP TABLE x'
+  is_refused 'a dump alters 1 values' "CREATE TABLE x (s TEXT CHARSET sjis) SELECT _sjis x'433a5c78' s" 'DROP TABLE x'
   is_refused "a dump puts '?'" "CREATE TABLE x (s CHAR(1) DEFAULT '😀')" 'DROP TABLE x'
   is_refused 'WITH SYSTEM VERSIONING' 'CREATE TABLE x (n INT) WITH SYSTEM VERSIONING' 'DROP TABLE x'
   is_refused 'which stops a dump' 'CREATE TABLE x (n INT); CREATE VIEW v AS SELECT n FROM x; DROP TABLE x' 'DROP VIEW v'
@@ -190,6 +193,43 @@ END
   refuses 'drop it first' migrate start old sql1
   DB=${DB,,} refuses 'has no database' migrate start sql1 new
   at sql1 "${DB^^}" -e 'SELECT * FROM precious'
+}
+
+@test "the switch is undone if the replica has skipped a statement, or has another FLOAT default" {
+  small_database old
+  at old "$DB" -e "CREATE TABLE f (x FLOAT DEFAULT 16777200, at TIMESTAMP NOT NULL); GRANT SELECT ON $DB.* TO 'a, which b'"
+  at sql1 -e 'SET GLOBAL explicit_defaults_for_timestamp = OFF'
+  migrate start old sql1
+  at sql1 -e "SET GLOBAL explicit_defaults_for_timestamp = ON; SHOW GRANTS FOR 'a, which b'"
+  verify old sql1
+  at old -e "TRUNCATE $DB.t"
+  refuses 'the copy differs' migrate switch old sql1
+  phase_is following old sql1
+  at sql1 "$DB" -e 'TRUNCATE t'
+  at old -e "ALTER TABLE $DB.f ALTER x SET DEFAULT 16777215"
+  refuses 'exact default of x' migrate switch old sql1
+  migrate switch old sql1 --no-compare
+  at sql1 "$DB" -e 'CREATE TABLE g (x FLOAT DEFAULT 1.2345678); ALTER TABLE f ALTER x SET DEFAULT 16777213'
+  verify sql1 old
+}
+
+@test "altered sequences move, and so do events in another character set, and those that fall due during the switch" {
+  small_database old
+  at old "$DB" -e 'CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -1 MAXVALUE 9 NOCACHE; DO nextval(up), nextval(down), nextval(down)'
+  at old "$DB" --default-character-set=latin1 <<<$'CREATE EVENT `l\xf6schen` ON SCHEDULE EVERY 1 DAY COMMENT \'\xe4 it\'\'s\' DO DO \'\xfc\''
+  shown() { at "$1" -e "SELECT event_name, event_comment, event_definition FROM information_schema.events WHERE event_schema = '$DB'"; }
+  migrate start old sql1
+  at old "$DB" -e 'ALTER SEQUENCE up INCREMENT 7 MAXVALUE 99999 NOCACHE RESTART 5; ALTER SEQUENCE down RESTART 9 CYCLE;
+    CREATE TABLE done (n INT)'
+  for n in 1 2 3 4 5 6; do at old "$DB" -e "CREATE EVENT e$n ON SCHEDULE AT now() + INTERVAL $n SECOND DO INSERT INTO done VALUES ($n)"; done
+  NDB_FAULT='after stop_events' run migrate switch old sql1
+  sleep 7 # all are due
+  migrate switch old sql1
+  have_all_run() { [ "$(shown sql1)" = $'löschen\tä it\'s\tDO \'ü\'' ]; }
+  until_true have_all_run
+  [ "$(at sql2 "$DB" -e 'SELECT group_concat(n ORDER BY n) FROM done')" = 1,2,3,4,5,6 ]
+  [ "$(at sql2 "$DB" -e 'SELECT nextval(up), nextval(up), nextval(down)' | xargs)" = '5 12 9' ]
+  [[ $(shown old) == *$'löschen\tä it\'s\tDO \'ü\''* ]]
 }
 
 @test "a MyISAM table moves only if nobody writes to it, before or during the copy" {

@@ -115,6 +115,19 @@ END
   [ "$(compare -q --format=json "$DB" | jq -r .name | uniq | paste -sd ' ')" = 'members e f p t g v' ]
 }
 
+@test "it tells members and defaults apart that SHOW CREATE TABLE prints alike, and the empty member of a SET from none" {
+  alike() {
+    echo "CREATE SEQUENCE IF NOT EXISTS q; CREATE OR REPLACE TABLE e (a ENUM('?', '$1', 'z'), n INT DEFAULT nextval(q));
+      CREATE OR REPLACE TABLE s (a SET('a', '$1') NOT NULL); CREATE OR REPLACE TABLE f (a FLOAT DEFAULT $2);
+      CREATE OR REPLACE TABLE v (a SET('', 'a')); INSERT INTO v VALUES ($3)"
+  }
+  both "$(alike 😀 16777215 0)"
+  says 0 </dev/null
+  second "$(alike 😁 16777200 1)"
+  compare -q --format=json "$DB" | tee found || true
+  [ "$(jq -r .name found | uniq | sort | paste -sd ' ')" = 'e f s v' ]
+}
+
 id_in() { at "$1" -e "SELECT id FROM information_schema.processlist WHERE state = '$2'" | grep -m 1 .; }
 is_paused() { [ "$(at two --column-names -e 'SHOW SLAVE STATUS\G' | grep -c 'Until_Condition: Master')" = 1 ]; }
 
