@@ -16,6 +16,7 @@ using connector::quote_name;
 
 constexpr std::chrono::seconds kWatch{1};  // how long the log must show no write
 constexpr int kLockSeconds = 5;            // a killed run keeps its lock until the server notices
+constexpr unsigned kLockWaitTimeout = 1205;
 
 // In any case of letters, which the cluster ignores.
 std::vector<std::string> databases_named(Server& server, const std::string& database) {
@@ -156,7 +157,28 @@ void Move::compare() {
   require_quiet();
 }
 
+// A read lock waits for every transaction that has written, on any server of the cluster. InnoDB's own table lock also
+// waits for a prepared one that has no session.
+void Move::await_writers() {
+  const std::string list =
+      fmt::format("SHOW FULL TABLES FROM {} WHERE table_type = 'BASE TABLE'", quote_name(database_));
+  std::vector<std::string> tables;
+  for (const connector::Row& row : source_.session().rows(list)) tables.push_back(quote_name(database_, row[0]));
+  if (tables.empty()) return;
+  connector::Session session = source_.new_session();
+  session.run(fmt::format("SET autocommit = 0, lock_wait_timeout = {}", options_.timeout.count()));
+  session.try_run("SET innodb_table_locks = ON, innodb_lock_wait_timeout = @@lock_wait_timeout");
+  try {
+    session.run(fmt::format("LOCK TABLES {} READ", fmt::join(tables, " READ, ")));
+  } catch (const connector::Refusal& refusal) {
+    if (refusal.number() != kLockWaitTimeout) throw;
+    throw Obstacle("an open or prepared transaction has written to the database on the source; end it");
+  }
+  session.run("UNLOCK TABLES");
+}
+
 void Move::require_quiet() {
+  await_writers();
   const std::set<std::string> written = source_.tables_written_since(quiet_since_, database_);
   if (written.empty()) return;
   const std::string& table = *written.rbegin();

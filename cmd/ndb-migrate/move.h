@@ -28,6 +28,7 @@ class Move {
   bool are_events_at_rest();
   void drain();
   void compare();  // REQUIRES: drain() has run
+  void await_writers();
   void require_quiet();
 
   const Options& options_;

@@ -21,7 +21,7 @@ bool takes_four_bytes(const SourceColumn& column) {
 
 bool lacks_transactions(const SourceTable& table) { return table.engine == "MyISAM" || table.engine == "Aria"; }
 
-void add_lost_characters(connector::Session& session, const SourceTable& table, Changes* changes) {
+void add_changes_of_definition(connector::Session& session, const SourceTable& table, Changes* changes) {
   constexpr std::string_view kLoss = "a dump puts '?' for each character of four bytes";
   for (const connector::UnclearDefault& unclear : connector::unclear_defaults(table.statement)) {
     const SourceColumn* column = table.find(unclear.column);
@@ -53,6 +53,11 @@ void add_changes_of_columns(const ClusterTable& table, const Contents& contents,
       changes->push_back(
           fmt::format("a dump alters {} values of {}, which do not return from Unicode; make it binary first", recoded,
                       column.name));
+    }
+    if (const std::int64_t recomputed = contents.columns[i].recomputed) {
+      changes->push_back(
+          fmt::format("a dump alters {} values of {}, which depend on the time zone; make it an ordinary column first",
+                      recomputed, column.name));
     }
     const auto begins_with_it = [&](const SourceIndex& index) { return index.parts.front().column == column.name; };
     if (column.auto_increment && std::ranges::none_of(table.source().indexes, begins_with_it))
@@ -91,7 +96,7 @@ bool passes_updates_to_itself(const ClusterTable& table) {
 std::vector<std::string> changes_of(connector::Session& session, const ClusterTable& table, const Contents& contents) {
   const SourceTable& source = table.source();
   Changes changes;
-  add_lost_characters(session, source, &changes);
+  add_changes_of_definition(session, source, &changes);
   if (lacks_transactions(source)) {
     changes.push_back(fmt::format("unlike in {}, a rollback or a failed statement undoes its writes", source.engine));
     changes.emplace_back("a dump has no snapshot of it; change it to InnoDB first if it is written meanwhile");

@@ -69,6 +69,13 @@ bool may_lose_in_unicode(std::string_view charset) {
   return !charset.empty() && !charset.starts_with("utf") && charset != "latin1" && charset != "binary";
 }
 
+// A load computes it anew, in UTC.
+bool is_stored_from_timestamp(const SourceTable& table, const SourceColumn& column) {
+  return !column.is_virtual && std::ranges::any_of(table.columns, [&](const SourceColumn& other) {
+    return other.type == "timestamp" && column.expression.contains(connector::quote_name(other.name));
+  });
+}
+
 void count_column(const ClusterTable& table, std::size_t number, ColumnContents* contents, Aggregates* scan) {
   const meta::Column& column = table.definition().columns[number];
   if (!column.nullable) scan->add("count(*)", &contents->values);
@@ -81,6 +88,8 @@ void count_column(const ClusterTable& table, std::size_t number, ColumnContents*
     scan->add(fmt::format("sum({})", is_bad_date(name, table.source().is_indexed(source))), &contents->bad_dates);
   if (column.type == meta::Type::float32 && source.expression.empty())
     scan->add(fmt::format("sum(CAST(CONCAT({0}) AS FLOAT) <> {0})", name), &contents->rounded);
+  if (is_stored_from_timestamp(table.source(), source))
+    scan->add(fmt::format("sum(NOT ({} <=> ({})))", name, source.expression), &contents->recomputed);
   const std::string charset = source.collation.substr(0, source.collation.find('_'));
   if (may_lose_in_unicode(charset) && source.expression.empty()) {
     scan->add(fmt::format("sum(BINARY CONVERT(CONVERT({0} USING utf8mb4) USING {1}) <> BINARY {0})", name, charset),

@@ -16,6 +16,7 @@ struct ColumnContents {
   std::int64_t bad_dates = 0;                    // that the engine would refuse
   std::int64_t rounded = 0;                      // values that a dump would change
   std::int64_t recoded = 0;                      // texts that a dump in utf8mb4 would change
+  std::int64_t recomputed = 0;                   // generated values that differ in UTC
 };
 
 // A word counts once for each row that has it.

@@ -174,6 +174,8 @@ END
   is_refused 'a dump rounds 1 values' 'CREATE TABLE x (f FLOAT) SELECT 1.2345678 f' 'DROP TABLE x'
   is_refused 'a dump rounds the default of f' 'CREATE TABLE x (f FLOAT DEFAULT 16777215, g FLOAT DEFAULT 1.5)' 'DROP TABLE x'
   is_refused 'a dump alters 1 values' "CREATE TABLE x (s TEXT CHARSET sjis) SELECT _sjis x'433a5c78' s" 'DROP TABLE x'
+  is_refused 'depend on the time zone' "SET time_zone = '+05:00'; CREATE TABLE x (at TIMESTAMP, d DATE AS (date(at)) STORED);
+    INSERT INTO x (at) VALUES ('2020-01-01 02:00')" 'DROP TABLE x'
   is_refused "a dump puts '?'" "CREATE TABLE x (s CHAR(1) DEFAULT '😀')" 'DROP TABLE x'
   is_refused 'WITH SYSTEM VERSIONING' 'CREATE TABLE x (n INT) WITH SYSTEM VERSIONING' 'DROP TABLE x'
   is_refused 'which stops a dump' 'CREATE TABLE x (n INT); CREATE VIEW v AS SELECT n FROM x; DROP TABLE x' 'DROP VIEW v'
@@ -197,7 +199,7 @@ END
 
 @test "the switch is undone if the replica has skipped a statement, or has another FLOAT default" {
   small_database old
-  at old "$DB" -e "CREATE TABLE f (x FLOAT DEFAULT 16777200, at TIMESTAMP NOT NULL); GRANT SELECT ON $DB.* TO 'a, which b'"
+  at old "$DB" -e "CREATE TABLE f (x FLOAT DEFAULT 16777200, at TIMESTAMP NOT NULL); GRANT SELECT ON $DB.* TO 'a, which b' IDENTIFIED BY 'x'"
   at sql1 -e 'SET GLOBAL explicit_defaults_for_timestamp = OFF'
   migrate start old sql1
   at sql1 -e "SET GLOBAL explicit_defaults_for_timestamp = ON; SHOW GRANTS FOR 'a, which b'"
@@ -298,6 +300,40 @@ notices_late_write() {
   at sql2 "$DB" -e "ALTER EVENT tick DO DO 2; CREATE EVENT later ON SCHEDULE EVERY 1 DAY DO DO 'é'" # the log has neither
   switch sql1 new small_work
   event_is new ENABLED
+}
+
+# waits_for_writer FROM TO COMMAND..: the command commits a write while the switch waits for it.
+waits_for_writer() {
+  local status=0
+  migrate switch "$1" "$2" --timeout=600 2>refusal 3>&- &
+  is_locking() { at "$1" -e "SHOW PROCESSLIST" | grep -q 'LOCK TABLES'; }
+  PATIENCE=600 until_true is_locking "$1"
+  "${@:3}"
+  wait $! || status=$?
+  grep 'still being written' refusal
+  [ "$status" = 1 ]
+}
+
+@test "a switch notices a prepared transaction, and an open one of a session in another database" {
+  small_database old
+  migrate start old sql1
+  migrate switch old sql1
+
+  mkfifo statements
+  at sql2 --unbuffered <statements >answers 3>&- &
+  exec {writer}>statements
+  echo "BEGIN; INSERT INTO $DB.t VALUES (); SELECT 'open';" >&"$writer"
+  until_true grep -q open answers
+  commit() { echo 'COMMIT;' >&"$writer"; }
+  waits_for_writer sql1 old commit
+  exec {writer}>&-
+  migrate switch sql1 old
+
+  at old "$DB" -e "XA START 'x'; $(small_work) XA END 'x'; XA PREPARE 'x'"
+  run migrate switch old sql1 --timeout=2
+  at old -e "XA ROLLBACK 'x'"
+  [ "$status" = 1 ]
+  phase_is following old sql1
 }
 
 @test "status reports a replica that has stopped or lost its filters, start repairs it, and the printed lines outlast a restart" {
