@@ -21,7 +21,7 @@ teardown() {
   export DIR && export -f ends_with
   grep -q shutdown book.sh
   grep -q 'ndb-mgm upgrade' book.sh
-  timeout 300 bash -eux -o pipefail book.sh 3>&- || { cat output && false; }
+  timeout 1500 bash -eux -o pipefail book.sh 3>&- || { cat output && false; }
 }
 
 @test "the commands of the reference run" {

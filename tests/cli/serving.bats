@@ -48,6 +48,7 @@ both_serve() {
   ndb-mgm restart 2 --nostart --wait
   ndb-mgm stop 2 --wait
   says 'node 2 is waiting for the order to start' ndb-node --ndb-nodeid=2 --nostart
+  ndb-mgm wait 2 --state=not_started
   ndb-mgm stop 2 --wait
   says 'node 2 is starting' ndb-node --ndb-nodeid=2 --no-wait
 }
