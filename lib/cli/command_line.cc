@@ -99,7 +99,7 @@ void CommandLine::number(const char* names, std::uint64_t* value, const char* he
 
 void CommandLine::bounded(const char* names, std::function<void(std::int64_t)> set, const char* help, const char* meta,
                           std::int64_t least, std::int64_t most) {
-  const auto take = [=](const std::string& given) {
+  const auto take = [least, most, set = std::move(set)](const std::string& given) {
     std::int64_t number = 0;
     if (!parse_number(given, &number) || number < least || number > most)
       return fmt::format("'{}' is no number from {} to {}", given, least, most);
