@@ -119,7 +119,7 @@ count() { ndb-sql --format=csv -e 'SELECT count(*) FROM t' | tail -n 1 | tr -d '
   while IFS='|' read -r option expected sentence; do
     run ndb-sandbox start "$option"
     echo "$option: $status $output"
-    [ "$status" -eq "$expected" ] && [ "$(grep -vc ': waiting for ' <<<"$output")" -eq 1 ] && [[ $output == *"$sentence"* ]] || false
+    [ "$status" -eq "$expected" ] && [ "${#lines[@]}" -eq 1 ] && [[ $output == *"$sentence"* ]] || false
     nothing_left
   done <<'END'
 --nodes=3|2|do not divide

@@ -343,7 +343,7 @@ loads_in_batches() {
   counter="SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Ndb_round_trips'"
   while IFS='|' read -r most statement; do
     loop="BEGIN NOT ATOMIC DECLARE b INT DEFAULT ($counter); FOR i IN 1..20 DO $statement; END FOR; SELECT ($counter) - b; END"
-    taken=$(for _ in {1..8}; do on 1 "$loop" --delimiter=//; done | sort -n | head -n 1)
+    taken=$(for _ in 1 2 3; do on 1 "$loop" --delimiter=//; done | sort -n | head -n 1)
     ((taken <= 20 * most)) || { echo "$taken round trips for 20 times: $statement" && false; }
   done <<'END'
 1|SET @n = nextval(tickets)
